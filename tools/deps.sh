@@ -9,7 +9,7 @@ build_packages=(g++ meson ninja-build pkg-config ccache lld
   curl)
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
   openssl e2fsprogs attr procps libfuse3-dev)
-bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync postgresql)
+bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql)
 
 case "${1:-all}" in
   build) wanted=("${build_packages[@]}") ;;

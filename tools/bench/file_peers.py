@@ -1,175 +1,228 @@
-"""What people keep files with today: nginx with rsync to the other host, and SeaweedFS where `weed` is installed.
+"""What people keep files with today: nginx, rsync, SeaweedFS, Syncthing, tusd; and a plain TLS stream as the floor.
 
-None of them syncs what it acknowledges, so the caller adds the time of sync_disk() on their side.
+Most of them do not sync what they acknowledge, so the caller adds the time of sync_disk() on their side. None of them
+is allowed to report to anybody, or to look for others.
 """
+import http.client
+import json
 import os
 import pathlib
 import shutil
+import signal
 import socket
-import ssl
 import subprocess
-import time
-import urllib.error
-import urllib.request
+import sys
 
-from systems import BASIC_AUTH, free_port, wait_for
-
-BLOCK = 1 << 20
+from file_client import HERE, upload
+from systems import TRANSPORT, free_port, wait_for
 
 
 def sync_disk(folder):
     subprocess.run(["sync", "-f", str(folder)], check=True)
 
 
-def answers(url):
-    """Whether an HTTP server is there, whatever it says."""
-    context = ssl._create_unverified_context()  # noqa: S323: its certificate is its own
+def listens(address, port):
     try:
-        urllib.request.urlopen(url, timeout=1, context=context).close()
-        return True
-    except urllib.error.HTTPError:
+        socket.create_connection((address, port), timeout=1).close()
         return True
     except OSError:
         return False
 
 
-class Transfer:
-    """One large body over one new connection: how long it took, and how long the answer took after the last byte."""
-
-    def __init__(self, address, port, tls=True, buffered=None):
-        """`buffered`: bytes that this host keeps at most when the other side takes no more. Sent is what left it."""
-        self.socket = socket.create_connection((address, port), timeout=600)
-        if buffered:
-            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, buffered)
-        if tls:
-            self.socket = ssl._create_unverified_context().wrap_socket(self.socket)  # noqa: S323
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.socket.close()
-
-    def send(self, method, path, size):
-        """Content that nobody has yet. Milliseconds: all of it, and from the last byte on."""
-        block = os.urandom(BLOCK)
-        began = time.monotonic()
-        self.socket.sendall((f"{method} {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: {BASIC_AUTH}\r\n"
-                             f"Content-Type: application/octet-stream\r\nContent-Length: {size}\r\n\r\n").encode())
-        for at in range(0, size, BLOCK):
-            self.socket.sendall(block[:min(BLOCK, size - at)])
-        last = time.monotonic()
-        status = self.socket.recv(1 << 16).split(b" ")[1]
-        assert status.startswith(b"2"), status
-        end = time.monotonic()
-        return (end - began) * 1000, (end - last) * 1000
-
-    def fetch(self, path, size):
-        """Milliseconds for a body of that size."""
-        began = time.monotonic()
-        self.socket.sendall((f"GET {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: {BASIC_AUTH}\r\n"
-                             "Connection: close\r\n\r\n").encode())
-        buffer, got, head = bytearray(BLOCK), 0, b""
-        while b"\r\n\r\n" not in head:
-            head += self.socket.recv(1 << 16)
-        assert head.split(b" ")[1] == b"200", head[:200]
-        got = len(head.split(b"\r\n\r\n", 1)[1])
-        while got < size:
-            count = self.socket.recv_into(buffer)
-            assert count > 0, f"{got} of {size} bytes came"
-            got += count
-        return (time.monotonic() - began) * 1000
+def ask(address, port, path, headers=None):
+    """The decoded answer to a plain GET."""
+    connection = http.client.HTTPConnection(address, port, timeout=60)
+    try:
+        connection.request("GET", path, headers={"Accept": "application/json", **(headers or {})})
+        answer = connection.getresponse()
+        data = answer.read()
+        assert answer.status == 200, f"{path}: {answer.status} {data[:200]}"
+        return json.loads(data)
+    finally:
+        connection.close()
 
 
-class Nginx:
-    """One nginx that takes PUT and gives out files over HTTPS; rsync brings them to a second folder, the other host."""
+class Peer:
+    """Processes with a folder of their own, on loopback or on host `number`; they run inside a `with`."""
 
-    name = "nginx"
-    programs = ("nginx", "rsync", "openssl")
+    programs = ()
 
-    def __init__(self, root):
-        self.root = pathlib.Path(root)
-        self.address, self.port, self.process = "127.0.0.1", free_port(), None
+    def __init__(self, root, hosts=None, number=1):
+        self.root, self.processes = pathlib.Path(root), []
+        self.address, self.inside = (hosts.address(number), hosts.inside(number)) if hosts else ("127.0.0.1", [])
+        self.port = free_port()
 
     @classmethod
     def installed(cls):
-        return all(shutil.which(program) for program in cls.programs)
+        """Says so if not."""
+        missing = [program for program in cls.programs if not shutil.which(program)]
+        if missing:
+            print(f"({', '.join(missing)}: not installed, left out)", flush=True)
+        return not missing
+
+    def __enter__(self):
+        self.root.mkdir(parents=True)
+        try:
+            self.start()
+        except BaseException:
+            self.kill()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+        shutil.rmtree(self.root)
+
+    def run(self, port, *words):
+        """Until it listens."""
+        with open(self.root / "log", "ab") as log:
+            self.processes.append(subprocess.Popen([*self.inside, *map(str, words)], cwd=self.root, stdin=subprocess.DEVNULL,
+                                                   stdout=log, stderr=log, process_group=0))
+
+        def there():
+            assert self.processes[-1].poll() is None, f"{words[0]} ended: {(self.root / 'log').read_text()[-400:]}"
+            return listens(self.address, port)
+        wait_for(there, 60, f"{words[0]} to listen", step=0.002)
+
+    def kill(self):
+        """With their children."""
+        while self.processes:
+            process = self.processes.pop()
+            if process.poll() is None:
+                os.killpg(process.pid, signal.SIGKILL)
+                process.wait()
+
+    def make_certificate(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                        "/CN=bench", "-days", "2", "-keyout", "key", "-out", "cert"], cwd=self.root, check=True, capture_output=True)
+
+
+class PlainStream(Peer):
+    """tls_sink.py."""
+
+    programs = ("openssl",)
+    tls, method, folder = True, "PUT", "/"
 
     def start(self):
-        for folder in ("files", "other", "tmp"):
-            (self.root / folder).mkdir(parents=True)
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=bench", "-days", "2", "-keyout", str(self.root / "key"), "-out", str(self.root / "cert")],
-                       check=True, capture_output=True)
+        self.make_certificate()
+        self.run(self.port, sys.executable, HERE / "tls_sink.py", self.address, self.port, "cert", "key", "file")
+
+
+class Nginx(Peer):
+    """Takes PUT and gives out files over HTTPS; they are in `files`, which may hold links to other folders."""
+
+    programs = ("nginx", "openssl")
+    tls, method, folder = True, "PUT", "/"
+
+    def start(self):
+        self.files = self.root / "files"
+        self.files.mkdir()
+        self.make_certificate()
         user = "user root;" if os.geteuid() == 0 else ""
         (self.root / "conf").write_text(f"""
-            daemon off; {user} pid {self.root}/pid; error_log {self.root}/log; worker_processes auto;
+            daemon off; {user} pid pid; error_log stderr; worker_processes auto;
             events {{}}
-            http {{ access_log off; sendfile on; client_max_body_size 0; client_body_temp_path {self.root}/tmp;
-              server {{ listen {self.address}:{self.port} ssl; ssl_certificate {self.root}/cert;
-                ssl_certificate_key {self.root}/key; root {self.root}/files; dav_methods PUT; }} }}
+            http {{ access_log off; sendfile on; client_max_body_size 0; client_body_temp_path tmp; client_body_buffer_size 256k;
+              server {{ listen {self.address}:{self.port} ssl; ssl_protocols TLSv1.3; ssl_certificate cert;
+                ssl_certificate_key key; root files; dav_methods PUT; }} }}
             """)
-        self.process = subprocess.Popen(["nginx", "-p", str(self.root), "-c", str(self.root / "conf")],
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for(lambda: answers(f"https://{self.address}:{self.port}/"), 20, "nginx to serve")
-        return self
-
-    def stop(self):
-        if self.process:
-            self.process.terminate()
-            self.process.wait()
-
-    def spread(self):
-        """To one other host, synced on both. Milliseconds."""
-        began = time.monotonic()
-        subprocess.run(["rsync", "-a", "--whole-file", f"{self.root}/files/", f"{self.root}/other/"], check=True)
-        sync_disk(self.root)
-        return (time.monotonic() - began) * 1000
+        self.run(self.port, "nginx", "-p", self.root, "-c", self.root / "conf")
 
 
-class Seaweed:
-    """SeaweedFS: a master, three volume servers with three copies of everything, and its filer."""
+class Rsync(Peer):
+    """The daemon on the other host. It speaks in the clear, which spares it what ssh would cost."""
 
-    name = "weed"
-
-    def __init__(self, root):
-        self.root, self.processes = pathlib.Path(root), []
-        self.address, self.port = "127.0.0.1", free_port()
-
-    @staticmethod
-    def installed():
-        return shutil.which("weed") is not None
-
-    def run(self, *words):
-        folder = self.root / f"w{len(self.processes)}"
-        folder.mkdir(parents=True)
-        self.processes.append(subprocess.Popen(["weed", *(word.replace("DIR", str(folder)) for word in words)], cwd=folder,
-                                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    programs = ("rsync",)
 
     def start(self):
-        master = free_port()
-        self.run("master", f"-port={master}", "-mdir=DIR", "-defaultReplication=002", "-ip=127.0.0.1")
-        wait_for(lambda: answers(f"http://127.0.0.1:{master}/dir/status"), 30, "SeaweedFS's master")
-        for _ in range(3):
-            self.run("volume", f"-port={free_port()}", "-dir=DIR", f"-mserver=127.0.0.1:{master}", "-ip=127.0.0.1", "-max=8")
-        self.run("filer", f"-port={self.port}", f"-master=127.0.0.1:{master}", "-ip=127.0.0.1")
+        self.files = self.root / "files"
+        self.files.mkdir()
+        (self.root / "conf").write_text(f"use chroot = no\nreverse lookup = no\nuid = {os.geteuid()}\ngid = {os.getegid()}\n"
+                                        f"log file = {self.root}/log\n[files]\npath = {self.files}\nread only = no\n")
+        self.run(self.port, "rsync", "--daemon", "--no-detach", "--config=conf", f"--address={self.address}", f"--port={self.port}")
+
+    def take(self, folder, sender, *options):
+        """Until it has what is in the folder, synced. `sender`: the words that run a command on the host that sends."""
+        subprocess.run([*sender, "rsync", "-a", *options, f"{folder}/", f"rsync://{self.address}:{self.port}/files/"], check=True)
+        sync_disk(self.root)
+
+
+class Seaweed(Peer):
+    """SeaweedFS: a master, three volume servers with three copies of everything, and its filer; plain HTTP."""
+
+    programs = ("weed",)
+    tls, method, folder = False, "PUT", "/"
+
+    def weed(self, role, port, *words):
+        self.run(port, "weed", role, f"-ip={self.address}", f"-port={port}", f"-port.grpc={free_port()}", *words)
+
+    def start(self):
+        port, calls = free_port(), free_port()
+        self.run(port, "weed", "master", f"-ip={self.address}", f"-port={port}", f"-port.grpc={calls}", "-mdir=.", "-peers=none",
+                 "-defaultReplication=002", "-telemetry=false")
+        master = f"-master={self.address}:{port}.{calls}"
+        self.volumes = [self.root / f"volume-{number}" for number in range(3)]
+        for folder in self.volumes:
+            folder.mkdir()
+            self.weed("volume", free_port(), f"-dir={folder}", master)
+        self.weed("filer", self.port, master)
 
         def takes():
-            request = urllib.request.Request(self.url() + "/trial", data=b"trial", method="POST")
             try:
-                return urllib.request.urlopen(request, timeout=2).status < 300
-            except OSError:
+                return upload(self, "trial", 1 << 16)
+            except (AssertionError, *TRANSPORT):
                 return False
         wait_for(takes, 60, "SeaweedFS to take files", step=0.2)
-        return self
 
-    def stop(self):
-        for process in self.processes:
-            process.kill()
-            process.wait()
+    def least_held(self):
+        """Bytes in the volume server that has the fewest."""
+        return min(sum(file.stat().st_size for file in folder.glob("*.dat")) for folder in self.volumes)
 
-    def url(self):
-        return f"http://{self.address}:{self.port}"
 
-    def pids(self):
-        return [process.pid for process in self.processes]
+class Tusd(Peer):
+    """The reference server of resumable uploads, over HTTPS, on a local folder."""
+
+    programs = ("tusd", "openssl")
+    tls = True
+
+    def start(self):
+        if not (self.root / "cert").exists():
+            self.make_certificate()
+        self.run(self.port, "tusd", f"-host={self.address}", f"-port={self.port}", "-upload-dir=files", "-tls-certificate=cert",
+                 "-tls-key=key", "-tls-mode=tls13")
+
+
+class Syncthing(Peer):
+    """One device with one folder. It knows the address of one other device, and no other way to anybody."""
+
+    programs = ("syncthing",)
+    KEY = "bench"
+    OFF = ("globalAnnounceEnabled", "localAnnounceEnabled", "relaysEnabled", "natEnabled", "crashReportingEnabled",
+           "startBrowser", "setLowPriority")
+
+    def start(self):
+        """Makes its keys; `share` lets it run."""
+        self.listen = f"tcp://{self.address}:{free_port()}"
+        subprocess.run(["syncthing", "generate", f"--home={self.root}", "--no-default-folder", "--skip-port-probing"],
+                       check=True, capture_output=True)
+        self.device = subprocess.run(["syncthing", "serve", f"--home={self.root}", "--device-id"], check=True,
+                                     capture_output=True, text=True).stdout.strip()
+
+    def share(self, folder, kind, other):
+        (folder / ".stfolder").mkdir(parents=True)
+        (self.root / "config.xml").write_text(f"""<configuration version="36">
+            <folder id="files" path="{folder}" type="{kind}" rescanIntervalS="0" fsWatcherEnabled="false">
+              <device id="{self.device}"/><device id="{other.device}"/></folder>
+            <device id="{other.device}"><address>{other.listen}</address></device>
+            <gui enabled="true" tls="false"><address>{self.address}:{self.port}</address><apikey>{self.KEY}</apikey></gui>
+            <options><listenAddress>{self.listen}</listenAddress>{"".join(f"<{name}>false</{name}>" for name in self.OFF)}
+              <urAccepted>-1</urAccepted><autoUpgradeIntervalH>0</autoUpgradeIntervalH>
+              <stunKeepaliveStartS>0</stunKeepaliveStartS></options></configuration>""")
+        self.run(self.port, "syncthing", "serve", f"--home={self.root}", "--no-browser", "--no-restart", "--no-upgrade")
+
+    def has(self, count):
+        try:
+            told = ask(self.address, self.port, "/rest/db/status?folder=files", {"X-API-Key": self.KEY})
+        except (AssertionError, *TRANSPORT):
+            return False
+        return told["localFiles"] == count and told["state"] == "idle"

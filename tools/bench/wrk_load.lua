@@ -1,7 +1,7 @@
 -- The load of every throughput row: `wrk -s wrk_load.lua URL -- SYSTEM MODE KEYS VALUE_BYTES AUTHORIZATION`.
 -- SYSTEM is holdfast (HTTP on objects) or etcd (its JSON gateway, base64 as that demands).
 -- MODE is put, keyed (puts with an Idempotency-Key each, holdfast alone), get, mixed (8 linearizable reads, 2 writes) or
--- list (all objects in one answer), or file (uploads; holdfast and SeaweedFS's filer, "weed").
+-- list (all objects in one answer).
 local alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 local variants = 32
 local puts, gets, mode = {}, {}, ""
@@ -23,7 +23,7 @@ local function base64(text)
   return encoded .. ({ "", "==", "=" })[#text % 3 + 1]
 end
 
-local make = { holdfast = {}, etcd = {}, weed = {} }
+local make = { holdfast = {}, etcd = {} }
 
 function make.holdfast.put(name, value, auth)
   return wrk.format("PUT", "/api/v3/profiles/" .. name,
@@ -38,15 +38,6 @@ end
 
 function make.holdfast.list(auth)
   return wrk.format("GET", "/api/v3/profiles", { ["Authorization"] = auth })
-end
-
-function make.holdfast.file(name, value, auth)
-  return wrk.format("POST", "/api/v3/files/small/" .. name,
-    { ["Content-Type"] = "application/octet-stream", ["Authorization"] = auth }, value)
-end
-
-function make.weed.file(name, value)
-  return wrk.format("POST", "/small/" .. name, { ["Content-Type"] = "application/octet-stream" }, value)
 end
 
 local etcd_headers = { ["Content-Type"] = "application/json" }
@@ -74,13 +65,6 @@ function init(args)
     gets[1] = system.list(auth)
     return
   end
-  if mode == "file" then
-    for i = 1, keys * 4 do
-      puts[i] = system.file("bench-" .. ((i - 1) % keys + 1),
-        string.rep("x", size - 8) .. string.format("%08d", i), auth)
-    end
-    return
-  end
   for i = 1, keys do
     gets[i] = system.get("bench-" .. i, auth)
   end
@@ -99,7 +83,7 @@ function request()
     keys_used = keys_used + 1
     return text:sub(1, at + 3) .. string.format("%010d%010d", run, keys_used) .. text:sub(at + #no_key)
   end
-  if mode == "put" or mode == "file" or (mode == "mixed" and math.random(10) <= 2) then
+  if mode == "put" or (mode == "mixed" and math.random(10) <= 2) then
     return puts[math.random(#puts)]
   end
   return gets[math.random(#gets)]

@@ -1,7 +1,11 @@
 """The sections of the bench, in the order they run."""
 from sections.catch_up import catch_up
 from sections.failover import failover
-from sections.files import files
+from sections.files import files, files_large
+from sections.files_copies import files_join, files_standby
+from sections.files_links import files_links, files_links_large, files_narrow
+from sections.files_many import files_many
+from sections.files_resume import files_resume
 from sections.standby import standby
 from sections.store import growth, keys, memory, restart
 from sections.throughput import listing, single, three
@@ -10,4 +14,6 @@ from sections.watch import watch
 
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
-            "files": files, "standby": standby}
+            "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
+            "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
+            "files-standby": files_standby, "standby": standby}
