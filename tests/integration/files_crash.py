@@ -32,7 +32,7 @@ class Uploader(threading.Thread):
     def __init__(self, node, prefix, stop, may_hold, rng):
         super().__init__(daemon=True)
         self.node, self.prefix, self.stop, self.may_hold, self.rng = node, prefix, stop, may_hold, rng
-        self.acknowledged = 0
+        self.acknowledged, self.refused = 0, []
 
     def run(self):
         client = self.node.client(timeout=20)
@@ -50,7 +50,7 @@ class Uploader(threading.Thread):
                 self.may_hold[path] = {new}
                 self.acknowledged += 1
             elif status < 500:
-                raise AssertionError(f"{path}: {status}")
+                self.refused.append((path, status))
 
 
 def check_served(nodes, may_hold):
@@ -86,6 +86,7 @@ def kill_once(cluster, state, rng):
     for uploader in crew:
         uploader.join(40)
         assert not uploader.is_alive(), "an upload hangs"
+        assert not uploader.refused, uploader.refused
     active.start()
     serve(active)
     return sum(uploader.acknowledged for uploader in crew)

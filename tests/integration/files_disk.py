@@ -13,8 +13,10 @@ import pathlib
 import subprocess
 import sys
 
-from cluster_harness import Cluster, node_serves
+from cluster_harness import Cluster, node_serves, serve
+from events import register
 from harness import Workplace, need_root, skip, wait_for
+from websocket_client import WebSocket
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 DISK = 256 << 20
@@ -58,16 +60,26 @@ def fill(node):
     return ballast
 
 
+def is_safe(active):
+    return active.client().call("POST", "system/consensus/failOverSafe?waitFor=500ms")
+
+
 def one_full(cluster):
     active = cluster.active()
-    other = next(node for node in cluster.nodes if node is not active)
+    other, third = (node for node in cluster.nodes if node is not active)
     ballast = fill(other)
     content = os.urandom(3 << 20)
     digest = keep(active, "while-one-is-full", content)
-    assert own_row(other)["Missing"] > 0 or not has(other, "while-one-is-full", digest)
+    wait_for(lambda: own_row(other)["Missing"] > 0, 20, "the member to say what it lacks")
+    third.kill()  # so that failOverSafe speaks of the full one
+    wait_for(lambda: not is_safe(active), 20, "STA-07: a member that lacks a file not to count")
+    assert not has(other, "while-one-is-full", digest)
     ballast.unlink()
     wait_for(lambda: has(other, "while-one-is-full", digest), 60, "the member to get what it lacked", step=0.1)
     wait_for(lambda: not own_row(other)["Full"], 20, "the member to have room again", step=0.1)
+    wait_for(lambda: is_safe(active), 20, "STA-07: the member to count again")
+    third.start()
+    serve(third)
 
 
 def two_full(cluster):
@@ -111,13 +123,19 @@ def rot(cluster, damaged):
     digest = keep(active, name, content)
     for node in cluster.nodes:
         wait_for(lambda n=node: has(n, name, digest), 60, "the file on all members", step=0.1)
-    for node in [*[node for node in cluster.nodes if node is not active], active][:damaged]:
+    victims = [active, *(node for node in cluster.nodes if node is not active)][:damaged]
+    watcher = WebSocket(active)
+    register(watcher, "files.bad.*")
+    for node in victims:
         flip_a_bit(blob_of(node, digest))
+    for node in victims:  # the first one may copy from the second, which does not know yet
         node.client(timeout=60).request("POST", "/api/v3/system/consensus/files",
                                         {"Verb": "verify", "Path": f"files/{name}"})
         wait_for(lambda n=node: has(n, name, digest), 60, "the damaged copy to be mended", step=0.1)
         status, _, data = node.client(timeout=60).request("GET", f"/api/v3/files/{name}")
         assert status == 200 and data == content
+    assert watcher.receive()["Action"] == "bad"
+    watcher.close()
 
 
 def quota(workplace):

@@ -12,6 +12,7 @@ import sys
 import tarfile
 
 from cluster_harness import Cluster
+from cluster_tools import quietly, tree_hashes
 from harness import Workplace, wait_for
 
 OCTETS = {"Content-Type": "application/octet-stream"}
@@ -43,14 +44,15 @@ def logged(node):
     return node.client(timeout=10).call("GET", "system/consensus/health").get("JobLogBytes", 0)
 
 
-def on_every_member(cluster, path, wanted):
-    """Each becomes the active one and gives out the same bytes."""
+def on_every_member(cluster, wanted):
+    """Each becomes the active one and gives out the same bytes. `wanted`: digests by path."""
     for node in cluster.nodes:
         active = cluster.active()
         if node is not active:
             active.client(timeout=15).call("POST", f"system/consensus/transfer/{node.state_file()['ConsensusID']}")
         assert wait_for(cluster.active, 20, "the role") is node, "the role did not go where it was sent"
-        assert digest(get(node, path)) == wanted, f"{node.address} serves another {path}"
+        for path in wanted:
+            assert digest(get(node, path)) == wanted[path], f"{node.address} serves another {path}"
 
 
 def job_logs(cluster):
@@ -72,7 +74,7 @@ def job_logs(cluster):
     wait_for(lambda: logged(cluster.active()) < 10_000, 30, "the log of the ended job to leave the store", step=0.2)
     wait_for(lambda: blobs_of(cluster.nodes[0]) == blobs_of(cluster.nodes[1]) == blobs_of(cluster.nodes[2]), 60,
              "the same content on all disks", step=0.2)
-    on_every_member(cluster, f"jobs/{job}/log", digest(expected))
+    return {f"jobs/{job}/log": digest(expected)}
 
 
 def providers(cluster):
@@ -84,6 +86,29 @@ def providers(cluster):
         files = [node.root / "plugins/example" for node in cluster.nodes]
         return all(file.is_file() and file.read_bytes() == content and os.access(file, os.X_OK) for file in files)
     wait_for(there, 30, "the provider on every disk", step=0.2)
+    return {"plugin_providers/example/binary": digest(content)}
+
+
+def file_and_iso(cluster):
+    contents = {path: os.urandom(2 * PIECE) for path in ("files/one.img", "isos/one.iso")}
+    for path, content in contents.items():
+        assert upload(cluster.active(), path, content)[0] == 201, path
+    return {path: digest(content) for path, content in contents.items()}
+
+
+def observer(cluster):
+    """OBS-03: it never serves as the active one, and has all of it on its disk."""
+    active, node = cluster.active(), cluster.add_node().start()
+    cluster.enroll(node, via=active, Observer=True)
+
+    def has_all():
+        return all(tree_hashes(node.root / folder) == tree_hashes(active.root / folder)
+                   for folder in ("tftpboot/files", "tftpboot/isos", "plugins"))
+    wait_for(lambda: quietly(has_all), 60, "the observer to have files, ISOs and providers", step=0.2)
+    rows = active.client().call("GET", "system/consensus/files")["Members"]
+    named = next(row["Bytes"] for row in rows if row["Self"])
+    wait_for(lambda: sum(path.stat().st_size for path in (node.root / "tftpboot/.holdfast").glob("[by]*/**/" + "?" * 64)) >= named,
+             60, "the observer to have the logs of jobs too", step=0.2)
 
 
 def archive_of(members, mode="w:gz"):
@@ -101,7 +126,8 @@ def archive_of(members, mode="w:gz"):
 
 
 def archives(cluster):
-    members = {"boot/kernel": os.urandom(3 << 20), "boot/\u00e9": b"small", "boot/empty": b"", "latest": "boot/kernel"}
+    members = {"boot/kernel": os.urandom(3 << 20), "boot/\u00e9": b"small", "boot/empty": b"", "latest": "boot/kernel",
+               "A": b"capital", "a": b"not capital"}
     members.update({f"many/{number}": b"%d" % number for number in range(300)})
     status, data = upload(cluster.nodes[2], "files/os/image.tgz?explode=true", archive_of(members))
     if status == 501:
@@ -114,7 +140,8 @@ def archives(cluster):
         top = node.root / "tftpboot/files/os"
         return all((top / name).is_file() and (top / name).read_bytes() == content for name, content in wanted.items())
     wait_for(lambda: all(equal(node) for node in cluster.nodes), 60, "the unpacked files on all disks", step=0.2)
-    for bad in ("../outside", "/etc/outside", "a/../../outside"):
+    for bad in ("../outside", "/etc/outside", "a/../../outside", ".holdfast/outside", "n" * 256, "/".join(["n" * 200] * 5),
+                "good/outside"):
         status, data = upload(cluster.nodes[0], "files/bad.tar?explode=true", archive_of({"good": b"x", bad: b"x"}, "w"))
         assert status == 422, (bad, status, data[:300])
         for node in cluster.nodes:
@@ -127,9 +154,9 @@ def main(daemon):
         cluster = Cluster(workplace).form()
         status, data = upload(cluster.active(), "files/trial", b"trial")
         assert status == 201, (status, data[:300])
-        job_logs(cluster)
-        providers(cluster)
+        on_every_member(cluster, job_logs(cluster) | providers(cluster) | file_and_iso(cluster))
         archives(cluster)
+        observer(cluster)
 
 
 if __name__ == "__main__":

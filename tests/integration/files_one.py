@@ -2,9 +2,9 @@
 """The tree of files on one node, and on two that share it. Programs read files and ISOs under their names; the tree is
 mended after somebody tampered with it; what people put there by hand gets its name, and stays deleted once it is deleted
 (C-28). Paths that lead elsewhere are refused, and symbolic links in the tree are not followed. A member that uses the
-directory of another one copies nothing (PRE-18).
+directory of another one copies nothing of what is there (PRE-18).
 
-    files_one.py DAEMON
+    files_one.py DAEMON [thorough]    thorough: also waits the minute that members take to notice a shared tree
 """
 import json
 import os
@@ -12,7 +12,6 @@ import pathlib
 import shutil
 import stat
 import sys
-import time
 import urllib.parse
 
 from cluster_harness import Cluster, node_serves
@@ -119,7 +118,13 @@ def own_row(node):
     return next(row for row in status["Members"] if row["Self"]), status
 
 
-def shared(cluster):
+def pulled(node):
+    """Bytes that it copied from other members since its start."""
+    lines = node.client().request("GET", "/metrics")[2].decode().splitlines()
+    return next(float(line.split()[-1]) for line in lines if line.startswith("holdfast_files_pulled_bytes_total"))
+
+
+def shared(cluster, thorough):
     """One member starts with the directory of the active."""
     active = cluster.active()
     content = os.urandom(5 << 20)
@@ -130,11 +135,14 @@ def shared(cluster):
     guest.start(wait=False)
     wait_for(lambda: node_serves(guest), 30, "the guest to serve")
     wait_for(lambda: own_row(guest)[0]["Missing"] == 0, 30, "the guest to hold everything", step=0.2)
-    wait_for(lambda: own_row(guest)[1]["SharesTreeWith"], 200, "the guest to see that the tree is shared", step=1)
+    assert read(guest, "before") == content and pulled(guest) == 0
+    owners = active.root / "tftpboot/.holdfast/owners"
+    wait_for(lambda: len(list(owners.iterdir())) >= 2, 10, "the marks of both in the tree")
+    if thorough:
+        wait_for(lambda: own_row(guest)[1]["SharesTreeWith"], 200, "the guest to see that the tree is shared", step=1)
     keep(cluster.active(), "after", content[::-1])
     wait_for(lambda: own_row(guest)[0]["Missing"] == 0, 30, "the guest to hold everything", step=0.2)
     assert read(guest, "after") == content[::-1]
-    time.sleep(1)
     in_tree(active, "before", content)
     in_tree(active, "after", content[::-1])
 
@@ -152,7 +160,7 @@ def main():
         node.terminate()
         cluster = Cluster(place, 3)
         cluster.form()
-        shared(cluster)
+        shared(cluster, "thorough" in sys.argv[2:])
 
 
 if __name__ == "__main__":

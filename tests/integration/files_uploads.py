@@ -4,11 +4,11 @@ meanwhile (PRE-06, C-28; contract 4)."""
 import hashlib
 import os
 import sys
-import threading
-import time
 
-from cluster_harness import TRANSPORT, Cluster
+from cluster_harness import TRANSPORT, Cluster, serve
+from events import register
 from harness import Workplace, wait_for
+from websocket_client import WebSocket
 
 MEMBER_TIME = 60.0
 
@@ -61,29 +61,67 @@ def an_upload_goes_on_at_another_member(cluster):
     assert download(cluster.nodes[1], "isos/parts.iso")[2] == content
 
 
-def the_active_node_dies_twice_meanwhile(cluster):
-    content = os.urandom(6_000_000)
-    first = cluster.active()
-    taker = next(node for node in cluster.nodes if node is not first)
-    outcome = []
+def watch_files(node):
+    socket = WebSocket(node)
+    for action in ("create", "update"):
+        register(socket, f"files.{action}.*")
+    return socket
 
-    def slowly():
-        for at in range(0, len(content), 100_000):
-            time.sleep(0.15)
-            yield content[at:at + 100_000]
-    sender = threading.Thread(target=lambda: outcome.append(upload(taker, "files/through", slowly(), timeout=120)))
-    sender.start()
-    for _ in range(2):
-        victim = cluster.active()
-        if victim is taker:
-            break
-        victim.kill()
-        cluster.active()
-        victim.start()
-    sender.join()
-    assert outcome and outcome[0][0] == 201, outcome
+
+def told_once(cluster, socket, name):
+    """What was told of files up to one that is written for the purpose."""
+    assert upload(cluster.active(), f"files/after-{name}", b"")[0] == 201
+    told = []
+    while (event := socket.receive())["Key"] != f"/after-{name}":
+        told.append((event["Action"], event["Key"]))
+    assert told == [("create", f"/{name}")], told
+    socket.close()
+
+
+def kill_active_beside(cluster, taker):
+    if cluster.active() is taker:
+        taker.client(timeout=15).call("POST", "system/passive")
+        wait_for(lambda: cluster.active() is not taker, 20, "another member to be active")
+    victim = cluster.active()
+    victim.kill()
+    cluster.active()
+    victim.start()
+    serve(victim)
+
+
+def the_active_node_dies_twice_meanwhile(cluster):
+    """The first time before the others were offered the upload, the second time while they copy it."""
+    content = os.urandom(24_000_000)
+    taker = next(node for node in cluster.nodes if node is not cluster.active())
+    watchers = []
+
+    def with_deaths():
+        for begin, end in ((0, 2_000_000), (2_000_000, 20_000_000)):
+            yield content[begin:end]
+            kill_active_beside(cluster, taker)
+        watchers.append(watch_files(cluster.active()))
+        yield content[20_000_000:]
+    status, _, data = upload(taker, "files/through", with_deaths(), timeout=120)
+    assert status == 201, (status, data[:300])
+    told_once(cluster, watchers[0], "through")
     for node in cluster.nodes:
         wait_for(lambda n=node: download(n, "files/through")[2] == content, 30, f"the file at {node.address}")
+
+
+def a_lost_answer_is_asked_for_again(cluster):
+    """The client goes without reading the answer, and sends the file again to another member: it is written once."""
+    for size in (5_000, 3_000_000):
+        content, name = os.urandom(size), f"twice-{size}"
+        socket = watch_files(cluster.active())
+        first = cluster.nodes[1].client(timeout=MEMBER_TIME)
+        first.call("GET", "info")
+        first.connection.request("POST", f"/api/v3/files/{name}", content,
+                                 {"Authorization": first.authorization, "Content-Type": "application/octet-stream"})
+        wait_for(lambda n=name: download(cluster.nodes[2], f"files/{n}")[0] == 200, 30, "the commit")
+        first.close()
+        status, _, data = upload(cluster.nodes[2], f"files/{name}", content)
+        assert status == 201, (status, data[:300])
+        told_once(cluster, socket, name)
 
 
 def main():
@@ -98,6 +136,7 @@ def main():
         cluster.nodes[0].client().call("DELETE", "files/trial")
         every_member_takes_and_gives(cluster)
         an_upload_goes_on_at_another_member(cluster)
+        a_lost_answer_is_asked_for_again(cluster)
         the_active_node_dies_twice_meanwhile(cluster)
 
 

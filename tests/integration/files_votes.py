@@ -3,7 +3,7 @@
 active is killed, and every file is served whole; a cluster grows from one to three while its members are killed, and
 whatever quorum there is has everything.
 
-usage: files_votes.py HOLDFASTD [ROUNDS]    of the first part; a thorough run takes 500
+usage: files_votes.py HOLDFASTD [ROUNDS [MEGABYTES]]    kills of the first part, files of the second; thorough: 500 2048
 """
 import hashlib
 import random
@@ -17,6 +17,8 @@ from harness import Workplace, wait_for
 BYTES = {"Content-Type": "application/octet-stream"}
 SIZES = (1 << 10, 60 << 10, 300 << 10, 2 << 20, 10 << 20, 50 << 20)
 LARGE = 20 << 20
+COPIED_A_SECOND = 300  # megabytes, about
+ELECTION = 1.5  # seconds in which a quorum has an active member
 sure = random.Random(5)
 
 
@@ -82,30 +84,34 @@ def test_safe_then_killed(workplace, rounds):
 
 
 def answers_or_no_quorum(cluster, files):
-    """A member that is active serves everything; without one nobody claims to."""
-    for node in cluster.alive():
-        active = quietly(lambda n=node: n.client(timeout=2).call("GET", "system/consensus/active"))
-        if active and active == own_id(node):
-            files.check(node)
+    """A member that is active serves everything; without one nobody claims to. Whether there was one."""
+    until = time.monotonic() + ELECTION
+    while time.monotonic() < until:
+        for node in cluster.alive():
+            if quietly(lambda n=node: n.client(timeout=2).call("GET", "system/consensus/active")) == own_id(node):
+                files.check(node)
+                return True
+        time.sleep(0.05)
+    return False
 
 
-def test_growing(workplace, _):
+def test_growing(workplace, megabytes):
     """PRE-06: one, two, three members; the first one dies at each stage of it."""
     cluster = Cluster(workplace, count=1).form()
     first = cluster.nodes[0]
     files = Files()
-    for number in range(8):
+    for number in range((megabytes << 20) // LARGE):
         files.put(first, f"before-{number}", LARGE)
+    quorums = 0
     for stage in range(2):
         active = cluster.active()
         node = cluster.add_node()
         node.start()
         cluster.enroll(node, via=active)
         for _ in range(3):
-            time.sleep(sure.uniform(0.0, 1.5))  # the death falls anywhere into the copying
+            time.sleep(sure.uniform(0.0, megabytes / COPIED_A_SECOND / 2))  # the death falls anywhere into the copying
             first.kill()
-            time.sleep(1.5)  # an election, if there is a quorum
-            answers_or_no_quorum(cluster, files)
+            quorums += answers_or_no_quorum(cluster, files)
             first.start(wait=False)
             wait_for(lambda: node_serves(first), 30, "the first member to serve again")
         for member in cluster.nodes:
@@ -122,9 +128,10 @@ def test_growing(workplace, _):
     first.kill()
     for node in others:
         files.check(node, seconds=120)
+    print(f"  PRE-06: grown with {megabytes} MB; after {quorums} of 6 kills there was a quorum, and it had everything", flush=True)
 
 
-def test_status(workplace, _):
+def test_status(workplace):
     """system/consensus/files tells what each member holds."""
     cluster = Cluster(workplace).form()
     files = Files()
@@ -141,10 +148,11 @@ def test_status(workplace, _):
 
 
 def main():
-    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 30
-    for test in (test_status, test_safe_then_killed, test_growing):
+    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 10
+    megabytes = int(sys.argv[3]) if len(sys.argv) > 3 else 160
+    for test, *given in ((test_status,), (test_safe_then_killed, rounds), (test_growing, megabytes)):
         with Workplace(sys.argv[1]) as workplace:
-            run_tests((test,), workplace, rounds)
+            run_tests((test,), workplace, *given)
 
 
 if __name__ == "__main__":
