@@ -107,8 +107,11 @@ def observer(cluster):
     wait_for(lambda: quietly(has_all), 60, "the observer to have files, ISOs and providers", step=0.2)
     rows = active.client().call("GET", "system/consensus/files")["Members"]
     named = next(row["Bytes"] for row in rows if row["Self"])
-    wait_for(lambda: sum(path.stat().st_size for path in (node.root / "tftpboot/.holdfast").glob("[by]*/**/" + "?" * 64)) >= named,
-             60, "the observer to have the logs of jobs too", step=0.2)
+    hidden = node.root / "tftpboot/.holdfast"
+
+    def held():
+        return sum(path.stat().st_size for path in [*hidden.glob("blobs/*/*"), *hidden.glob("young/*")])
+    wait_for(lambda: quietly(held) >= named, 60, "the observer to have the logs of jobs too", step=0.2)
 
 
 def archive_of(members, mode="w:gz"):

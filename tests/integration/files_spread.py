@@ -8,10 +8,9 @@ copied, or while a client reads it, harms nobody.
 import hashlib
 import os
 import sys
-import threading
-import time
 
-from cluster_harness import TRANSPORT, Cluster, serve
+from catch_up import Load, generation
+from cluster_harness import Cluster, serve
 from harness import Workplace, wait_for
 
 OCTETS = {"Content-Type": "application/octet-stream"}
@@ -72,44 +71,61 @@ def spread(cluster, wanted):
         assert headers["etag"] == f'"SHA256:{digest}"', headers
 
 
+def keep_many(node, folder, sizes, wanted):
+    client = node.client(timeout=60)
+    for number, size in enumerate(sizes):
+        content = os.urandom(size)
+        status, _, data = client.request("POST", f"/api/v3/files/{folder}/{number}", content, OCTETS)
+        assert status == 201, (status, data[:300])
+        wanted[f"files/{folder}/{number}"] = hashlib.sha256(content).hexdigest()
+
+
 def be_away(cluster, wanted):
-    """One member misses uploads and deletes."""
+    """One member misses 1,000 uploads, the deletion of 500 files that it has, and the log that told of it."""
     active = cluster.active()
     away = next(node for node in cluster.nodes if node is not active)
+    keep_many(active, "doomed", [100] * 500, wanted)
+    wait_for_trees([away], wanted)
     away.kill()
-    for number in range(60):
-        content = os.urandom(2000 + number * 40_000 % 900_000)
-        keep(active, f"missed/{number}", content)
-        wanted[f"files/missed/{number}"] = hashlib.sha256(content).hexdigest()
-    for number in range(3):
-        status, _, data = active.client(timeout=30).request("DELETE", f"/api/v3/files/from-{number}/of%2010.img")
-        assert status in (200, 204), (status, data[:300])
-        del wanted[f"files/from-{number}/of 10.img"]
+    marked, cuts = len(away.log_text()), generation(active)
+    keep_many(active, "missed", [70_000 + number * 500 if number % 50 == 7 else 200 for number in range(1000)], wanted)
+    client = active.client(timeout=30)
+    for number in range(500):
+        client.call("DELETE", f"files/doomed/{number}")
+        del wanted[f"files/doomed/{number}"]
+    Load(cluster, 100_000).until_cut(times=max(0, cuts + 2 - generation(active)))
     away.start()
     serve(away)
     wait_for_trees(cluster.nodes, wanted, 90)
+    assert "snapshot_receiving" in away.log_text()[marked:], "it was fed by the log"
+
+
+def lacks_nothing(node):
+    rows = node.client().call("GET", "system/consensus/files")["Members"]
+    return next(row["Missing"] == 0 for row in rows if row["Self"])
 
 
 def delete_while_copied(cluster, wanted):
-    """The download that began goes on to its end; no member keeps anything."""
+    """The download that began goes on to its end; the member that was copying the file no longer wants it."""
     active = cluster.active()
-    content = os.urandom(LARGE)
+    late = next(node for node in cluster.nodes if node is not active)
+    late.kill()
+    content = os.urandom(4 * LARGE)
     keep(active, "short-lived", content)
-    got = []
-
-    def download():
-        try:
-            got.append(read(active, "short-lived")[0])
-        except (AssertionError, *TRANSPORT) as error:
-            got.append(error)
-    reader = threading.Thread(target=download)
-    reader.start()
-    time.sleep(0.05)
-    status, _, _ = active.client(timeout=30).request("DELETE", "/api/v3/files/short-lived")
-    assert status in (200, 204), status
-    reader.join()
-    assert got[0] == hashlib.sha256(content).hexdigest() or "404" in str(got[0]), got
+    reader = active.client(timeout=60)
+    reader.call("GET", "info")
+    reader.connection.request("GET", "/api/v3/files/short-lived", headers={"Authorization": reader.authorization})
+    download = reader.connection.getresponse()
+    late.start(wait=False)
+    hidden = late.root / "tftpboot/.holdfast"
+    digest = hashlib.sha256(content).hexdigest()
+    wait_for(lambda: any((hidden / "in").glob("*.part")) or (hidden / "blobs" / digest[:2] / digest).exists(), 30,
+             "the copy to begin", step=0.002)
+    active.client(timeout=30).call("DELETE", "files/short-lived")
     wait_for_trees(cluster.nodes, wanted)
+    assert download.status == 200 and download.read() == content
+    serve(late)
+    wait_for(lambda: lacks_nothing(late), 20, "the member to want nothing", step=0.1)
 
 
 def lose_active(cluster, wanted):
@@ -129,7 +145,7 @@ def lose_active(cluster, wanted):
 
 def main(daemon):
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=["--log-limit", "128KiB"]).form()
         status, data = upload(cluster.active(), "trial", b"trial")
         assert status == 201, (status, data[:300])
         wanted = {"files/trial": hashlib.sha256(b"trial").hexdigest()}

@@ -128,7 +128,7 @@ def test_growing(workplace, megabytes):
     first.kill()
     for node in others:
         files.check(node, seconds=120)
-    print(f"  PRE-06: grown with {megabytes} MB; after {quorums} of 6 kills there was a quorum, and it had everything", flush=True)
+    print(f"  PRE-06: {megabytes} MB; after {quorums} of 6 kills there was a quorum, which had everything", flush=True)
 
 
 def test_status(workplace):

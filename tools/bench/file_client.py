@@ -80,6 +80,10 @@ class Transfer:
         for piece in pieces:
             self.socket.sendall(piece)
 
+    def break_off(self):
+        """Also ends a write that waits in another thread. Below TLS, whose state that thread is using."""
+        socket.socket.shutdown(self.socket, socket.SHUT_RDWR)
+
     def answer(self):
         """The headers of an answer that must be a success."""
         with self.socket.makefile("rb") as lines:
@@ -124,9 +128,9 @@ def download(servers, name, size):
 def upload_many(server, folder, count, size, clients=64):
     """Files a second. Each has a name and a content of its own: <folder>/<number // 1000>/<number>, from 0 on."""
     url = f"{'https' if server.tls else 'http'}://{server.address}:{server.port}"
-    out = subprocess.run(["wrk", "-t1", f"-c{clients}", "-d600s", "--timeout", "60s", "-s", str(HERE / "wrk_files.lua"), url,
-                          "--", server.folder + folder, str(count), str(size), BASIC_AUTH, server.method],
-                         capture_output=True, text=True).stdout
+    out = subprocess.run(["wrk", "-t1", f"-c{clients}", f"-d{60 + count // 200}s", "--timeout", "60s", "-s",
+                          str(HERE / "wrk_files.lua"), url, "--", server.folder + folder, str(count), str(size), BASIC_AUTH,
+                          server.method], capture_output=True, text=True).stdout
     result = [line.split()[1:] for line in out.splitlines() if line.startswith("RESULT")]
     assert result, f"{count} files were not taken: {out[-300:]}"
     seconds, refused = map(float, result[0])

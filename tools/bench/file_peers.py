@@ -94,7 +94,8 @@ class Peer:
 
     def make_certificate(self):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
-                        "/CN=bench", "-days", "2", "-keyout", "key", "-out", "cert"], cwd=self.root, check=True, capture_output=True)
+                        "/CN=bench", "-days", "2", "-keyout", "key", "-out", "cert"], cwd=self.root, check=True,
+                       capture_output=True)
 
 
 class PlainStream(Peer):
@@ -139,7 +140,8 @@ class Rsync(Peer):
         self.files.mkdir()
         (self.root / "conf").write_text(f"use chroot = no\nreverse lookup = no\nuid = {os.geteuid()}\ngid = {os.getegid()}\n"
                                         f"log file = {self.root}/log\n[files]\npath = {self.files}\nread only = no\n")
-        self.run(self.port, "rsync", "--daemon", "--no-detach", "--config=conf", f"--address={self.address}", f"--port={self.port}")
+        self.run(self.port, "rsync", "--daemon", "--no-detach", "--config=conf", f"--address={self.address}",
+                 f"--port={self.port}")
 
     def take(self, folder, sender, *options):
         """Until it has what is in the folder, synced. `sender`: the words that run a command on the host that sends."""

@@ -49,7 +49,8 @@ class Tree:
         """Until it holds all content, which is synced then, and shows it in its tree."""
         def whole():
             row = own_files(node)
-            return row["Names"] == len(self.names) and not row["Missing"] and all(in_tree(node, name).exists() for name in self.names)
+            held = row["Names"] == len(self.names) and not row["Missing"]
+            return held and all(in_tree(node, name).exists() for name in self.names)
         wait_for(whole, PATIENCE, "the other host to have all files", step=0.1)
 
 

@@ -3,8 +3,7 @@ import threading
 import time
 
 from file_client import BLOCK, GIB, Content, Member, Transfer, since, upload_many
-from file_peers import sync_disk
-from file_rig import in_tree, members, own_files
+from file_rig import in_tree, members, own_files, rest
 from load import Probe
 from sections.failover import one_trial, trial_kill
 from systems import resident_mb, wait_for
@@ -14,7 +13,7 @@ SMALL = 64  # bytes a file: it is the names that count here
 
 def files_many(bench):
     """100,000 names on three members: memory, a start, and a kill of the active during an upload."""
-    count = 10_000 if bench.options.quick else 100_000
+    count = 2000 if bench.options.quick else 100_000
     with members(bench, "names") as ours, members(bench, "bare") as bare:
         for system in (ours, bare):
             system.fill(Probe.THREADS_A_NODE, 8, prefix="probe-")
@@ -34,7 +33,7 @@ def settle(ours, count):
         return row["Names"] == count and not row["Missing"] and not any((node.root / "tftpboot/.holdfast/young").iterdir())
     wait_for(lambda: all(settled(node) for node in ours.nodes), 300, "all members to have synced all files", step=0.5)
     ours.cluster.wait_at_rest(60)
-    sync_disk(ours.place.path)
+    rest(ours, f"many/{(count - 1) // 1000}/{count - 1}")
 
 
 def add_memory(bench, name, ours, empty):
@@ -65,12 +64,14 @@ def trial_kill_in_upload(system, probe, active):
     under_way, over = threading.Event(), threading.Event()
 
     def send(transfer):
-        for number, piece in enumerate(Content(GIB).pieces()):
-            transfer.write([piece])
-            if number * BLOCK >= 32 << 20:
-                under_way.set()
-            if over.is_set():
-                return
+        try:
+            for number, piece in enumerate(Content(GIB).pieces()):
+                transfer.write([piece])
+                if number * BLOCK >= 32 << 20:
+                    under_way.set()
+        except OSError:
+            if not over.is_set():
+                raise
     with Transfer(Member(next(node for node in system.nodes if node is not active))) as transfer:
         transfer.begin("POST", Member.folder + "never-whole", GIB)
         sender = threading.Thread(target=send, args=(transfer,))
@@ -80,6 +81,7 @@ def trial_kill_in_upload(system, probe, active):
             return trial_kill(system, probe, active)
         finally:
             over.set()
+            transfer.break_off()
             sender.join()
 
 

@@ -91,6 +91,7 @@ def files_resume(bench):
                 theirs.append(at_tusd(bench.work / "tusd", size))
                 sync_disk(bench.work)
     bench.table.add(f"kill at 70 % of {sized(size)} until the upload is beyond that", "ms", [taken for taken, _ in got],
-                    [taken for taken, _ in theirs], peer="tusd, started again at once", note="tusd syncs nothing, and has one copy")
+                    [taken for taken, _ in theirs], peer="tusd, started again at once",
+                    note="tusd syncs nothing, and has one copy")
     bench.table.add("  sent twice", "MiB", [twice for _, twice in got], [twice for _, twice in theirs], ("worst", "<=", 64),
                     peer="tusd")
