@@ -90,9 +90,14 @@ void core::handle(const ev::persisted& e) {
 }
 
 /// A stalled disk is as good as a dead one for a leader, and a node that cannot write must not become one.
-/// What counts is the age of the oldest unfinished write.
+/// What counts is the age of the oldest unfinished write. The only voter waits on: nobody could take over, and
+/// each new term would fail the writes under way and cost that disk further syncs.
 void core::check_disk() {
-  const bool stalled = !persists_.empty() && now_ - persists_.front().issued > limits_.disk_stall_limit;
+  const auto age = persists_.empty() ? duration{} : now_ - persists_.front().issued;
+  const bool irreplaceable = leading() && members().sole_voter(self_);
+  if (irreplaceable && age >= limits_.disk_stall_limit)
+    persists_.front().issued = now_;
+  const bool stalled = !irreplaceable && age > limits_.disk_stall_limit;
   const bool began = stalled && !stalled_;
   stalled_ = stalled;
   if (began && leading())
