@@ -58,7 +58,8 @@ bool has_young_files(const fs::path& root) {
 
 /// What the member itself gives for each path, whoever is active. A path that it fails to answer counts as lost; after
 /// a few of them it is not asked any more, because each one takes its time.
-asio::awaitable<file_digests> read_served(cluster& on, member& from, std::set<std::string> paths) {
+asio::awaitable<file_digests> read_served(cluster& on, member& from, std::set<std::string> paths,
+                                          milliseconds each) {
   constexpr int most_failures = 3;
   int failures = 0;
   file_digests out;
@@ -67,7 +68,7 @@ asio::awaitable<file_digests> read_served(cluster& on, member& from, std::set<st
       out[path] = "no answer";
       continue;
     }
-    const auto got = co_await on.ask(from, "GET", "/api/v3/files/" + path + "?consistency=local", "", 10s);
+    const auto got = co_await on.ask(from, "GET", "/api/v3/files/" + path + "?consistency=local", "", each);
     if (got.ok()) {
       out[path] = net::sha256_hex(got.body);
     } else if (!got.seen.answered || got.seen.status != http_status::not_found) {
@@ -115,7 +116,7 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
       co_await sleep_for(1s); // for what is written to the log last
       std::size_t at = 0;
       for (auto* one : on.enrolled()) {
-        auto served = co_await read_served(on, *one, paths);
+        auto served = co_await read_served(on, *one, paths, patience / 5);
         out[at++].served = std::move(served);
       }
       if (now_ns() > end || check_lost_files(made, out).empty())
