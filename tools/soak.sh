@@ -5,7 +5,7 @@
 #
 # First planted mistakes (consensus, log, virtual address) in random order, for at most a quarter of the time: each must be
 # caught. Then the slope check, once: whatever still rises under steady load is a failure. Then, when an hour or more is left, the
-# long checks of synchronous pairs, once, which take about ten minutes. Then, in turns: fresh simulator
+# long checks of synchronous pairs, once, which take about half an hour. Then, in turns: fresh simulator
 # seeds on both cores, rounds of kill -9 under load, hunts with real clusters (power cuts, joins cut short, faults around the
 # virtual address, files, trust roots that are replaced without end), and every chaos scenario once, in random order. Each gets a
 # share of the time left; the slope check (3 minutes), a hunt and a scenario begin only when they fit: an hour or two reaches
@@ -123,6 +123,7 @@ slopes
 if [ "$(left)" -ge 3600 ]; then
   echo "== synchronous pairs"
   step pairs python3 tests/soak/pairs.py "$daemon" build/test/tools/holdfast/holdfast
+  step pairs python3 tests/integration/standby_kills.py "$daemon" --kills 1000 --seed "$(date +%s)"
 fi
 base=$(date +%s)
 while [ "$round" -eq 0 ] || [ "$(left)" -ge "$least" ]; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The active role moves by hand: planned, forced, by signal, after a loss, and after every crash point.
 
-    standby_roles.py DAEMON HOLDFAST
+    standby_roles.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST…]
 
 Covers SYN-07 to SYN-14, CFG-09, TRB-06 and D-02.
 """
@@ -10,135 +10,139 @@ import signal
 import sys
 import time
 
-from cluster_tools import Cli, expect, own_id, quietly
-from harness import Workplace, wait_for
-from pair_tools import LIMIT, follows, options, pair, shown
+from cluster_tools import Cli, expect, own_id
+from harness import wait_for
+from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, run_apart, shown, start_pair,
+                        switch, switch_under_load, wait_role, wait_whole, written)
+from trust_tools import Clock
 
 # After which of its lines in the log a promotion is cut short.
 STEPS = ("step=promoting", "step=leads", "step=epoch", "step=active")
+LONGEST_GAP = 5  # seconds without a write in a planned switch, on a busy machine. The soak allows 1.
 
 
-def switch(node, role, query=""):
-    status, _, data = node.client(timeout=50).request("POST", f"/api/v3/system/{role}{query}")
-    return status, json.loads(data)
-
-
-def written(node, name):
-    return quietly(lambda: node.client(timeout=10).request("POST", "/api/v3/profiles", {"Name": name})[0]) == 201
-
-
-def has(node, name):
-    return node.client(timeout=5).request("GET", f"/api/v3/profiles/{name}?consistency=local")[0] == 200
-
-
-def test_planned(place, cli):
+def test_planned(place, holdfast, _):
     """SYN-07, SYN-10, SYN-11: two commands, one with --force, and the refusals on the way."""
-    first, second = pair(place, "planned")
+    first, second = pair(place)
     expect(written(first, "before"), "the active takes writes")
     status, answer = switch(second, "active")
     expect(status == 409 and own_id(first) in answer["Messages"][0], f"SYN-11: a second active: {status} {answer}")
-    status, answer = switch(first, "passive")
-    expect(status == 200, f"SYN-07: system passive: {status} {answer}")
-    expect(not written(first, "nowhere"), "SYN-10: nobody is active between the two commands")
-    status, answer = switch(second, "active")
-    expect(status == 200 and answer["Epoch"] == 2 and not answer["Forced"], f"SYN-07: system active: {status} {answer}")
+    with Events(first) as events:
+        become(first, "passive")
+        events.wait("yielded", first)
+    expect(not written(first, "nowhere") and not written(second, "nowhere"), "SYN-10: nobody is active between the two commands")
+    answer = become(second, "active")
+    expect(answer["Epoch"] == 2 and not answer["Forced"], f"SYN-07: system active: {answer}")
     expect(has(second, "before") and written(second, "after"), "nothing is lost, and the new active serves")
-    wait_for(lambda: follows(first, second), LIMIT, "the old active to follow")
-    code, out, err = cli.run(first, "system", "active", "--force")
+    expect(metric(second, "holdfast_standby_epoch") == 2, "the metric of the epoch")
+    wait_whole(second, first)
+    code, out, err = Cli(holdfast, place.path / "home").run(first, "system", "active", "--force")
     expect(code == 0 and json.loads(out)["Epoch"] == 3, f"SYN-08: --force has the active step down: {out} {err}")
     expect(has(first, "after"), "nothing is lost by --force either")
-    wait_for(lambda: follows(second, first), LIMIT, "the other one to follow")
+    history = [(one["Epoch"], one["Node"]) for one in wait_role(first, "active")["Before"]]
+    expect(sorted(history) == [(1, own_id(first)), (2, own_id(second))], f"the epochs before: {history}")
 
 
-def test_signals(place, cli):
-    """SYN-12, D-02: USR2 gives the role up, USR1 takes it."""
-    first, second = pair(place, "signals")
-    first.process.send_signal(signal.SIGUSR2)
-    wait_for(lambda: shown(first).get("Role") == "yielded", 20, "the active to yield")
-    second.process.send_signal(signal.SIGUSR1)
-    wait_for(lambda: written(second, "signalled"), 20, "the other one to serve")
+def test_under_load(place, *_):
+    """SYN-07, SYN-08, SYN-12, D-02: by two commands, by --force, and by USR2 and USR1, while clients write."""
+    gaps = switch_under_load(place, len(PLANNED))
+    expect(max(gaps.values()) < LONGEST_GAP, f"nothing was written for {gaps}")
 
 
-def test_loss(place, cli):
-    """SYN-09, SYN-13: nothing is promoted by itself; by a person within seconds, and with what was acknowledged."""
-    first, second = pair(place, "loss")
+def stays_passive(node, seconds):
+    """SYN-09: asked all the time."""
+    until = time.monotonic() + seconds
+    while time.monotonic() < until:
+        expect(wait_for(lambda: shown(node), 20, "an answer")["Role"] == "passive", "SYN-09: a standby promoted itself")
+        expect(not written(node, "nobody"), "SYN-09: a standby took a write")
+        time.sleep(0.1)
+
+
+def test_loss(place, holdfast, library):
+    """SYN-09, SYN-13: nothing is promoted by itself; by a person within seconds, and with what was acknowledged. The clock that
+    is moved is the time of day alone: the soak waits the five minutes."""
+    clock = Clock(library, place.path)
+    first = place.node("first", extra=options())
+    second = place.node("second", extra=options(first))
+    first.wrapper = second.wrapper = clock.wrapper
+    start_pair(first, second)
     expect(written(first, "kept"), "a write of the pair")
     first.kill()
-    time.sleep(5)
-    expect(shown(second)["Role"] == "passive", "SYN-09: a standby promoted itself")
+    stays_passive(second, 1)
+    clock.set(1 / 24)
+    stays_passive(second, 2)
+    expect(second.client().call("GET", "info")["ha_status"] == "Connecting", "info tells that the active is gone")
+    told = findings(Cli(holdfast, place.path / "home"), second)
+    expect("error: does not reach the active node" in told or "error: finds no active node" in told, f"doctor: {told}")
     begun = time.monotonic()
-    status, answer = switch(second, "active")
-    expect(status == 200 and answer["Warnings"], f"SYN-07: after a loss: {status} {answer}")
+    expect(become(second, "active")["Warnings"], "SYN-07: a promotion after a loss warns")
     expect(written(second, "first"), "the promoted node serves")
     expect(time.monotonic() - begun < 60, "SYN-13: it took a minute")
     expect(has(second, "kept"), "an acknowledged write is lost")
     first.start(wait=False)
-    wait_for(lambda: follows(first, second), LIMIT, "SYN-11: the old active to follow")
+    wait_whole(second, first)
 
 
-def test_crashes(place, cli):
-    """SYN-10: a promotion that was cut short goes on with the next start, whatever step was the last one."""
-    first, second = pair(place, "crashes")
-    active, other = first, second
+def crash_after(node, step, number):
+    """The signal begins a change of role; the node is killed once it has logged the step, and started again."""
+    marked = len(node.log_text())
+    node.process.send_signal(number)
+    wait_for(lambda: step in node.log_text()[marked:], 20, step, step=0.001)
+    node.kill()
+    node.start(wait=False)
+
+
+def test_crashes(place, *_):
+    """SYN-10: a node that has yielded stays so after a crash. A promotion that was cut short goes on with the next start,
+    whatever step was the last one."""
+    active, other = pair(place)
+    expect(written(active, "before"), "a write of the pair")
+    crash_after(active, "step=yielded", signal.SIGUSR2)
+    wait_role(active, "yielded")
+    expect(not written(active, "nowhere"), "SYN-10: a node that has yielded serves after a crash")
     for step in STEPS:
-        expect(switch(active, "passive")[0] == 200, f"before {step}: the active yields")
-        marked = len(other.log_text())
-        other.process.send_signal(signal.SIGUSR1)
-        wait_for(lambda: step in other.log_text()[marked:], 20, step, step=0.001)
-        other.kill()
-        other.start(wait=False)
-        wait_for(lambda: written(other, f"after-{step[5:]}"), 40, f"the node to serve after a crash behind {step}")
-        wait_for(lambda: follows(active, other), LIMIT, f"the pair to be whole after {step}")
+        if step != STEPS[0]:
+            become(active, "passive")
+        crash_after(other, step, signal.SIGUSR1)
+        wait_for(lambda: written(other, f"after-{step[5:]}"), LIMIT, f"the node to serve after a crash behind {step}")
         active, other = other, active
+        wait_whole(active, other)
+    expect(has(active, "before"), "a write is lost")
 
 
-def test_absence(place, cli):
+def test_absence(place, *_):
     """SYN-11: a node that was off while three others were promoted comes back as a passive one, though it was active last."""
-    first, second = pair(place, "absence")
-    third = place.node("absence-third", extra=options(first))
-    third.start(wait=False)
-    wait_for(lambda: follows(third, first), LIMIT, "the third node to follow")
+    first, second = pair(place)
+    third = place.node("third", extra=options(first)).start(wait=False)
+    wait_whole(first, third)
     expect(written(first, "early"), "a write of all three")
     first.kill()
-    active, other = second, third
+    active, other = third, second
     for number in range(3):
-        query = "?force=true" if number else ""
-        wait_for(lambda: switch(active, "active", query)[0] == 200, LIMIT, f"promotion {number + 1}")
-        expect(written(active, f"promoted-{number}"), "the promoted node serves")
-        wait_for(lambda: follows(other, active), LIMIT, "the other one to follow")
         active, other = other, active
+        become(active, "active", force=True)
+        expect(written(active, f"promoted-{number}"), "the promoted node serves")
+        wait_whole(active, other)
     first.start(wait=False)
-    wait_for(lambda: follows(first, other), LIMIT, "SYN-11: the first node to follow")
-    expect(all(has(first, name) for name in ("early", "promoted-0", "promoted-2")), "it has everything")
+    wait_whole(active, first)
+    wait_for(lambda: all(has(first, name) for name in ("early", "promoted-0", "promoted-2")), 20, "it to have everything")
 
 
-def test_edit(place, cli):
+def test_edit(place, *_):
     """TRB-06, SYN-14: Passive is looked at on the first start alone, and when somebody changed it while all were stopped."""
-    first, second = pair(place, "edit")
+    first, second = pair(place)
     expect(written(first, "edited"), "a write of the pair")
     for node in (second, first):
         expect(node.terminate() == 0, "a clean end")
     for node, passive in ((first, True), (second, False)):
-        path = node.root / "ha-state.json"
-        state = json.loads(path.read_text())
-        state["Passive"] = passive
-        path.write_text(json.dumps(state))
+        (node.root / "ha-state.json").write_text(json.dumps({**node.state_file(), "Passive": passive}))
     second.start(wait=False)
-    wait_for(lambda: written(second, "promoted"), 40, "TRB-06: the chosen node to serve")
+    wait_for(lambda: written(second, "promoted"), LIMIT, "TRB-06: the chosen node to serve")
     expect(has(second, "edited"), "it has the pair's data")
     first.start(wait=False)
-    wait_for(lambda: follows(first, second), LIMIT, "the other one to follow")
-
-
-def main():
-    with Workplace(sys.argv[1]) as place:
-        cli = Cli(sys.argv[2], place.path / "home")
-        for test in (test_planned, test_signals, test_loss, test_absence, test_crashes, test_edit):
-            test(place, cli)
-            for node in place.nodes:
-                quietly(node.kill)
-            print(test.__name__, flush=True)
+    wait_whole(second, first)
 
 
 if __name__ == "__main__":
-    main()
+    run_apart((test_planned, test_under_load, test_loss, test_absence, test_crashes, test_edit), *sys.argv[1:4],
+              chosen=sys.argv[4:])

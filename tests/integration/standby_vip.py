@@ -5,13 +5,12 @@
 
 Needs root: the two nodes and their client have namespaces of their own. Covers PRE-02, SYN-01, SYN-02, SYN-03, VIP-07 and D-04.
 """
-import signal
 import sys
 import time
 
 from cluster_tools import expect, quietly
 from harness import Client, Workplace, wait_for
-from pair_tools import LIMIT, TOKEN, follows, shown, synced
+from pair_tools import LIMIT, PLANNED, TOKEN, become, has, wait_whole
 from vip_rig import Rig, VipNode, Watch
 
 MOST_GAP = 5  # seconds without the address in a planned switch, on a busy machine
@@ -42,43 +41,22 @@ def set_up(rig, place):
     first.start(wrapper=drop_in(rig, False), wait=False)
     wait_for(lambda: quietly(lambda: serves(rig, first, "first")), LIMIT, "SYN-02: the first node to serve on the address")
     second.start(wrapper=drop_in(rig, True), wait=False)
-    wait_for(lambda: synced(first), LIMIT, "SYN-03: the standby to find the active at the address, and to be in sync")
+    wait_whole(first, second)  # it finds the active at the address
     expect(rig.holders() == [1], "a standby does not take the address")
-    there = second.client().request("GET", "/api/v3/profiles/from%20before?consistency=local")[0]
-    expect(there == 200, f"SYN-05: the data of the first node: {there}")
+    wait_for(lambda: has(second, "from%20before"), 20, "SYN-05: the data of the first node")
     return first, second
-
-
-def ask(node, role, query=""):
-    status, _, data = node.client(timeout=60).request("POST", f"/api/v3/system/{role}{query}")
-    expect(status == 200, f"system {role} on node {node.k}: {status} {data[:300]!r}")
-
-
-def by_commands(active, other):
-    ask(active, "passive")
-    ask(other, "active")
-
-
-def by_force(_, other):
-    ask(other, "active", "?force=true")
-
-
-def by_signals(active, other):
-    active.signal(signal.SIGUSR2)
-    wait_for(lambda: shown(active).get("Role") == "yielded", 20, "the active to yield")
-    other.signal(signal.SIGUSR1)
 
 
 def after_a_kill(active, other):
     active.kill()
-    ask(other, "active")
+    become(other, "active")
 
 
 def main():
     with Rig(2) as rig, Workplace(sys.argv[1]) as place:
         active, other = set_up(rig, place)
         watch = Watch(rig, place.path / "holders")
-        for way in (by_commands, by_force, by_signals, after_a_kill):
+        for way in (*PLANNED, after_a_kill):
             began = time.monotonic()
             way(active, other)
             wait_for(lambda: quietly(lambda: serves(rig, other, way.__name__)), 20, f"VIP-07: the address to move {way.__name__}")
@@ -87,7 +65,7 @@ def main():
             expect(way is after_a_kill or gap < MOST_GAP, f"{way.__name__}: nobody held the address for {gap:.2f} s")
             if way is after_a_kill:
                 active.start(wrapper=drop_in(rig, False), wait=False)
-            wait_for(lambda: follows(active, other) and synced(other), LIMIT, f"the pair to be whole {way.__name__}")
+            wait_whole(other, active)
             active, other = other, active
         watch.stop()
         overlap, moments = watch.overlap()

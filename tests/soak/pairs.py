@@ -1,45 +1,49 @@
 #!/usr/bin/env python3
-"""Long checks of two nodes with synchronous replication: many switches and kills, much data, a long way.
+"""Long checks of two nodes with synchronous replication, and the bounds that need a machine on which nothing else runs.
 
     pairs.py HOLDFASTD HOLDFAST [CHECK…]
 
-Without names all run, about ten minutes; those on hosts of their own need root. The figures are printed.
+Without names all run, about a quarter of an hour. The figures are printed; one above its bound fails the run at its end.
 """
+import concurrent.futures
 import hashlib
 import json
 import os
 import pathlib
 import random
-import re
 import sys
-import threading
 import time
 
 HERE = pathlib.Path(__file__).parent
 sys.path[:0] = [str(HERE.parent / "integration"), str(HERE.parent.parent / "tools" / "bench")]
-from cluster_tools import Cli, expect, quietly  # noqa: E402
+from cluster_tools import Cli, expect  # noqa: E402
 from harness import Workplace, wait_for  # noqa: E402
-from netns import Hosts, sh  # noqa: E402
-from pair_tools import LIMIT, follows, options, pair, shown, synced  # noqa: E402
+from pair_links import LinkedPair  # noqa: E402
+from pair_tools import (LIMIT, become, follows, has, names_on, pair, switch_under_load, wait_equal_logs, wait_whole,  # noqa: E402
+                        write, written)
+from standby_backup import restore_moments  # noqa: E402
+from standby_fork import cut_and_heal  # noqa: E402
+from standby_pair import shows_lag  # noqa: E402
+from standby_roles import stays_passive  # noqa: E402
+from standby_streams import beside_slow  # noqa: E402
+from standby_sync import silence_standby  # noqa: E402
 from table import percentile  # noqa: E402
 
 SWITCHES = 100
+CUTS = 10
 OBJECTS = 100_000
 MOMENTS = 100
 LARGE = 1 << 30
+# The most that a figure of that name may be.
+BOUNDS = {"gap_s": 1.0, "pause_s": 2.2, "two_actives_s": 2.0, "promotion_s": 1.5, "upload_p99_ms": 20, "upload_ratio": 3,
+          "consumers_ratio": 1.2, "distant_ratio": 1.2}
 
 
-def log_files(node):
-    return {path.name: hashlib.sha256(path.read_bytes()).hexdigest()
-            for path in node.wal.iterdir() if path.name.startswith(("base.", "log."))}
-
-
-def write(client, name):
+def timed(client, name):
     """Milliseconds."""
-    began = time.monotonic()
-    status = client.request("POST", "/api/v3/profiles", {"Name": name})[0]
+    status, _, took, _ = write(client, name)
     expect(status == 201, f"the write {name}: {status}")
-    return (time.monotonic() - began) * 1000
+    return took * 1000
 
 
 def fill(node, count, size=100):
@@ -47,137 +51,138 @@ def fill(node, count, size=100):
     def some(first):
         client = node.client(timeout=30)
         for number in range(first, count, 8):
-            client.call("POST", "profiles", {"Name": f"o{number}", "Description": "x" * size})
-    threads = [threading.Thread(target=some, args=(first,)) for first in range(8)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+            client.call("POST", "profiles", {"Name": f"o{number}", "Description": os.urandom(size // 2).hex()})
+    with concurrent.futures.ThreadPoolExecutor(8) as clients:
+        list(clients.map(some, range(8)))
 
 
 def to_and_fro(place, _):
-    """Planned switches under load: nothing is lost, and both logs are equal byte for byte."""
-    active, other = pair(place, "fro")
-    gaps, names = [], []
-    for number in range(SWITCHES):
-        names.append(f"s{number}")
-        write(active.client(timeout=20), names[-1])
-        last = time.monotonic()
-        other.client(timeout=60).call("POST", "system/active?force=true", {})
-        wait_for(lambda: quietly(lambda: write(other.client(timeout=20), f"after{number}")), 20, "the new active to serve", step=0.005)
-        gaps.append(time.monotonic() - last)
-        names.append(f"after{number}")
-        wait_for(lambda: follows(active, other) and synced(other), LIMIT, "the pair to be whole")
-        active, other = other, active
-    there = {one["Name"] for one in active.client(timeout=20).call("GET", "profiles")}
-    expect(set(names) <= there, f"lost: {sorted(set(names) - there)[:5]}")
-    wait_for(lambda: log_files(active) == log_files(other), 20, "both logs to be equal", step=0.5)
-    return {"switches": SWITCHES, "longest_gap_s": max(gaps)}
+    """Planned switches under load, by each way: nothing is lost, and both logs are equal byte for byte."""
+    gaps = switch_under_load(place, SWITCHES)
+    return {"switches": SWITCHES, **gaps, "gap_s": max(gaps.values())}
+
+
+def silent(place, binary):
+    """The one pause that a standby costs which is stopped, cut off or killed."""
+    pauses = silence_standby(place, Cli(binary, place.path / "home"))
+    return {**pauses, "pause_s": max(pauses.values())}
+
+
+def cuts(place, _):
+    """From the end of a cut until the older of two actives is off; the cuts end at different moments of its asking."""
+    taken = []
+    for number in range(CUTS):
+        with Workplace(place.daemon) as own:
+            linked = LinkedPair(own)
+            taken.append(cut_and_heal(linked, *linked.start(), pause=number / CUTS))
+            wait_equal_logs(linked.first, linked.second)
+    return {"cuts": CUTS, "two_actives_s": max(taken)}
+
+
+def nobody_active(place, _):
+    """Five minutes without an active: the standby stays one, and can be promoted then."""
+    active, standby = pair(place)
+    active.kill()
+    stays_passive(standby, 300)
+    become(standby, "active")
+    expect(written(standby, "first"), "the promoted node serves")
+    return {}
 
 
 def many_objects(place, _):
     """From the command to the first write of a promoted node that has 100,000 objects."""
-    active, other = pair(place, "many")
+    active, other = pair(place)
     fill(active, OBJECTS)
-    wait_for(lambda: synced(active), LIMIT, "the pair to be whole")
+    wait_whole(active, other)
     active.kill()
     began = time.monotonic()
-    other.client(timeout=60).call("POST", "system/active", {})
-    wait_for(lambda: quietly(lambda: write(other.client(timeout=20), "first")), 60, "the first write", step=0.005)
+    become(other, "active")
+    wait_for(lambda: written(other, "first"), LIMIT, "the first write", step=0.005)
     taken = time.monotonic() - began
-    expect(len(other.client(timeout=60).call("GET", "profiles?slim=Params,Meta")) >= OBJECTS, "all objects are there")
+    expect(len(names_on(other)) > OBJECTS, "all objects are there")
     return {"objects": OBJECTS, "promotion_s": taken}
 
 
-def large_file(place, _):
-    """A file of 1 GiB comes while others write; it is there after a promotion."""
-    active, other = pair(place, "large")
-    kept = active.client(timeout=20)
-    quiet = [write(kept, f"q{number}") for number in range(500)]
-    beside, done = [], threading.Event()
-
-    def go_on():
-        while not done.is_set():
-            beside.append(write(kept, f"b{len(beside)}"))
-    writer = threading.Thread(target=go_on)
-    writer.start()
+def upload(node):
+    """Returns the digest of what was sent."""
     digest, block = hashlib.sha256(), os.urandom(1 << 20)
 
     def body():
         for _ in range(LARGE >> 20):
             digest.update(block)
             yield block
-    status, _, data = active.client(timeout=600).request("POST", "/api/v3/files/large.img", body(), {"Content-Length": str(LARGE)})
-    expect(status == 201, f"the upload: {status} {data[:300]!r}")
-    done.set()
-    writer.join()
+    node.client(timeout=600).call("POST", "files/large.img", body(), {"Content-Length": str(LARGE)})
+    return digest.hexdigest()
+
+
+def large_file(place, _):
+    """PRE-05: a file of 1 GiB comes while others write; it is there after a promotion."""
+    active, other = pair(place)
+    client, beside = active.client(timeout=20), []
+    quiet = percentile([timed(client, f"q{number}") for number in range(2000)], 0.99)
+    with concurrent.futures.ThreadPoolExecutor(1) as sender:
+        sent = sender.submit(upload, active)
+        while not sent.done():
+            beside.append(timed(client, f"b{len(beside)}"))
     active.kill()
-    other.client(timeout=60).call("POST", "system/active", {})
-    wait_for(other.ready, 30, "the promoted node to serve")
-    found = hashlib.sha256((other.root / "tftpboot" / "files" / "large.img").read_bytes()).hexdigest()
-    expect(found == digest.hexdigest(), "the promoted node has the file as it was sent")
-    return {"p99_quiet_ms": percentile(quiet, 0.99), "p99_ms": percentile(beside, 0.99)}
+    become(other, "active")
+    with open(other.root / "tftpboot" / "files" / "large.img", "rb") as file:
+        expect(hashlib.file_digest(file, "sha256").hexdigest() == sent.result(), "the promoted node has the file as it was sent")
+    slowest = percentile(beside, 0.99)
+    return {"quiet_p99_ms": quiet, "upload_p99_ms": slowest, "upload_ratio": slowest / quiet}
+
+
+def slow_consumers(place, _):
+    """PRE-03: what 50 consumers that read nothing cost those who write."""
+    alone, beside = beside_slow(place.node().start(), rounds=7, writes=2000)
+    return {"alone_p99_ms": alone * 1000, "p99_ms": beside * 1000, "consumers_ratio": beside / alone}
 
 
 def moments(place, binary):
-    """`backup verify` compares every state hash of the log; then `restore` finds random entries, each with what was there."""
-    node = place.node("moments").start()
-    cli, folder, chance = Cli(binary, place.path / "home"), place.path / "backup", random.Random(27)
-    fill(node, 3000, 2000)
-    code, out, error = cli.run(node, "backup", "run", str(folder), "--once")
-    expect(code == 0, f"backup run: {out} {error}")
-    code, out, error = cli.run(node, "backup", "verify", str(folder))
-    expect(code == 0, f"backup verify: {out} {error}")
-    first, last = map(int, re.search(r"from index (\d+) to (\d+)", out).groups())
-    counts = {}
-    for index in chance.sample(range(first, last + 1), min(MOMENTS, last - first)):
-        code, out, error = cli.run(node, "restore", str(folder), "--to", str(index), "--base-root",
-                                   str(place.path / "none"), "--dry-run")
-        found = re.search(r"index (\d+), .*: (\d+) objects", out)
-        expect(code == 0 and found and int(found[1]) == index, f"restore to {index}: {code} {out} {error}")
-        counts[index] = int(found[2])
-    ordered = [counts[index] for index in sorted(counts)]
-    expect(ordered == sorted(ordered), "each later moment has as many objects or more")
-    return {"moments": len(counts), "from": first, "to": last}
+    """B-11: restores to random indexes and times, flipped bits, and the state hashes that the live log has recorded."""
+    seed = random.randrange(1 << 32)
+    print(f"moments: seed {seed}", flush=True)
+    backup = restore_moments(place, binary, random.Random(seed), changes=3000, restores=MOMENTS, bits=1000)
+    hashes = backup.verify()
+    expect(hashes, "the backup has no state hash to compare")
+    return {"restores": 2 * MOMENTS, "state_hashes": hashes}
 
 
 def distant(place, _):
-    """A copy behind 10 Mbit/s holds up nobody, and catches up."""
-    with Hosts(2) as hosts:
-        near = place.node("near", address="10.213.77.1", api_port=8092, consensus_port=8093, extra=options())
-        hosts.house(near, 1)
-        near.start(wait=False)
-        wait_for(near.ready, 20, "the active")
-        kept = near.client(timeout=20)
-        alone = [write(kept, f"a{number}") for number in range(500)]
-        far = place.node("far", address="10.213.77.2", api_port=8092, consensus_port=8093,
-                         extra=options(near, ["--ha-observer"]))
-        hosts.house(far, 2)
-        for name in hosts.names:
-            sh("ip", "netns", "exec", name, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "10mbit",
-               "burst", "32kb", "latency", "100ms")
+    """SYN-15: a copy 100 ms away, behind 10 Mbit/s, holds up nobody, shows its lag, and catches up."""
+    linked = LinkedPair(place, second_extra=["--ha-observer"], delay=0.05, rate=10_000_000 // 8)
+    near, far = linked.first.start(), linked.second
+    client, alone, beside = near.client(timeout=20), [], []
+    for turn in range(5):
+        alone += [timed(client, f"a{turn}-{number}") for number in range(500)]
         far.start(wait=False)
-        wait_for(lambda: shown(far).get("State") == "In-Sync", LIMIT, "the distant copy")
-        beside = [write(kept, f"b{number}") for number in range(500)]
-        fill(near, 2000, 5000)
-        wait_for(lambda: shown(far).get("State") == "In-Sync" and
-                 far.client(timeout=20).request("GET", "/api/v3/profiles/o1999?consistency=local")[0] == 200, LIMIT, "it to catch up")
-        return {"p50_alone_ms": percentile(alone, 0.5), "p50_ms": percentile(beside, 0.5)}
+        wait_for(lambda: follows(far, near), LIMIT, "the distant copy", step=0.1)
+        beside += [timed(client, f"b{turn}-{number}") for number in range(500)]
+        far.kill()
+    far.start(wait=False)
+    wait_for(lambda: follows(far, near), LIMIT, "the distant copy", step=0.1)
+    fill(near, 2000, 5000)
+    timed(client, "last")
+    expect(shows_lag(near, far), "the lag is shown")
+    began = time.monotonic()
+    wait_for(lambda: has(far, "last") and not shows_lag(near, far), LIMIT, "it to catch up", step=0.1)
+    alone, beside = percentile(alone, 0.5), percentile(beside, 0.5)
+    return {"alone_p50_ms": alone, "p50_ms": beside, "distant_ratio": beside / alone, "catch_up_s": time.monotonic() - began}
 
 
-CHECKS = (to_and_fro, many_objects, large_file, moments, distant)
+CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, moments, distant, nobody_active)
 
 
 def main(daemon, binary, *names):
+    missed = []
     for check in CHECKS:
         if names and check.__name__ not in names:
-            continue
-        if check is distant and os.geteuid() != 0:
-            print("distant: skipped, needs root")
             continue
         with Workplace(daemon) as place:
             figures = check(place, binary)
         print(json.dumps({"check": check.__name__, **{key: round(value, 3) for key, value in figures.items()}}), flush=True)
+        missed += [f"{key} is {value:.3f}, not {BOUNDS[key]}" for key, value in figures.items() if value > BOUNDS.get(key, value)]
+    expect(not missed, "; ".join(missed))
 
 
 if __name__ == "__main__":
