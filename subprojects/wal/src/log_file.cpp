@@ -6,7 +6,8 @@ namespace holdfast::wal {
 namespace {
 
 constexpr std::uint64_t mark_stride_bytes = 32U << 10;
-constexpr std::size_t zero_block_bytes = 1U << 20;
+/// Linux caches a write in folios as large as it is, and each later sync walks all blocks of the folio that it touches.
+constexpr std::size_t zero_block_bytes = 64U << 10;
 constexpr std::uint64_t largest_block_bytes = 64U << 10; ///< of any file system
 
 } // namespace

@@ -48,6 +48,20 @@ TEST_CASE("WAL-09 chain value at an index is equal on two logs with equal entrie
   CHECK(a.instance->chain_at({201}).failure().kind == error_kind::not_found);
 }
 
+TEST_CASE(
+    "the last chain value is that of the last entry: in an empty log, at a cut, and after a truncation") {
+  fake_file_system fs;
+  auto made = open_log(fs);
+  auto& l = *made.instance;
+  CHECK(l.last_chain() == *l.chain_at({0}));
+  for (std::uint64_t i = 1; i <= 6; ++i) {
+    fill(l, i, i, 1, 3);
+    CHECK(l.last_chain() == *l.chain_at({i}));
+  }
+  REQUIRE(l.truncate_from({5}));
+  CHECK(l.last_chain() == *l.chain_at({4}));
+}
+
 TEST_CASE("WAL-07 terms are known for every entry and for the one before the first") {
   fake_file_system fs;
   auto made = open_log(fs);

@@ -201,6 +201,8 @@ public:
   /// Chain value at an entry, the digest to compare between nodes (WAL-09); reads at most a few KiB. Same
   /// range.
   result<chain_value> chain_at(log_index index);
+  /// Chain value at last_index(), as it was computed when the entry was written; reads nothing.
+  chain_value last_chain() const noexcept;
 
   // ---- Entries ----
 
