@@ -248,7 +248,9 @@ awaitable<std::uint64_t> transfer::handled(std::uint64_t applied) {
     co_return 0;
   const auto index = table_.handled(std::min(applied, seen_.get()));
   // Of a node that follows only what is synced counts: on that word small bodies leave the log of the active one.
-  co_return facts_.source ? std::min(index, facts_.status.own.settled) : index;
+  const auto settled = facts_.status.own.settled;
+  const bool young = facts_.source && facts_.view->last_change(msg::bodies_prefix).value > settled;
+  co_return young ? std::min(index, settled) : index;
 }
 
 awaitable<msg::files_status_ptr> transfer::status() {

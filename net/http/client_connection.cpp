@@ -30,6 +30,13 @@ client_error kind_of(const error_code& ec) {
   return client_error::connect;
 }
 
+/// The kernel holds more than the frame of a chunk could be: a further read gives bytes of the body soon.
+bool more_waits(tls_stream& from) {
+  constexpr std::size_t more_than_a_frame = 1024;
+  error_code ignored;
+  return from.next_layer().available(ignored) > more_than_a_frame;
+}
+
 } // namespace
 
 client_connection::client_connection(asio::any_io_executor executor, tls_context_ptr context,
@@ -276,25 +283,25 @@ asio::awaitable<client_failure> client_connection::read_head(bool head_only, cli
   co_return client_failure{};
 }
 
+/// Takes what has come together: a TLS record has 16 KiB, and its reader may hand each piece to another thread.
 asio::awaitable<std::optional<std::size_t>> client_connection::read_some(std::span<std::byte> into) {
   if (!parser_ || failure_)
     co_return std::nullopt;
   auto& body = parser_->get().body();
+  std::size_t have = 0;
   while (!parser_->is_done()) {
-    body.data = into.data();
-    body.size = into.size();
+    body.data = into.data() + have;
+    body.size = into.size() - have;
     body.more = true;
     error_code ec = http::error::need_more;
     if (in_.size() > 0)
       in_.consume(parser_->put(in_.data(), ec));
-    const auto n = into.size() - body.size;
+    have = into.size() - body.size;
     if (ec && ec != http::error::need_more && ec != http::error::need_buffer) {
       static_cast<void>(fail(client_error::protocol, "malformed answer: " + ec.message()));
       co_return std::nullopt;
     }
-    if (n > 0)
-      co_return n;
-    if (parser_->is_done())
+    if (parser_->is_done() || (have > 0 && (body.size == 0 || !more_waits(*stream_))))
       break;
     ec = co_await fill();
     if (!ec)
@@ -306,10 +313,10 @@ asio::awaitable<std::optional<std::size_t>> client_connection::read_some(std::sp
     if (ec != asio::error::eof || end) {
       static_cast<void>(
           fail(client_error::closed, "the connection was closed within an answer: " + ec.message()));
-      co_return std::nullopt;
+      co_return have > 0 ? std::optional(have) : std::nullopt; // the next call tells of it
     }
   }
-  co_return 0;
+  co_return have;
 }
 
 bool client_connection::reusable() const {

@@ -8,6 +8,7 @@ An archive becomes the same files on every member, and one with a name that lead
 import hashlib
 import io
 import os
+import signal
 import sys
 import tarfile
 
@@ -132,7 +133,10 @@ def archives(cluster):
     members = {"boot/kernel": os.urandom(3 << 20), "boot/\u00e9": b"small", "boot/empty": b"", "latest": "boot/kernel",
                "A": b"capital", "a": b"not capital"}
     members.update({f"many/{number}": b"%d" % number for number in range(300)})
+    late = next(node for node in cluster.nodes[:2] if node is not cluster.active())  # it has the names before their content
+    late.process.send_signal(signal.SIGSTOP)
     status, data = upload(cluster.nodes[2], "files/os/image.tgz?explode=true", archive_of(members))
+    late.process.send_signal(signal.SIGCONT)
     if status == 501:
         print("archives are not unpacked by this build: " + data[:200].decode(errors="replace"))
         return
@@ -143,6 +147,8 @@ def archives(cluster):
         top = node.root / "tftpboot/files/os"
         return all((top / name).is_file() and (top / name).read_bytes() == content for name, content in wanted.items())
     wait_for(lambda: all(equal(node) for node in cluster.nodes), 60, "the unpacked files on all disks", step=0.2)
+    status, data = upload(cluster.nodes[0], "files/two.tar?explode=true", archive_of({"\u00e9": b"one", "e\u0301": b"two"}, "w"))
+    assert status == 422 and b"accents" in data, (status, data[:300])
     for bad in ("../outside", "/etc/outside", "a/../../outside", ".holdfast/outside", "n" * 256, "/".join(["n" * 200] * 5),
                 "good/outside"):
         status, data = upload(cluster.nodes[0], "files/bad.tar?explode=true", archive_of({"good": b"x", bad: b"x"}, "w"))

@@ -142,9 +142,22 @@ def shared(cluster, thorough):
         wait_for(lambda: own_row(guest)[1]["SharesTreeWith"], 200, "the guest to see that the tree is shared", step=1)
     keep(cluster.active(), "after", content[::-1])
     wait_for(lambda: own_row(guest)[0]["Missing"] == 0, 30, "the guest to hold everything", step=0.2)
-    assert read(guest, "after") == content[::-1]
+    assert read(guest, "after") == content[::-1] and pulled(guest) == 0
     in_tree(active, "before", content)
     in_tree(active, "after", content[::-1])
+    return active, guest
+
+
+def shared_by_all(cluster, host, guest):
+    """PRE-18: nobody copies, so no copy sets the pace of a long upload."""
+    third = next(node for node in cluster.nodes if node not in (host, guest))
+    third.terminate()
+    third.extra += ["--file-root", str(host.root / "tftpboot")]
+    third.start(wait=False)
+    wait_for(lambda: node_serves(third), 30, "the third one to serve")
+    content = os.urandom(20 << 20)
+    keep(host, "for-all", content)
+    assert read(third, "for-all") == content and pulled(guest) == pulled(third) == 0
 
 
 def main():
@@ -160,7 +173,7 @@ def main():
         node.terminate()
         cluster = Cluster(place, 3)
         cluster.form()
-        shared(cluster, "thorough" in sys.argv[2:])
+        shared_by_all(cluster, *shared(cluster, "thorough" in sys.argv[2:]))
 
 
 if __name__ == "__main__":

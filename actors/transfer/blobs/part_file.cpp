@@ -2,6 +2,7 @@
 #include "actors/transfer/blobs/part_files.hpp"
 
 #include <algorithm>
+#include <cerrno>
 
 namespace holdfast::transfer {
 
@@ -147,7 +148,8 @@ wal::status part_files::begin(part_file& part, const part_facts& facts) {
   auto& disk = blobs_->disk();
   // Members can share this directory, and two that write one file would damage it.
   if (!part.made && disk.look(part_path(part.facts.id)))
-    return wal::invalid("another member receives this upload into the same directory");
+    return wal::error{wal::error_kind::invalid, EEXIST,
+                      "another member receives this into the same directory"};
   const bool is_new = length == 0;
   auto file =
       disk.open(part_path(part.facts.id), is_new ? wal::open_mode::create : wal::open_mode::read_write);

@@ -85,6 +85,8 @@ struct echo {
 };
 /// 11: how much of an upload the sender has copied; sets the pace at which the client is read.
 struct progress {
+  /// As `bytes`: this member has the directory of the one that receives, and so all that arrives.
+  static constexpr std::uint64_t shared = std::uint64_t{1} << 60;
   std::string upload;
   std::uint64_t bytes = 0;
   bool operator==(const progress&) const = default;

@@ -6,6 +6,7 @@
 #include "net/peer/peer_link.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <span>
 #include <utility>
 
@@ -67,7 +68,15 @@ awaitable<pull_end> puller::run(copy_ptr one) {
 }
 
 awaitable<pull_end> puller::fetch(copy_ptr one) {
+  const bool there = co_await is_there(one);
+  if (there)
+    co_return keep(*one, one->what->id);
   auto why = co_await open_part(one);
+  if (one->shared && !one->what) { // its end is asked for by digest, and found
+    offers_.erase(one->part);
+    links_.send(frames::progress{one->part, frames::progress::shared}, one->receiver);
+    co_return pull_end::stuck;
+  }
   if (!why.empty()) {
     facts_.status.trouble = std::move(why);
     co_return pull_end::stuck;
@@ -89,12 +98,23 @@ awaitable<pull_end> puller::fetch(copy_ptr one) {
   co_return co_await finish(one);
 }
 
+/// Another member may have put it there: the directory can be shared (PRE-18).
+awaitable<bool> puller::is_there(copy_ptr one) {
+  if (!one->what)
+    co_return false;
+  auto look = [blobs = &blobs_, ids = std::vector<msg::blob_id>{one->what->id}] {
+    return !blobs->hold(ids).empty();
+  };
+  co_return co_await worker_.run(work_lane::urgent, std::move(look));
+}
+
 /// Goes on with what an earlier copy left. Answers with why not.
 awaitable<std::string> puller::open_part(copy_ptr one) {
   auto open = [blobs = &blobs_, id = one->part, wish = one->wish] {
     return blobs->receive(part_facts{id, wish, msg::wall_ms()});
   };
   auto got = co_await worker_.run(work_lane::bulk, std::move(open));
+  one->shared = !got && got.failure().system_error == EEXIST;
   if (!got)
     co_return "no content can be taken in: " + got.failure().what;
   one->writer = std::move(*got);
@@ -163,8 +183,9 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
 awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
   const bool grows = !one->what;
   const bool has_link = !facts_.source || facts_.source->node != one->from; // the pace is measured over links
+  const auto buffer = std::make_shared<std::string>(pulled_piece, '\0');    // the worker may outlive this
+  auto& piece = *buffer;
   for (bool end = false; !end;) {
-    std::string piece(pulled_piece, '\0');
     std::size_t have = 0;
     while (have < piece.size() && !end) {
       const auto room = std::as_writable_bytes(std::span(piece)).subspan(have);
@@ -182,11 +203,10 @@ awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
       if (grows)
         break; // its client waits until the members have what came
     }
-    piece.resize(have);
     if (have == 0)
       continue;
     co_await take_turn(have);
-    auto write = [writer = one->writer, piece = std::move(piece)] { return writer->write(piece); };
+    auto write = [writer = one->writer, buffer, have] { return writer->write({buffer->data(), have}); };
     const auto written = co_await worker_.run(work_lane::bulk, std::move(write));
     if (!written) {
       facts_.status.trouble = "content cannot be written: " + written.failure().what;
@@ -227,12 +247,17 @@ awaitable<pull_end> puller::finish(copy_ptr one) {
     facts_.status.trouble = "content cannot be kept: " + made.failure().what;
     co_return pull_end::stuck;
   }
+  co_return keep(*one, made->id);
+}
+
+/// The content is whole and synced here.
+pull_end puller::keep(copy& one, const msg::blob_id& id) {
   facts_.status.trouble.clear();
-  one->to->is_whole = true;
-  one->to->news.set(true);
-  note(made->id, true);
-  links_.send(frames::held{{made->id}});
-  co_return pull_end::whole;
+  one.to->is_whole = true;
+  one.to->news.set(true);
+  note(id, true);
+  links_.send(frames::held{{id}});
+  return pull_end::whole;
 }
 
 /// Closes what is left of a copy that did not end, and syncs it for the next one.

@@ -69,6 +69,7 @@ private:
     std::shared_ptr<part_writer> writer;
     std::uint64_t told = 0; ///< to the member that receives the upload
     instant told_at;
+    bool shared = false;   ///< another member writes it into the same directory
     bool unwanted = false; ///< its last name is gone: nothing is kept
     runtime::watched_value<bool> over;
   };
@@ -122,7 +123,9 @@ private:
   void renew_client();
   boost::asio::awaitable<pull_end> run(copy_ptr one);
   boost::asio::awaitable<pull_end> fetch(copy_ptr one);
+  boost::asio::awaitable<bool> is_there(copy_ptr one);
   boost::asio::awaitable<std::string> open_part(copy_ptr one);
+  pull_end keep(copy& one, const msg::blob_id& id);
   [[nodiscard]] std::optional<msg::content_holder> find_holder(const std::string& member) const;
   boost::asio::awaitable<std::unique_ptr<net::client_stream>> ask(question what);
   boost::asio::awaitable<bool> take_bytes(copy_ptr one, net::client_stream& from);

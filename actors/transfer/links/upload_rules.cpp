@@ -1,5 +1,6 @@
 #include "actors/transfer/links/upload_rules.hpp"
 
+#include "actors/transfer/links/files_frame.hpp"
 #ifdef HOLDFAST_UNSAFE_FAULTS
 #include "messages/unsafe_fault.hpp"
 #endif
@@ -112,7 +113,9 @@ std::uint64_t upload_window::majority_has(const msg::files_setup& setup) const {
 
 std::vector<std::string> upload_window::furthest_first(instant now) const {
   auto sorted = copies_;
-  std::erase_if(sorted, [&](const copy& one) { return one.bytes == 0 || now - one.since > 4 * window_step; });
+  std::erase_if(sorted, [&](const copy& one) {
+    return one.bytes == 0 || one.bytes == frames::progress::shared || now - one.since > 4 * window_step;
+  });
   std::ranges::stable_sort(sorted, std::greater(), &copy::bytes);
   std::vector<std::string> out;
   std::ranges::transform(sorted, std::back_inserter(out), &copy::member);

@@ -190,9 +190,11 @@ awaitable<void> tree_keeper::copy_plugins(msg::view_ptr view) {
 awaitable<bool> tree_keeper::look() {
   const auto now = std::chrono::steady_clock::now();
   const auto setup = facts_.setup;
-  if (now >= touch_again_ && !setup->self.empty()) {
+  if ((now >= touch_again_ || setup->self != marked_as_) && !setup->self.empty()) {
     touch_again_ = now + owner_mark_interval;
-    auto touch = [&disk = disk_, self = setup->self] {
+    auto touch = [&disk = disk_, self = setup->self, former = std::exchange(marked_as_, setup->self)] {
+      if (!former.empty() && former != self)
+        remove_mark(disk, former);
       return touch_mark(disk, self, msg::wall_ms() * 1'000'000);
     };
     const auto marks = co_await worker_.run(work_lane::urgent, std::move(touch));

@@ -58,6 +58,7 @@ private:
   std::chrono::steady_clock::time_point counted_anew_;
   std::chrono::steady_clock::time_point aside_again_; ///< when to look at what was set aside
   owner_book owners_;
+  std::string marked_as_; ///< raft id; an enrolment changes it
   std::chrono::steady_clock::time_point touch_again_;
   tree_adopter adopter_;
 };

@@ -40,6 +40,10 @@ wal::result<owner_marks> touch_mark(file_disk& disk, const std::string& self, st
   return out;
 }
 
+void remove_mark(file_disk& disk, const std::string& former) {
+  (void)disk.unlink(owners_directory + '/' + former); // the backup of an enrolment may have taken it
+}
+
 std::vector<std::string> owner_book::at_work(const owner_marks& now) {
   std::vector<std::string> out;
   for (const auto& [member, time] : now) {

@@ -21,6 +21,9 @@ using owner_marks = std::map<std::string, std::int64_t>;
 [[nodiscard]] wal::result<owner_marks> touch_mark(file_disk& disk, const std::string& self,
                                                   std::int64_t now_ns);
 
+/// Takes away a mark that this member made under an earlier id: it would look like another member's. Blocking.
+void remove_mark(file_disk& disk, const std::string& former);
+
 /// Pure. One look a minute.
 class owner_book {
 public:

@@ -8,9 +8,11 @@
 #include <archive_entry.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <clocale>
 #include <memory>
+#include <set>
 #include <vector>
 
 namespace holdfast::transfer {
@@ -96,6 +98,16 @@ bool give_data(::archive* reader, entry_writer& to, std::vector<char>& buffer, s
   }
 }
 
+/// The library composes letters with their accents (NFC), so two names of an archive can become one. The later file would
+/// replace the other in silence.
+bool is_name_taken(::archive_entry* entry, std::set<std::string>& beyond_ascii) {
+  const char* name = archive_entry_pathname(entry);
+  const std::string_view path = name == nullptr ? "" : name;
+  const bool ascii =
+      std::ranges::all_of(path, [](char one) { return static_cast<unsigned char>(one) < 0x80; });
+  return !ascii && archive_entry_filetype(entry) != AE_IFDIR && !beyond_ascii.emplace(path).second;
+}
+
 /// One entry with its data. False: nothing more can be given out.
 bool give_entry(::archive* reader, ::archive_entry* entry, entry_writer& to, std::vector<char>& buffer,
                 std::string& failed) {
@@ -154,6 +166,7 @@ int read_archive(int from, int to, const std::function<void()>& shut) {
   archive_read_set_callback_data(reader, &in);
   shut();
   std::string failed;
+  std::set<std::string> beyond_ascii;
   int status = archive_read_open1(reader);
   while (status >= ARCHIVE_WARN) { // below it nothing more can be read
     ::archive_entry* entry = nullptr;
@@ -161,6 +174,10 @@ int read_archive(int from, int to, const std::function<void()>& shut) {
     if (status == ARCHIVE_EOF)
       return out.entry(entry_kind::end) ? 0 : 1;
     const bool there = status == ARCHIVE_OK || status == ARCHIVE_WARN;
+    if (there && is_name_taken(entry, beyond_ascii)) {
+      failed = "two of its files have one name, or names that differ in the form of their accents alone";
+      break;
+    }
     if (there && !give_entry(reader, entry, out, buffer, failed))
       break;
   }

@@ -149,7 +149,7 @@ awaitable<void> unpacker::note_held(const std::vector<msg::unpacked_file>& files
   for (const auto& file : files) {
     if (file.path.ends_with('/'))
       continue;
-    table_.note_held(file.content.id);
+    note(file.content.id, true); // on a slow member the names are there first, and wait to be drawn
     if (++noted % at_once == 0)
       co_await boost::asio::post(config_.executor, boost::asio::use_awaitable);
   }

@@ -330,6 +330,20 @@ TEST_CASE("a member is at work on a shared tree as long as its mark moves") {
   CHECK(book.at_work({{"b", 3}}).size() == 1);
 }
 
+TEST_CASE(
+    "PRE-18 a member that gets another id by its enrolment does not share the tree with its former self") {
+  tree_world world;
+  static_cast<void>(world.loop.run(world.keeper.look()));
+  REQUIRE(world.exists(".holdfast/owners/a"));
+  auto enrolled = std::make_shared<msg::files_setup>(*world.facts.setup);
+  enrolled->self = "b";
+  world.facts.setup = enrolled;
+  static_cast<void>(world.loop.run(world.keeper.look()));
+  CHECK(world.exists(".holdfast/owners/b"));
+  CHECK_FALSE(world.exists(".holdfast/owners/a"));
+  CHECK(world.facts.status.shares_tree_with.empty());
+}
+
 TEST_CASE("members see one another's marks in the tree") {
   tree_world world;
   REQUIRE(touch_mark(*world.disk, "a", 1'000));
