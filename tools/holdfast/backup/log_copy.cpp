@@ -316,7 +316,7 @@ bool log_copy::take_entries(const msg::stream::entries& entries) {
   for (const auto& entry : entries.what)
     note(entry);
   run().last = last();
-  if (clock::now() - saved_ >= save_pause)
+  if (live_ || clock::now() - saved_ >= save_pause) // in real time any entry may be the server's last
     save();
   return run_is_long() ? end({}) : true;
 }

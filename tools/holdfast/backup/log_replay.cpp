@@ -46,6 +46,7 @@ public:
     out_.state = store_.snapshot();
     out_.index = store_.applied_index();
     out_.time_ms = to_ms(store_.state().time);
+    out_.at_time = reached_;
     return std::move(out_);
   }
 
@@ -206,9 +207,21 @@ replayed_log replay_to(const std::string& folder, const backup_record& record, c
       continue;
     auto here = to; // what follows `last` may be of another line of the log
     here.index = std::min(to.index.value_or(run->last), run->last);
-    auto log = replay_run(run_path(folder, run->number), here);
+    const auto path = run_path(folder, run->number);
+    replay_watch watch;
+    watch.hash = [&path](std::uint64_t index, bool equal) {
+      if (!equal)
+        throw failure{
+            fmt::format("{}: the state at index {} is not the one that the server had", path, index)};
+    };
+    auto log = replay_run(path, here, watch);
     if (!log.error.empty())
       throw failure{log.error};
+    if (!log.at_time && log.index < *here.index)
+      throw failure{
+          fmt::format("{} ends at index {}, and must reach {}: the folder is not whole. Restore to an "
+                      "earlier moment, or from another copy",
+                      path, log.index, *here.index)};
     if (!begins_in_time(log, to))
       continue;
     const bool ends_early = to.index ? run->last < *to.index : to.time_ms && run->last_time_ms < *to.time_ms;

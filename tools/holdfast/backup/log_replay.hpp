@@ -19,6 +19,7 @@ struct replayed_log {
   std::uint64_t index = 0; ///< where `state` stands
   std::uint64_t term = 0;  ///< of that entry
   std::uint64_t time_ms = 0;
+  bool at_time = false; ///< the next entry is later than the target's time
 };
 
 /// What a caller wants to hear while a log is replayed. Any may be null.
