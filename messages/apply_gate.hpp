@@ -41,10 +41,19 @@ enum class write_bar : std::uint8_t {
   case write_bar::fenced:
     return "another node was promoted";
   case write_bar::alone:
-    return "no standby is in sync, and --ha-sync strict forbids writes that one disk alone has";
+    return "no standby is in sync, and --ha-sync strict forbids writes that one disk alone has; if the "
+           "standby "
+           "is gone for good, start this node with --ha-sync bounded until another one is in sync";
   }
   return "";
 }
+
+/// Where content is that is about to get a name.
+enum class content_copies : std::uint8_t {
+  enough,  ///< every standby in sync holds it, and there is one; or this node is in no pair
+  alone,   ///< no standby holds it: the answer says so
+  refused, ///< it gets no name: `--ha-sync strict`, or the room does not answer
+};
 
 class apply_gate {
 public:

@@ -31,6 +31,7 @@ using recovered_atom = caf::atom_constant<caf::atom("recovered")>;
 using persist_atom = caf::atom_constant<caf::atom("persist")>;
 using judged_atom = caf::atom_constant<caf::atom("judged")>;
 using gate_atom = caf::atom_constant<caf::atom("gate")>;
+using clean_atom = caf::atom_constant<caf::atom("clean")>;
 using commit_atom = caf::atom_constant<caf::atom("commit")>;
 using persisted_atom = caf::atom_constant<caf::atom("persisted")>;
 using full_atom = caf::atom_constant<caf::atom("full")>;
@@ -206,6 +207,9 @@ using replay_group_actor = replay_actor::extend<
     /// wrong.
     caf::reacts_to<judged_atom, std::uint64_t, bool>,
     /// Moves the log to that format (version_gate). Answered as a write is.
-    caf::replies_to<gate_atom, std::uint32_t>::with<write_result>>;
+    caf::replies_to<gate_atom, std::uint32_t>::with<write_result>,
+    /// True when no file of the log has secrets in the clear that are sealed by now. Otherwise the active cuts them off at
+    /// once: somebody wants a copy.
+    caf::replies_to<clean_atom>::with<bool>>;
 
 } // namespace holdfast::msg

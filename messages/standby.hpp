@@ -141,7 +141,9 @@ struct sink_orders {
   std::string ha_id;
   stream_purpose purpose = stream_purpose::standby;
   epoch seen;
+  epoch own;            ///< of this node's last whole copy; number 0: it never had one
   fence_record history; ///< of this node's own log
+  bool promotable = false; ///< its role on the disk is that of a passive with a whole copy
 };
 using sink_orders_ptr = std::shared_ptr<const sink_orders>;
 
@@ -233,11 +235,12 @@ using standby_actor = caf::typed_actor<
     /// From the API. A change of role may take 40 s.
     caf::replies_to<call_atom, standby_call_ptr>::with<cluster_answer_ptr>,
     caf::reacts_to<stream_atom, stream_offer_ptr>, caf::replies_to<status_atom>::with<standby_status_ptr>,
-    /// Has every standby that is in sync hold this content, before a name is committed for it. False: one of them does not
-    /// and still counts.
-    caf::replies_to<spread_atom, blob>::with<bool>,
-    /// From the log's writer: everything up to this index is on the disk here.
-    caf::reacts_to<synced_atom, std::uint64_t>,
+    /// Has every standby that is in sync hold this content, before a name is committed for it. One that does not is
+    /// in sync no more.
+    caf::replies_to<spread_atom, blob>::with<content_copies>,
+    /// From the log's writer: everything up to this index is on the disk here. The piece holds what this sync added, and
+    /// ends at that index; null: it is to be had by reading alone.
+    caf::reacts_to<synced_atom, std::uint64_t, log_piece_ptr>,
     /// From the sink.
     caf::reacts_to<sink_atom, sink_news_ptr>>;
 
@@ -262,8 +265,8 @@ using log_source_actor = log_writer_actor::extend<
     caf::replies_to<stream_atom, std::uint64_t, std::uint64_t>::with<log_piece_ptr>,
     /// A base file (0: the one that a newcomer is sent), from this offset, at most so many bytes.
     caf::replies_to<basefile_atom, std::uint64_t, std::uint64_t, std::uint64_t>::with<base_piece_ptr>,
-    /// That actor gets (synced_atom, index) now and after every sync. Asked again it changes nothing, but a new life of the
-    /// writer knows nobody: repeat it.
+    /// That actor gets (synced_atom, index, piece) now and after every sync. Asked again it changes nothing, but a new life of
+    /// the writer knows nobody: repeat it.
     caf::reacts_to<synced_atom, caf::actor>>;
 
 } // namespace holdfast::msg

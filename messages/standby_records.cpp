@@ -130,6 +130,16 @@ std::optional<std::uint64_t> last_common_index(const fence_record& one, const fe
   return std::nullopt;
 }
 
+bool of_one_pair(const epoch& own, const fence_record& history, const fence_record& theirs) {
+  if (own.number == 0)
+    return true;
+  if (theirs.now.which.number == 0)
+    return false;
+  const bool forgotten =
+      theirs.before.size() == fence_record::most_before && own.number < theirs.before.front().which.number;
+  return forgotten || last_common_index(next_fence(history, {own, 0}, 0, false), theirs).has_value();
+}
+
 std::string to_json(const standby_record& record) {
   return json_object()
       .text("Name", record.name)

@@ -57,6 +57,11 @@ struct fence_record {
 [[nodiscard]] std::optional<std::uint64_t> last_common_index(const fence_record& one,
                                                              const fence_record& other);
 
+/// Whether a node may give its log up for one with the history `theirs`. `own`: the epoch of its last whole copy; `history`:
+/// that of its log, empty while it is not known. False for a node that began anew on an empty disk: it shares no epoch with
+/// its standby, which has the only copy.
+[[nodiscard]] bool of_one_pair(const epoch& own, const fence_record& history, const fence_record& theirs);
+
 /// Why a consumer follows.
 enum class stream_purpose : std::uint8_t {
   standby = 1,  ///< may be promoted; writes wait for it while it is in sync

@@ -93,12 +93,19 @@ awaitable<msg::standby_status_ptr> actor_node_client::standby_status() {
   co_return asked ? *asked.value : nullptr;
 }
 
-awaitable<bool> actor_node_client::spread(msg::blob what) {
+awaitable<msg::content_copies> actor_node_client::spread(msg::blob what) {
   constexpr auto answer_margin = std::chrono::seconds(5);
   const auto limit = msg::content_limit(what.size) + answer_margin;
   const auto asked = co_await ask_.ask(parts_.standby, limit, msg::spread_atom::value, what);
-  const bool held = asked && *asked.value;
-  co_return held;
+  co_return asked ? *asked.value : msg::content_copies::refused;
+}
+
+awaitable<bool> actor_node_client::clean_log() {
+  const auto group =
+      caf::actor_cast<msg::replay_group_actor>(caf::actor_cast<caf::strong_actor_ptr>(parts_.replay));
+  const auto asked = co_await ask_.ask(group, std::chrono::seconds(1), msg::clean_atom::value);
+  const bool clean = asked && *asked.value;
+  co_return clean;
 }
 
 void actor_node_client::offer_stream(msg::stream_offer offer) {

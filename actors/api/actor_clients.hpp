@@ -72,7 +72,8 @@ public:
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order) override;
   boost::asio::awaitable<msg::cluster_answer> standby(msg::standby_call call) override;
   boost::asio::awaitable<msg::standby_status_ptr> standby_status() override;
-  boost::asio::awaitable<bool> spread(msg::blob what) override;
+  boost::asio::awaitable<msg::content_copies> spread(msg::blob what) override;
+  boost::asio::awaitable<bool> clean_log() override;
   void offer_stream(msg::stream_offer offer) override;
   msg::member_trust_status member_trust() const override {
     return parts_.member_trust ? parts_.member_trust() : msg::member_trust_status{};

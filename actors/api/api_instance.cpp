@@ -49,10 +49,10 @@ api_instance::api_instance(instance_parts parts)
   shared_.files = parts_.files.get();
   shared_.gate = parts_.gate;
   shared_.place = parts_.place;
-  shared_.spread = [this](msg::blob what) -> awaitable<bool> {
+  shared_.spread = [this](msg::blob what) -> awaitable<msg::content_copies> {
     const auto place = parts_.place ? parts_.place() : nullptr;
     if (!place || !place->paired)
-      co_return true;
+      co_return msg::content_copies::enough;
     co_return co_await system_.node.spread(what);
   };
   shared_.routing = [this] { return parts_.forwarding.routing ? parts_.forwarding.routing->get() : nullptr; };
@@ -139,7 +139,9 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
 std::optional<error_body> api_instance::refused_by_passive(const net::http_head& head) const {
   const auto place = shared_.place ? shared_.place() : nullptr;
   const bool brings_content = moves_content(head) && !only_reads(head); // whose name could not be kept here
-  if (!place || !place->paired || place->serves || (answered_here(head) && !brings_content))
+  const bool own_events =
+      head.wants_websocket && head.path == "/api/v3/ws"; // of its role, and of what it applies
+  if (!place || !place->paired || place->serves || own_events || (answered_here(head) && !brings_content))
     return std::nullopt;
   const auto why = shared_.gate ? shared_.gate->bar() : msg::write_bar::passive;
   auto refusal =
@@ -175,6 +177,8 @@ void api_instance::on_notice(const msg::notice& notice) {
   out.principal = "system";
   out.object = notice.object;
   events_.publish(out);
+  if (notice.type == "standby" && (notice.action == "promoted" || notice.action == "diverged"))
+    events_.keep(std::move(out));
 }
 
 void api_instance::close() {

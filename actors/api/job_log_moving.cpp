@@ -87,8 +87,8 @@ boost::asio::awaitable<api_instance::log_step> api_instance::move_next_log(log_r
   }
   file_commit held;
   held.holders = kept.holders;
-  const bool spread = co_await shared_.spread(kept.what);
-  if (!spread)
+  const auto copies = co_await shared_.spread(kept.what);
+  if (copies == msg::content_copies::refused)
     co_return log_step::refused;
   // New lines of the agent come between; they do not touch what is moved.
   for (int tries = 0; tries < most_tries; ++tries) {

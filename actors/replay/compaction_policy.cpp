@@ -3,7 +3,7 @@
 namespace holdfast::replay {
 
 compaction_decision decide_compaction(const log_facts& facts, const compaction_limits& limits) {
-  if (facts.cut_pending || facts.log_entries == 0)
+  if (facts.cut_pending || (facts.log_entries == 0 && !facts.clear_texts_due))
     return compaction_decision::wait;
   if (facts.log_bytes > limits.hard_bytes)
     return compaction_decision::cut_for_hard_limit;

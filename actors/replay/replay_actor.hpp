@@ -93,6 +93,7 @@ private:
   void open_secrets();
   [[nodiscard]] msg::view_ptr shown_view();
   [[nodiscard]] bool clear_texts_due();
+  [[nodiscard]] bool clean_log();
 
   void reclaim();
 

@@ -17,8 +17,6 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// For content that the standbys are to hold before it gets a name.
-
 /// As the folders of an enrolment's backups are called.
 std::string backup_stamp() {
   const auto now = std::time(nullptr);
@@ -51,8 +49,10 @@ void standby::on_changes(const msg::changes_ptr&) {
   poke();
 }
 
-void standby::on_synced(std::uint64_t index) {
+void standby::on_synced(std::uint64_t index, const msg::log_piece_ptr& added) {
   facts_.synced = index;
+  if (added)
+    work().streams.offer(*added);
   work().streams.wake();
   work().gate.look();
 }
@@ -121,8 +121,10 @@ awaitable<msg::standby_status_ptr> standby::status() {
   co_return out;
 }
 
-awaitable<bool> standby::spread(msg::blob what) {
-  co_return co_await work().streams.all_hold(what, msg::content_limit(what.size));
+awaitable<msg::content_copies> standby::spread(msg::blob what) {
+  auto counted = work().gate.counted();
+  const auto holders = co_await work().streams.fetch(what, std::move(counted), msg::content_limit(what.size));
+  co_return facts_.closed ? msg::content_copies::refused : work().gate.count_holders(holders);
 }
 
 void standby::poke() {

@@ -21,12 +21,12 @@ public:
 
   /// See msg::standby_actor.
   void on_changes(const msg::changes_ptr& batch);
-  void on_synced(std::uint64_t index);
+  void on_synced(std::uint64_t index, const msg::log_piece_ptr& added);
   void on_sink(const msg::sink_news_ptr& news);
   void on_stream(msg::stream_offer_ptr offer);
   boost::asio::awaitable<msg::cluster_answer_ptr> call(msg::standby_call_ptr what);
   boost::asio::awaitable<msg::standby_status_ptr> status();
-  boost::asio::awaitable<bool> spread(msg::blob what);
+  boost::asio::awaitable<msg::content_copies> spread(msg::blob what);
 
   /// Somebody here waits for the log to grow.
   [[nodiscard]] bool wants_syncs() const { return facts_.paired || !facts_.streams.empty(); }

@@ -50,9 +50,11 @@ standby_impl::behavior_type standby_impl::make_behavior() {
       [this](stream_atom, const stream_offer_ptr& offer) { work_->on_stream(offer); },
       [this](status_atom) { return answer<standby_status_ptr>([](standby& to) { return to.status(); }); },
       [this](spread_atom, const blob& what) {
-        return answer<bool>([what](standby& to) { return to.spread(what); });
+        return answer<content_copies>([what](standby& to) { return to.spread(what); });
       },
-      [this](synced_atom, std::uint64_t index) { work_->on_synced(index); },
+      [this](synced_atom, std::uint64_t index, const log_piece_ptr& added) {
+        work_->on_synced(index, added);
+      },
       [this](sink_atom, const sink_news_ptr& news) { work_->on_sink(news); },
   };
 }

@@ -2,9 +2,11 @@
 
 #include "messages/log_line.hpp"
 #include "messages/wall_clock.hpp"
+#include "net/base64.hpp"
 #include "runtime/counting_actor.hpp"
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/ip/host_name.hpp>
 
 #include <utility>
 
@@ -21,6 +23,12 @@ void standby_part::begin(const char* what, std::function<boost::asio::awaitable<
           .with("reason", runtime::describe(failed))
           .error();
   });
+}
+
+msg::standby_record standby_part::own_record() const {
+  const auto key = config_.member_key.public_raw();
+  return {boost::asio::ip::host_name(), config_.ha_state()->api_url, net::to_base64(key),
+          msg::stream_purpose::standby};
 }
 
 void standby_part::tell(const std::string& action, const std::string& node, std::string object) const {

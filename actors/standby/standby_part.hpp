@@ -6,6 +6,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -23,6 +24,8 @@ struct standby_facts {
   std::map<std::string, msg::stream_row> streams;
   std::uint64_t synced = 0;         ///< on this node's disk, as the log's writer told
   std::uint64_t committed = 0;      ///< a stream sends nothing after it
+  /// The last turn that a stream has taken which nobody waits for (log_stream).
+  std::chrono::steady_clock::time_point last_turn{};
   msg::sink_news sink;              ///< the last one, when this node follows
   std::uint64_t diverged_files = 0; ///< (fork_healer)
   std::string trouble;              ///< for people
@@ -43,6 +46,8 @@ protected:
 
   /// Runs `work` on the loop. The room lives until it ends; what it throws is logged under `what`.
   void begin(const char* what, std::function<boost::asio::awaitable<void>()> work) const;
+  /// This node as the others are to know it.
+  [[nodiscard]] msg::standby_record own_record() const;
   /// Tells watchers of events: type `standby`, for instance action `lost` with the node as key.
   void tell(const std::string& action, const std::string& node, std::string object = "null") const;
 

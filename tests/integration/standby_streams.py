@@ -182,7 +182,7 @@ def many_slow(node):
     """With room for a busy machine: the soak allows a fifth more."""
     alone, beside = beside_slow(node, rounds=3, writes=150)
     print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
-    assert beside <= 3 * alone + 0.05, (alone, beside)
+    assert beside <= 3 * alone + 0.01, (alone, beside)
 
 
 def main(daemon):

@@ -11,8 +11,8 @@ from harness import wait_for
 from pair_links import LinkedPair
 from pair_tools import Events, findings, has, metric, names_on, pair, run_apart, wait_whole, write
 
-LONGEST_PAUSE = 3.5  # seconds that a silent standby costs on a busy machine: less than two waits. The soak allows 2.2.
-FAST = 1.5           # of a write that waits for nobody: less than one wait
+LONGEST_PAUSE = 2.2  # seconds that a silent standby may cost, once
+FAST = 0.5           # of a write that waits for nobody, on a busy machine
 
 
 def expect_whole(active, standby):

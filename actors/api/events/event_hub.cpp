@@ -47,6 +47,10 @@ bool event_hub::session::handle(std::string_view message, msg::log_time now) {
   ack.principal = who_ ? who_->name() : std::string();
   auto why = asked->add ? registered_.objection(asked->pattern.size()) : std::string();
   auto pattern = why.empty() ? event_pattern::parse(asked->pattern) : std::nullopt;
+  constexpr std::int64_t kept_for_ms = 10'000;
+  const bool missed = asked->add && pattern && kept_ && now.ms - kept_->time.ms < kept_for_ms &&
+                      pattern->matches(kept_->type, kept_->action, kept_->key) &&
+                      may_get(kept_->type, kept_->key);
   if (why.empty() && !pattern)
     why = "not of the form type.action.key";
   else if (pattern && asked->add)
@@ -58,6 +62,8 @@ bool event_hub::session::handle(std::string_view message, msg::log_time now) {
     ack.object = json::quoted(why);
   }
   send(std::make_shared<const std::string>(to_json(ack)));
+  if (missed)
+    send(std::make_shared<const std::string>(to_json(*kept_)));
   return true;
 }
 
@@ -79,7 +85,7 @@ void event_hub::session::send(std::shared_ptr<const std::string> text) {
 }
 
 event_hub::session_ptr event_hub::open(std::shared_ptr<net::websocket> socket, identity_ptr who) {
-  auto made = std::make_shared<session>(std::move(socket), std::move(who), registrations_);
+  auto made = std::make_shared<session>(std::move(socket), std::move(who), *this);
   if (waiting_.empty()) // waiting events remember positions in sessions_
     std::erase_if(sessions_, [](const std::weak_ptr<session>& weak) { return weak.expired(); });
   sessions_.push_back(made);

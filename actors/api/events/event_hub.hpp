@@ -35,9 +35,9 @@ public:
   /// One client. Registrations are bounded; a client that does not read is closed, never waited for.
   class session {
   public:
-    session(std::shared_ptr<net::websocket> socket, identity_ptr who, registration_table& registrations)
-        : socket_(std::move(socket)), who_(std::move(who)),
-          registered_(registrations, who_ ? who_->name() : std::string()) {}
+    session(std::shared_ptr<net::websocket> socket, identity_ptr who, event_hub& hub)
+        : socket_(std::move(socket)), who_(std::move(who)), kept_(hub.kept_),
+          registered_(hub.registrations_, who_ ? who_->name() : std::string()) {}
     /// Acts on one message and answers it with exactly one event of Type `websocket`, after it took effect.
     /// False: the message is no registration and the connection should close.
     bool handle(std::string_view message, msg::log_time now);
@@ -49,6 +49,7 @@ public:
 
     std::shared_ptr<net::websocket> socket_;
     identity_ptr who_;
+    const std::optional<event>& kept_;
     registration_table::stream registered_;
     bool closed_ = false;
   };
@@ -59,6 +60,9 @@ public:
 
   /// Hands out an event that is not a change of an object (posted ones, log lines, logins).
   void publish(const event& e);
+
+  /// Whoever registers for it within 10 s gets it too: it tells of a change that ended all streams.
+  void keep(event e) { kept_ = std::move(e); }
 
   [[nodiscard]] std::size_t size() const;
 
@@ -98,6 +102,7 @@ private:
 
   boost::asio::any_io_executor loop_;
   registration_table registrations_;
+  std::optional<event> kept_;
   std::vector<std::weak_ptr<session>> sessions_;
   std::deque<news> waiting_;
   std::uint64_t last_number_ = 0;

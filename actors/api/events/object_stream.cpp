@@ -103,7 +103,8 @@ private:
   awaitable<bool> send(std::string text);
   awaitable<bool> begin();
   awaitable<bool> send_objects(const kind& desc);
-  awaitable<bool> send_change(const msg::change& change);
+  /// `last`: no other change of its transaction is told after it.
+  awaitable<bool> send_change(const msg::change& change, bool last);
   awaitable<bool> send_changes();
   awaitable<void> wait();
 
@@ -201,16 +202,22 @@ awaitable<bool> object_stream::begin() {
   std::uint64_t from = 0;
   std::from_chars(wish.data(), wish.data() + wish.size(), from);
   const auto& kinds = all_kinds();
-  const bool nothing_new =
-      from != 0 && from <= begun_at_ && std::none_of(kinds.begin(), kinds.end(), [&](const kind& one) {
-        return begun_with_->last_change(one.name).value > from;
-      });
+  const auto stored = begun_with_->get(msg::cluster_prefix, msg::fence_key);
+  const auto fence = (stored ? msg::parse_fence(stored->json) : std::nullopt).value_or(msg::fence_record{});
+  const auto& epoch = fence.now.which;
+  // After a promotion the same index may name an entry of another line.
+  const bool one_line =
+      fence.before.empty() || (ctx_.head().query_value("epoch") == std::to_string(epoch.number) &&
+                               ctx_.head().query_value("node") == epoch.node);
+  const bool nothing_new = one_line && from != 0 && from <= begun_at_ &&
+                           std::none_of(kinds.begin(), kinds.end(), [&](const kind& one) {
+                             return begun_with_->last_change(one.name).value > from;
+                           });
   if (!nothing_new) {
-    const auto stored = begun_with_->get(msg::cluster_prefix, msg::fence_key);
-    const auto fence = stored ? msg::parse_fence(stored->json) : std::nullopt;
     auto head = msg::json_object()
                     .text("Type", "begin")
-                    .number("Epoch", fence ? fence->now.which.number : 0)
+                    .number("Epoch", epoch.number)
+                    .text("Node", epoch.node)
                     .number("Index", begun_at_)
                     .take();
     const bool went = co_await send(std::move(head));
@@ -226,13 +233,13 @@ awaitable<bool> object_stream::begin() {
   co_return co_await send(std::move(live));
 }
 
-awaitable<bool> object_stream::send_change(const msg::change& change) {
+awaitable<bool> object_stream::send_change(const msg::change& change, bool last) {
   const auto* desc = find_kind(change.prefix);
   if (desc == nullptr || !change.object || is_old(change))
     co_return true;
   const bool removed = change.what == msg::change::action::remove;
   if (!removed) // a removal does not say its own index
-    index_ = std::max(index_, change.object->rev.value);
+    index_ = std::max(index_, change.object->rev.value - (last ? 0 : 1));
   if (!may_list(*desc, change.key, change.object->json))
     co_return true;
   auto text =
@@ -251,8 +258,11 @@ awaitable<bool> object_stream::send_change(const msg::change& change) {
 awaitable<bool> object_stream::send_changes() {
   while (!feed_->waiting.empty()) {
     const auto batch = feed_->pop();
+    const auto last = std::find_if(batch->rbegin(), batch->rend(),
+                                   [](const msg::change& one) { return find_kind(one.prefix) != nullptr; });
     for (const auto& change : *batch) {
-      const bool went = co_await send_change(change);
+      const bool is_last = last != batch->rend() && &change == &*last;
+      const bool went = co_await send_change(change, is_last);
       if (!went)
         co_return false;
     }

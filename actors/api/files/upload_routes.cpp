@@ -75,11 +75,13 @@ awaitable<void> spread_to_standbys(request_context& ctx, const file_commit& comm
   for (const auto& one : commit.names) {
     if (one.path.ends_with('/'))
       continue;
-    const bool spread = co_await ctx.shared->spread(one.content);
-    if (spread)
+    const auto copies = co_await ctx.shared->spread(one.content);
+    ctx.content_alone = ctx.content_alone || copies == msg::content_copies::alone;
+    if (copies != msg::content_copies::refused)
       continue;
-    auto refusal =
-        unavailable(ctx.head().method_name, "A standby that is in sync did not get the content in time");
+    auto refusal = unavailable(
+        ctx.head().method_name,
+        "The standbys did not get the content in time; `holdfast system standby` shows how they are");
     refusal.not_done = true;
     throw api_error(std::move(refusal));
   }

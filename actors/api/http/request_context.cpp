@@ -217,7 +217,7 @@ error_body naming_active(const services& shared, const net::http_head& head, err
 }
 
 void request_context::tell_copies(net::http_response& answer) const {
-  if (told_at != 0 && shared->gate && shared->gate->rests_here_alone(told_at))
+  if (told_at != 0 && (content_alone || (shared->gate && shared->gate->rests_here_alone(told_at))))
     answer.headers.emplace_back("X-Holdfast-Copies", "1");
 }
 

@@ -137,9 +137,8 @@ struct services {
   msg::apply_gate_ptr gate{};
   /// This node's place in its synchronous pair; empty or null: it is in none.
   std::function<msg::standby_place_ptr()> place{};
-  /// Has every standby that is in sync hold content before it gets a name. False: one lacks it, and no name may be given.
-  /// Null: as on a node without a pair.
-  std::function<boost::asio::awaitable<bool>(msg::blob)> spread{};
+  /// Has every standby that is in sync hold content before it gets a name. Null: as on a node without a pair.
+  std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
   std::uint64_t rights_changes = 0; ///< grows whenever somebody's rights may have changed
 };
 
@@ -218,6 +217,7 @@ struct request_context {
   bool wrote = false; ///< a write of this request was applied: the whole request must not be repeated
   std::uint64_t written_at = 0; ///< log index of the last of these writes
   std::uint64_t told_at = 0;    ///< the same, also of a repeat that changed nothing
+  bool content_alone = false;   ///< it names content that no standby holds
   /// Says in X-Holdfast-Copies that what this request wrote is on this disk alone (D-13). The router does it for every
   /// answer that a handler returns.
   void tell_copies(net::http_response& answer) const;

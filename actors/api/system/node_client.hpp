@@ -66,7 +66,11 @@ public:
   /// Null: the room does not answer.
   virtual boost::asio::awaitable<msg::standby_status_ptr> standby_status() { co_return nullptr; }
   /// See services::spread.
-  virtual boost::asio::awaitable<bool> spread(msg::blob /*what*/) { co_return true; }
+  virtual boost::asio::awaitable<msg::content_copies> spread(msg::blob /*what*/) {
+    co_return msg::content_copies::enough;
+  }
+  /// True when no file of the log has in the clear what is sealed by now. Otherwise an active node begins to cut them off.
+  virtual boost::asio::awaitable<bool> clean_log() { co_return true; }
   /// Hands a consumer of the log over; see msg::stream_offer for its end.
   virtual void offer_stream(msg::stream_offer offer) { offer.ended(); }
   /// What this member alone knows of it.

@@ -29,6 +29,8 @@ constexpr std::size_t standby_body = msg::limit("member-call-bytes");
 constexpr auto stream_look = std::chrono::milliseconds(500);
 /// How soon a stream ends whose token has expired, or whose standby was removed: neither changes any rights.
 constexpr auto admission_look = std::chrono::minutes(1);
+constexpr auto cleaning_limit = std::chrono::seconds(3);
+constexpr auto cleaning_look = std::chrono::milliseconds(20);
 constexpr std::uint16_t connect_again = 1012; // "service restart" in the registry of RFC 6455
 
 awaitable<net::http_response> ask_standby(request_context& ctx, system_services& with,
@@ -127,8 +129,34 @@ awaitable<void> watch_rights(request_context& ctx, system_services& with, net::w
     socket.close_with(connect_again, "your rights changed: connect again");
 }
 
+/// The log of a new pair or cluster begins with the secrets that its first node wrote while it stood alone, and they still sign
+/// tokens. So whoever is no standby waits until those files are cut off. Only the active node cuts: it is asked the same.
+awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
+  const auto until = std::chrono::steady_clock::now() + cleaning_limit;
+  boost::asio::steady_timer pause(ctx.exchange->executor());
+  for (bool first = true; std::chrono::steady_clock::now() < until; first = false) {
+    const bool clean = co_await with.node.clean_log();
+    if (clean)
+      co_return;
+    if (first && ctx.head().wants_websocket && ctx.shared->ask_active) {
+      inner_request same;
+      same.method = "GET";
+      same.target = "/api/v3/system/standby/stream";
+      co_await ctx.shared->ask_active(ctx.head(), std::move(same));
+    }
+    pause.expires_after(cleaning_look);
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+  throw api_error(
+      unavailable(ctx.head().method_name,
+                  "The log still has files with secrets that are not sealed. The active node cuts them off "
+                  "when it is asked for a backup: try again, or ask that node"));
+}
+
 awaitable<void> serve_log(request_context& ctx, system_services& with) {
   co_await admit_to_log(ctx, with);
+  if (ctx.who)
+    co_await require_clean_log(ctx, with);
   refuse_plain_request(ctx);
   const auto socket = co_await ctx.exchange->upgrade();
   if (!socket)

@@ -166,6 +166,7 @@ std::string log_writer_impl::perform_waiting() {
   std::uint64_t performed = 0;
   std::uint64_t bytes = 0;
   std::string full;
+  std::vector<raft::entry> written;
   while (!waiting_.empty()) {
     const auto outcome = disk_->perform(*waiting_.front());
     if (!outcome && outcome.failure().kind == wal::error_kind::no_space) {
@@ -174,8 +175,13 @@ std::string log_writer_impl::perform_waiting() {
     }
     if (!good(outcome, "writing the log"))
       return {};
-    performed = waiting_.front()->sequence;
-    bytes += bytes_of(waiting_.front()->entries);
+    const auto& request = *waiting_.front();
+    performed = request.sequence;
+    bytes += bytes_of(request.entries);
+    if (request.truncate_from)
+      written.clear();
+    if (!synced_watchers_.empty())
+      written.insert(written.end(), request.entries.begin(), request.entries.end());
     waiting_.pop_front();
   }
   if (performed == 0)
@@ -189,7 +195,7 @@ std::string log_writer_impl::perform_waiting() {
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - began).count();
   longest_sync_us_ = std::max(longest_sync_us_, static_cast<std::uint64_t>(took));
   send(consensus_, msg::persisted_atom::value, performed);
-  tell_synced();
+  tell_synced(std::move(written));
   if (!std::exchange(hint_pending_, true))
     delayed_send(this, hint_delay, hint_atom::value);
   return full;

@@ -121,7 +121,8 @@ private:
   [[nodiscard]] msg::log_piece_ptr stream_entries(std::uint64_t from, std::uint64_t most_bytes);
   [[nodiscard]] msg::base_piece_ptr base_file_piece(std::uint64_t generation, std::uint64_t offset,
                                                     std::uint64_t most_bytes);
-  void tell_synced();
+  /// `written`: what the last sync made durable, in log order.
+  void tell_synced(std::vector<raft::entry> written = {});
   [[nodiscard]] bool good(const wal::status& status, const char* doing);
   void die(msg::exit_code code, std::string what, std::string advice);
 

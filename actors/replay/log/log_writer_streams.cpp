@@ -68,14 +68,21 @@ msg::base_piece_ptr log_writer_impl::base_file_piece(std::uint64_t generation, s
   return out;
 }
 
-void log_writer_impl::tell_synced() {
+void log_writer_impl::tell_synced(std::vector<raft::entry> written) {
   if (!disk_)
     return;
-  const auto index = disk_->log().synced().index.value;
-  std::erase_if(synced_watchers_, [index](const caf::actor_addr& address) {
+  const auto& log = disk_->log();
+  const auto index = log.synced().index.value;
+  msg::log_piece_ptr added;
+  if (!written.empty() && written.back().index.value == index && log.last_index().value == index) {
+    const auto first = written.front().index.value;
+    added = std::make_shared<const msg::log_piece>(
+        msg::log_piece{first, std::move(written), log.last_chain().value, false});
+  }
+  std::erase_if(synced_watchers_, [index, &added](const caf::actor_addr& address) {
     const auto watcher = caf::actor_cast<caf::actor>(address);
     if (watcher)
-      caf::anon_send(watcher, msg::synced_atom::value, index);
+      caf::anon_send(watcher, msg::synced_atom::value, index, added);
     return !watcher;
   });
 }

@@ -67,6 +67,8 @@ public:
   [[nodiscard]] const std::optional<prefix_table>& opened() const { return opened_; }
   /// The secrets are sealed, and no root key that this node holds opens them.
   [[nodiscard]] bool locked() const { return locked_; }
+  /// See seal_record::clean_from.
+  [[nodiscard]] std::uint64_t clean_from() const { return record_.clean_from; }
   /// Files of the log may still hold secrets in the clear; cutting it often enough ends that.
   [[nodiscard]] bool leaves_clear_texts(const store_state& state) const {
     return state.generation < record_.clean_from;

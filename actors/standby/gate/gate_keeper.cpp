@@ -56,6 +56,7 @@ struct gate_keeper::state {
     /// What it had on its disk when it reached the end of the log. It must hold all files up to there once; those that come
     /// later are on its disk before they have a name.
     std::optional<std::uint64_t> reached;
+    gate_instant lacks_until{};                ///< by then the name of content that it lacks is in the log
     std::uint64_t on_disk = 0;                 ///< as it said last
     std::optional<std::uint64_t> as_a_learner; ///< on its disk, since it is a member without a vote
   };
@@ -120,13 +121,17 @@ void gate_keeper::begin_role() {
   // Until the standbys are known nobody counts as one: answers say so, and strict rules take no write.
   if (s.serves && config_.options.strict)
     s.verdict.bar = msg::write_bar::alone;
-  config_.gate->set_copied(s.serves, s.serves ? std::max(facts_.synced, facts_.committed) : 0);
+  // Writes may still wait in the life of consensus that is about to end. They are on this disk alone, so nobody may see them,
+  // and their outcome stays unknown.
+  const auto role = facts_.role.role;
+  const bool leaves = role == msg::standby_role::yielded || role == msg::standby_role::diverged;
+  if (!leaves)
+    config_.gate->set_copied(s.serves, s.serves ? std::max(facts_.synced, facts_.committed) : 0);
   config_.gate->set_files(s.serves ? 0 : msg::apply_gate::open);
   config_.gate->set_bar(s.wished != msg::write_bar::none ? s.wished : s.verdict.bar);
   if (s.serves)
     return look();
-  // What only an overtaken active has is given up, so nobody may see it any more.
-  if (facts_.role.role != msg::standby_role::diverged)
+  if (!leaves)
     raise(msg::apply_gate::open);
 }
 
@@ -271,7 +276,7 @@ void gate_keeper::state::hear(const standby_facts& facts, gate_instant now) {
     }
     one.on_disk = row.on_disk;
     const bool live = row.state == msg::sync_state::in_sync;
-    if (live && !one.reached)
+    if (live && !one.reached && now >= one.lacks_until)
       one.reached = row.on_disk;
     gate->on_ack(node, row.on_disk, live, one.reached && row.files >= *one.reached, now);
   }
@@ -349,6 +354,7 @@ void gate_keeper::tell_states() {
       msg::log_line("standby_in_sync").with("node", node).info();
       tell("in_sync", node);
     } else if (before == msg::sync_state::in_sync) {
+      one.reached.reset(); // content may get names without it from now on
       msg::log_line("standby_lost").with("node", node).with("state", to_string(now)).warn();
       tell("lost", node);
     }
@@ -383,6 +389,35 @@ awaitable<bool> gate_keeper::all_have_all(std::chrono::milliseconds limit) {
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
   co_return false;
+}
+
+std::set<std::string> gate_keeper::counted() const {
+  std::set<std::string> out;
+  for (const auto& [node, one] : state_->followers) {
+    if (one.told == msg::sync_state::in_sync && !one.as_a_learner) // a learner gets content as any member
+      out.insert(node);
+  }
+  return out;
+}
+
+msg::content_copies gate_keeper::count_holders(const std::set<std::string>& holders) {
+  auto& s = *state_;
+  if (!facts_.paired)
+    return msg::content_copies::enough;
+  look();
+  auto lacking = counted();
+  const bool some =
+      std::erase_if(lacking, [&](const std::string& node) { return holders.contains(node); }) != 0;
+  if (config_.options.strict && s.copied_once && (!some || !lacking.empty()))
+    return msg::content_copies::refused;
+  for (const auto& node : s.gate ? lacking : std::set<std::string>()) {
+    auto& one = s.followers[node];
+    one.reached.reset();
+    one.lacks_until = gate_now() + config_.options.sync_wait;
+    s.gate->on_lacking(node);
+  }
+  look();
+  return some ? msg::content_copies::enough : msg::content_copies::alone;
 }
 
 void gate_keeper::show(msg::standby_status& into) const {

@@ -27,6 +27,10 @@ public:
   void bar(msg::write_bar why);
   /// True once every standby in sync has everything that this node has; false after `limit`, or when nobody is in sync.
   boost::asio::awaitable<bool> all_have_all(std::chrono::milliseconds limit);
+  /// The standbys that are in sync.
+  [[nodiscard]] std::set<std::string> counted() const;
+  /// These standbys hold content that is to get a name. The others are in sync no more, or strict rules refuse the name.
+  [[nodiscard]] msg::content_copies count_holders(const std::set<std::string>& holders);
   /// Fills what status calls show of the gate.
   void show(msg::standby_status& into) const;
 

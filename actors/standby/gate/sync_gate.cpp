@@ -60,6 +60,11 @@ void sync_gate::on_lost(const std::string& node, instant now) {
     found->second.state = msg::sync_state::connecting;
 }
 
+void sync_gate::on_lacking(const std::string& node) {
+  if (const auto found = followers_.find(node); found != followers_.end())
+    found->second.state = found->second.linked ? msg::sync_state::syncing : msg::sync_state::connecting;
+}
+
 void sync_gate::forget(const std::string& node) {
   followers_.erase(node);
 }

@@ -42,6 +42,8 @@ public:
   /// `live`: it has acknowledged that it reached the end; `whole`: it holds the files, too.
   void on_ack(const std::string& node, std::uint64_t on_disk, bool live, bool whole, instant now);
   void on_lost(const std::string& node, instant now);
+  /// It lacks content that is about to be named: it is not in sync before an ack says `whole` again.
+  void on_lacking(const std::string& node);
   /// Strict rules need somebody to wait for: the caller knows since when there is one.
   void set_strict(bool strict) { rules_.strict = strict; }
   /// It follows no more, or was removed: nobody waits for it.

@@ -5,6 +5,7 @@
 #include "net/tls/signature.hpp"
 
 #include <cstddef>
+#include <initializer_list>
 
 namespace holdfast::standby {
 
@@ -13,41 +14,81 @@ namespace {
 constexpr std::size_t shortest_epoch_nonce = 16;
 constexpr std::size_t longest_epoch_nonce = 128;
 
-std::string signed_epoch_text(const heard_epoch& what, std::string_view nonce) {
-  std::string text = "holdfast epoch";
-  const auto number = std::to_string(what.now.number);
-  const auto index = std::to_string(what.index);
-  for (const std::string_view part :
-       {nonce, std::string_view(what.node), std::string_view(number), std::string_view(what.now.node),
-        to_string(what.role), std::string_view(index)})
+std::string signed_parts(std::string text, std::initializer_list<std::string_view> parts) {
+  for (const auto part : parts)
     text += "|" + std::to_string(part.size()) + ":" + std::string(part);
   return text;
 }
 
+std::string signed_epoch_text(const heard_epoch& what, std::string_view nonce) {
+  return signed_parts("holdfast epoch", {nonce, what.node, std::to_string(what.now.number), what.now.node,
+                                         to_string(what.role), std::to_string(what.index)});
+}
+
+std::string signed_claim_text(const epoch_claim& what) {
+  return signed_parts("holdfast asker",
+                      {what.node, std::to_string(what.now.number), what.now.node, what.api_url});
+}
+
+std::string signature_of(std::string_view text, const net::private_key& key) {
+  const auto signature = net::sign(key, text);
+  return net::to_base64({reinterpret_cast<const char*>(signature.data()), signature.size()});
+}
+
+bool signature_holds(std::string_view text, std::string_view signature, std::string_view public_key) {
+  const auto raw = net::from_base64(public_key);
+  const auto bytes = net::from_base64(signature);
+  const auto key = raw ? net::public_key::from_raw(*raw) : std::nullopt;
+  return key && bytes && key->signed_this(text, *bytes);
+}
+
 } // namespace
 
-std::optional<std::string> read_question(std::string_view json) {
+epoch_claim sign_claim(epoch_claim own, const net::private_key& key) {
+  own.signature = signature_of(signed_claim_text(own), key);
+  return own;
+}
+
+bool is_signed(const epoch_claim& claim, std::string_view public_key) {
+  return signature_holds(signed_claim_text(claim), claim.signature, public_key);
+}
+
+std::optional<epoch_question> read_question(std::string_view json) {
   rapidjson::Document doc;
   if (!msg::parse_object(json, doc))
     return std::nullopt;
-  auto nonce = msg::text_at(doc, "Nonce");
-  if (nonce.size() < shortest_epoch_nonce || nonce.size() > longest_epoch_nonce)
+  epoch_question out{msg::text_at(doc, "Nonce"), {}};
+  if (out.nonce.size() < shortest_epoch_nonce || out.nonce.size() > longest_epoch_nonce)
     return std::nullopt;
-  return nonce;
+  if (const auto found = doc.FindMember("Asker"); found != doc.MemberEnd() && found->value.IsObject()) {
+    const auto& asker = found->value;
+    out.asker = {msg::text_at(asker, "Id"),
+                 {msg::number_at(asker, "Epoch"), msg::text_at(asker, "Node")},
+                 msg::text_at(asker, "ApiUrl"),
+                 msg::text_at(asker, "Signature")};
+  }
+  return out;
 }
 
-std::string to_question(std::string_view nonce) {
-  return msg::json_object().text("Nonce", nonce).take();
+std::string to_question(const epoch_question& question) {
+  const auto& asker = question.asker;
+  const auto claim = msg::json_object()
+                         .text("Id", asker.node)
+                         .number("Epoch", asker.now.number)
+                         .text("Node", asker.now.node)
+                         .text("ApiUrl", asker.api_url)
+                         .text("Signature", asker.signature)
+                         .take();
+  return msg::json_object().text("Nonce", question.nonce).raw("Asker", claim).take();
 }
 
 std::string sign_answer(const heard_epoch& own, std::string_view nonce, const net::private_key& key) {
-  const auto signature = net::sign(key, signed_epoch_text(own, nonce));
   return msg::json_object()
       .number("Epoch", own.now.number)
       .text("Node", own.now.node)
       .text("Role", to_string(own.role))
       .number("Index", own.index)
-      .text("Signature", net::to_base64({reinterpret_cast<const char*>(signature.data()), signature.size()}))
+      .text("Signature", signature_of(signed_epoch_text(own, nonce), key))
       .take();
 }
 
@@ -58,10 +99,7 @@ std::optional<heard_epoch> read_answer(std::string_view json, std::string_view n
   if (!record || !msg::parse_object(json, doc))
     return std::nullopt;
   heard_epoch out{node, record->own, record->role, msg::number_at(doc, "Index")};
-  const auto raw = net::from_base64(public_key);
-  const auto signature = net::from_base64(msg::text_at(doc, "Signature"));
-  const auto key = raw ? net::public_key::from_raw(*raw) : std::nullopt;
-  if (!key || !signature || !key->signed_this(signed_epoch_text(out, nonce), *signature))
+  if (!signature_holds(signed_epoch_text(out, nonce), msg::text_at(doc, "Signature"), public_key))
     return std::nullopt;
   return out;
 }

@@ -1,9 +1,12 @@
 // What a node says of its epoch to whoever asks: POST system/standby/fence
 //
-//   {"Nonce": 16 to 128 characters}  →  {"Epoch","Node","Role","Index","Signature"}
+//   {"Nonce": 16 to 128 characters, "Asker": {"Id","Epoch","Node","ApiUrl","Signature"}}
+//       →  {"Epoch","Node","Role","Index","Signature"}
 //
 // Epoch and Node are the highest epoch that the node heard of. The signature is made with the member's key over the nonce, the
 // ConsensusID of the one who answers, and all fields, so that nobody in the path can answer for it or repeat an old answer.
+// A node of the pair says in "Asker" what it has heard of itself, and where it is: an overtaken active may be unable to ask it.
+// That claim can be repeated by others, which does no harm, since epochs only grow.
 // Pure. Requirements: SYN-11.
 #pragma once
 
@@ -16,9 +19,24 @@
 
 namespace holdfast::standby {
 
-/// The nonce of a question; nothing for what is no question.
-[[nodiscard]] std::optional<std::string> read_question(std::string_view json);
-[[nodiscard]] std::string to_question(std::string_view nonce);
+struct epoch_claim {
+  std::string node; ///< ConsensusID of whoever asks
+  msg::epoch now;
+  std::string api_url;
+  std::string signature; ///< base64
+};
+/// Throws net::identity_error.
+[[nodiscard]] epoch_claim sign_claim(epoch_claim own, const net::private_key& key);
+/// Whether the holder of that public key (base64) made it.
+[[nodiscard]] bool is_signed(const epoch_claim& claim, std::string_view public_key);
+
+struct epoch_question {
+  std::string nonce;
+  epoch_claim asker; ///< not checked yet; without a node: there is none
+};
+/// Nothing for what is no question.
+[[nodiscard]] std::optional<epoch_question> read_question(std::string_view json);
+[[nodiscard]] std::string to_question(const epoch_question& question);
 
 /// Throws net::identity_error.
 [[nodiscard]] std::string sign_answer(const heard_epoch& own, std::string_view nonce,

@@ -1,6 +1,5 @@
 #include "actors/standby/roles/known_nodes.hpp"
 
-#include "actors/standby/roles/epoch_answer.hpp"
 #include "net/random.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -17,7 +16,6 @@ namespace {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
-constexpr auto between_epoch_questions = 1s;
 constexpr auto epoch_answer_limit = 900ms;
 constexpr auto answers_count_for = 2500ms;
 constexpr std::size_t largest_epoch_answer = 4096;
@@ -32,7 +30,8 @@ net::http_client_options question_options() {
 
 } // namespace
 
-known_nodes::known_nodes(boost::asio::any_io_executor executor) : executor_(std::move(executor)) {}
+known_nodes::known_nodes(boost::asio::any_io_executor executor, std::function<void()> on_news)
+    : executor_(std::move(executor)), on_news_(std::move(on_news)) {}
 
 void known_nodes::set(std::map<std::string, msg::standby_record> nodes) {
   std::erase_if(nodes_, [&](const auto& one) { return !nodes.contains(one.first); });
@@ -40,10 +39,36 @@ void known_nodes::set(std::map<std::string, msg::standby_record> nodes) {
     nodes_[node].record = std::move(record);
 }
 
-void known_nodes::ask() {
+void known_nodes::claim(epoch_claim own, const net::private_key& key) {
+  if (own.node != own_.node || own.now != own_.now || own.api_url != own_.api_url)
+    own_ = sign_claim(std::move(own), key);
+}
+
+void known_nodes::take(const epoch_claim& asker) {
+  const auto found = nodes_.find(asker.node);
+  if (found == nodes_.end())
+    return;
+  auto& one = found->second;
+  const bool silent = std::chrono::steady_clock::now() - one.answered > answers_count_for;
+  const bool moved = silent && asker.api_url != url_of(asker.node);
+  if ((asker.now <= claimed_ && !moved) || !is_signed(asker, one.record.public_key))
+    return;
+  claimed_ = std::max(claimed_, asker.now);
+  if (moved)
+    one.moved_to = asker.api_url;
+}
+
+msg::epoch known_nodes::newest() const {
+  auto out = claimed_;
+  for (const auto& one : heard())
+    out = std::max(out, one.now);
+  return out;
+}
+
+void known_nodes::ask(std::chrono::milliseconds pause) {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [node, one] : nodes_) {
-    if (now - one.asked >= between_epoch_questions)
+    if (now - one.asked >= pause)
       begin_question(node);
   }
 }
@@ -51,10 +76,12 @@ void known_nodes::ask() {
 awaitable<bool> known_nodes::ask_all(std::chrono::milliseconds limit) {
   const auto self = shared_from_this();
   const auto begun = std::chrono::steady_clock::now();
-  for (const auto& [node, one] : nodes_)
-    begin_question(node);
   boost::asio::steady_timer pause(executor_);
   while (!closed_) {
+    for (const auto& [node, one] : nodes_) {
+      if (one.asked < begun) // also after a question that was under way: its answer may be older than now
+        begin_question(node);
+    }
     const bool all =
         std::ranges::all_of(nodes_, [&](const auto& one) { return one.second.answered >= begun; });
     const bool none_left = std::ranges::none_of(nodes_, [](const auto& one) { return one.second.asking; });
@@ -102,7 +129,9 @@ void known_nodes::add_missing(std::vector<msg::stream_row>& rows) const {
 
 std::string known_nodes::url_of(const std::string& node) const {
   const auto found = nodes_.find(node);
-  return found == nodes_.end() ? std::string() : found->second.record.api_url;
+  if (found == nodes_.end())
+    return {};
+  return found->second.moved_to.empty() ? found->second.record.api_url : found->second.moved_to;
 }
 
 void known_nodes::begin_question(const std::string& node) {
@@ -112,11 +141,17 @@ void known_nodes::begin_question(const std::string& node) {
   one.asked = std::chrono::steady_clock::now();
   if (!client_)
     client_.emplace(executor_, question_options());
-  auto work = question(node, one.record);
+  auto where = one.record;
+  where.api_url = url_of(node);
+  auto work = question(node, std::move(where));
   boost::asio::co_spawn(executor_, std::move(work),
-                        [self = shared_from_this(), node](const std::exception_ptr&) {
-                          if (const auto found = self->nodes_.find(node); found != self->nodes_.end())
-                            found->second.asking = false;
+                        [self = shared_from_this(), node, url = url_of(node)](const std::exception_ptr&) {
+                          const auto found = self->nodes_.find(node);
+                          if (found == self->nodes_.end())
+                            return;
+                          found->second.asking = false;
+                          if (found->second.answered < found->second.asked && url == found->second.moved_to)
+                            found->second.moved_to.clear(); // an old claim, perhaps
                         });
 }
 
@@ -130,7 +165,7 @@ awaitable<void> known_nodes::question(std::string node, msg::standby_record reco
   request.method = "POST";
   request.target = "/api/v3/system/standby/fence";
   request.headers.emplace_back("Content-Type", "application/json");
-  request.body = to_question(nonce);
+  request.body = to_question({nonce, own_});
   const auto where = *url;
   const auto answer = co_await client_->send(where, request, epoch_answer_limit, largest_epoch_answer);
   if (answer.failure || answer.status != 200)
@@ -139,8 +174,10 @@ awaitable<void> known_nodes::question(std::string node, msg::standby_record reco
   const auto found = nodes_.find(node);
   if (!said || found == nodes_.end())
     co_return;
-  found->second.said = std::move(*said);
-  found->second.answered = std::chrono::steady_clock::now();
+  const auto before = std::exchange(found->second.said, *said);
+  found->second.answered = found->second.asked;
+  if (on_news_ && !closed_ && (before.role != said->role || before.now != said->now))
+    on_news_();
 }
 
 } // namespace holdfast::standby

@@ -2,13 +2,14 @@
 // Requirements: SYN-09, SYN-11.
 #pragma once
 
-#include "actors/standby/roles/role_plan.hpp"
+#include "actors/standby/roles/epoch_answer.hpp"
 #include "net/http/http_client.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,12 +22,19 @@ class known_nodes : public std::enable_shared_from_this<known_nodes> {
 public:
   using instant = std::chrono::steady_clock::time_point;
 
-  explicit known_nodes(boost::asio::any_io_executor executor);
+  /// `on_news`: an answer named another role or epoch than the last one. May be empty.
+  explicit known_nodes(boost::asio::any_io_executor executor, std::function<void()> on_news = {});
 
   /// Whom to ask from now on, by ConsensusID; without this node.
   void set(std::map<std::string, msg::standby_record> nodes);
-  /// Asks everybody who was not asked within the last second.
-  void ask();
+  /// What this node says of itself in its questions; signed anew when it has changed.
+  void claim(epoch_claim own, const net::private_key& key);
+  /// Another node said this in its question. It counts when that node is known and has signed it.
+  void take(const epoch_claim& asker);
+  /// The highest epoch that any of them named lately, in an answer, or ever, in a question.
+  [[nodiscard]] msg::epoch newest() const;
+  /// Asks everybody who was not asked within `pause`.
+  void ask(std::chrono::milliseconds pause);
   /// Asks everybody now. True once each has answered; false after `limit`.
   boost::asio::awaitable<bool> ask_all(std::chrono::milliseconds limit);
   /// What those said who answered within the last seconds, and since then.
@@ -44,9 +52,10 @@ public:
 private:
   struct entry {
     msg::standby_record record;
+    std::string moved_to; ///< where it says that it is, in place of the record's address; empty: there
     heard_epoch said;
     instant asked{};
-    instant answered{};
+    instant answered{}; ///< when the question was asked that `said` answers
     bool asking = false;
   };
 
@@ -54,8 +63,11 @@ private:
   boost::asio::awaitable<void> question(std::string node, msg::standby_record record);
 
   boost::asio::any_io_executor executor_;
+  std::function<void()> on_news_;
   std::optional<net::http_client> client_; ///< made at the first question: most nodes are in no pair
   std::map<std::string, entry> nodes_;
+  epoch_claim own_;
+  msg::epoch claimed_;
   bool closed_ = false;
 };
 

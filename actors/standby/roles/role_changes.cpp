@@ -3,6 +3,7 @@
 #include "messages/log_line.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace holdfast::standby {
@@ -48,6 +49,13 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   if (wish.active && config_.ha_state()->observer)
     co_return refuse_switch(409, "This node is an observer (--ha-observer) and is never promoted");
   held->planned = false;
+  if (wish.active && held->nodes->empty()) // the pair may have been made a moment ago
+    co_await read_records();
+  if (wish.active && facts_.role.role == standby_role::yielded) {
+    const bool known = co_await learn_others();
+    if (!known)
+      co_return refuse_switch(409, "This node still reads its log: try again in a moment");
+  }
   const auto asked_at = std::chrono::steady_clock::now(); // whoever was killed a moment ago answers no more
   co_await held->nodes->ask_all(answers_limit);
   auto sink = facts_.sink;
@@ -70,6 +78,21 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
       .info();
   auto answer = co_await carry_out(plan, wish);
   co_return answer;
+}
+
+/// A node that yielded takes its role back when nobody says that he was promoted. Just after its start it knows nobody to ask.
+awaitable<bool> role_keeper::learn_others() {
+  const auto held = state_;
+  const auto until = std::chrono::steady_clock::now() + copies_limit;
+  while (!facts_.closed && std::chrono::steady_clock::now() < until) {
+    const auto head = co_await config_.ask->ask(config_.head, answers_limit, msg::status_atom::value);
+    if (head && head.value->last_index != 0 && head.value->applied_index >= head.value->last_index) {
+      co_await read_records();
+      co_return true;
+    }
+    co_await rest(between_role_looks);
+  }
+  co_return false;
 }
 
 /// Whoever this node receives a stream from lives, even when its address is not in the store yet. A stream that was cut, or whose
@@ -99,16 +122,18 @@ awaitable<msg::cluster_answer> role_keeper::carry_out(const role_answer& plan,
   case step::yield:
     co_return co_await give_up(wish.force, plan.text);
   case step::promote:
-    co_return co_await take_over(wish.force, plan.text);
+    co_return co_await take_over_alone(wish.force, plan.text);
   case step::take:
     error = co_await have_it_step_down();
+    if (!error.empty() && is_source_silent()) // it died, or was cut off, while it was asked
+      co_return co_await take_over_alone(true, error);
     break;
   case step::fetch:
     break;
   }
   if (error.empty())
     error = co_await fetch_the_rest();
-  if (!error.empty() && wish.force && plan.what == step::fetch)
+  if (!error.empty() && wish.force && plan.what == step::fetch && !facts_.sink.forked)
     co_return co_await take_over(true, error);
   if (!error.empty())
     co_return refuse_switch(409, error);
@@ -227,28 +252,75 @@ awaitable<std::string> role_keeper::have_it_step_down() {
         std::ranges::any_of(heard, [](const heard_epoch& one) { return one.role == standby_role::yielded; });
     if (yielded && !active)
       co_return std::string();
+    if (is_source_silent())
+      co_return "The active node fell silent before it stepped down. This node has everything up to index " +
+          std::to_string(facts_.synced) + "; what the other one acknowledged alone is not here";
     co_await rest(between_role_looks);
   }
   co_return "The active node did not step down: run `holdfast system passive` there, then try again";
 }
 
-/// The node that yielded hands out its log still.
+bool role_keeper::is_source_silent() const {
+  return std::ranges::none_of(heard_and_followed(std::chrono::steady_clock::now() - silent_source),
+                              [](const heard_epoch& one) {
+                                return one.role == standby_role::active || one.role == standby_role::yielded;
+                              });
+}
+
+/// Contents that the log names and this node does not hold.
+awaitable<std::uint64_t> role_keeper::missing_content() {
+  const auto last = facts_.synced;
+  const auto held = co_await config_.ask->ask(config_.files, answers_limit, msg::handled_atom::value, last);
+  if (!held || *held.value >= last)
+    co_return 0;
+  const auto status = co_await config_.ask->ask(config_.files, answers_limit, msg::status_atom::value);
+  co_return status&&* status.value ? (*status.value)->own.missing : 0;
+}
+
+/// Nobody hands over. The log may name content that the last active node acknowledged alone.
+awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::string warning) {
+  const auto missing = co_await missing_content();
+  if (missing == 0 || facts_.role.role == standby_role::yielded)
+    co_return co_await take_over(force, std::move(warning));
+  const auto lacks = "The content of " + std::to_string(missing) + " file(s) is missing here";
+  if (!force)
+    co_return refuse_switch(409,
+                            lacks + ", and the active node does not answer. To go on without it add --force");
+  auto both = warning + ". " + lacks + ": `holdfast system ha doctor` names them";
+  co_return co_await take_over(true, std::move(both));
+}
+
+/// The node that yielded hands out its log and its files still. Its index says something of this log only on one line with it.
 awaitable<std::string> role_keeper::fetch_the_rest() {
   const auto held = state_;
   const auto until = std::chrono::steady_clock::now() + fetch_limit;
-  std::uint64_t last = 0;
+  heard_epoch gone;
+  std::uint64_t files = 0;
   while (!facts_.closed && std::chrono::steady_clock::now() < until) {
     for (const auto& one : heard_and_followed()) {
-      if (one.role == standby_role::yielded && one.now >= facts_.role.own)
-        last = std::max(last, one.index);
+      if (one.role == standby_role::yielded && one.now >= facts_.role.own &&
+          std::tie(one.now, one.index) > std::tie(gone.now, gone.index))
+        gone = one;
     }
-    if (last != 0 && facts_.synced >= last)
-      co_return std::string();
+    if (facts_.sink.forked)
+      co_return "This node has changes that the last active one never had. It puts them aside first: try "
+                "again in "
+                "some seconds";
+    const bool one_line = gone.now == facts_.role.own ||
+                          (gone.now == facts_.sink.now && facts_.sink.state == msg::sync_state::in_sync);
+    if (gone.index != 0 && one_line && facts_.synced >= gone.index) {
+      files = co_await missing_content();
+      if (files == 0)
+        co_return std::string();
+    }
     co_await held->nodes->ask_all(short_question);
     co_await rest(between_role_looks);
   }
-  co_return "The node that yielded has " + std::to_string(last > facts_.synced ? last - facts_.synced : 0) +
-      " changes that did not come within 30 s: try again, or add --force to go on without them";
+  const auto lacks = files != 0
+                         ? std::to_string(files) + " file(s)"
+                         : std::to_string(gone.index - std::min(gone.index, facts_.synced)) + " changes";
+  co_return "The node that yielded has " + lacks +
+      " that did not come within 30 s: try again, or add --force to go on without them";
 }
 
 awaitable<msg::cluster_answer> role_keeper::take_over(bool force, std::string warning) {
@@ -283,6 +355,8 @@ awaitable<std::string> role_keeper::promote(bool forced) {
   const bool kept = co_await keep(std::move(next), "active");
   if (!kept)
     co_return "The role could not be written to the disk";
+  if (overtaken(facts_.role.own, newest_epoch())) // it steps aside at the next look
+    co_return "Another node was promoted meanwhile: this one follows it";
   tell("promoted", config_.ha_state()->consensus_id,
        msg::json_object().number("Epoch", facts_.role.own.number).flag("Forced", facts_.role.forced).take());
   serve();

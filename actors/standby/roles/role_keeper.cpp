@@ -25,6 +25,8 @@ using namespace std::chrono_literals;
 
 constexpr auto first_question_limit = 10s;
 constexpr auto one_question_limit = 1s;
+constexpr auto between_epoch_questions = 1s;
+constexpr auto between_counter_questions = 20ms; ///< whoever may ask, it costs no more than so many questions
 /// The room looks twice a second. After a longer sleep somebody may have been promoted.
 constexpr auto longest_look_gap = 2s;
 
@@ -62,7 +64,7 @@ msg::write_bar bar_of(standby_role role) {
 }
 
 role_keeper::role_keeper(const standby_tools& with, gate_keeper& gate, stream_list& streams)
-    : standby_part(with), state_(std::make_shared<state>(config_, gate, streams)) {}
+    : standby_part(with), state_(std::make_shared<state>(with, gate, streams)) {}
 
 role_keeper::~role_keeper() = default;
 
@@ -144,7 +146,8 @@ void role_keeper::look() {
     begin("standby_records", [this] { return read_records(); });
   if (in_cluster) // the first member of one: its standbys are waited for until another member votes (SYN-18)
     return show_place();
-  s.nodes->ask();
+  s.nodes->claim({own->consensus_id, facts_.role.seen, own->api_url, {}}, config_.member_key);
+  s.nodes->ask(between_epoch_questions);
   look_at_others();
   if (facts_.role.role == standby_role::promoting && !std::exchange(s.changing, true))
     begin("promotion", [this] { return go_on_promoting(); });
@@ -167,12 +170,9 @@ awaitable<void> role_keeper::ask_before_serving(std::chrono::milliseconds limit)
     co_await read_records();
     all = co_await held->nodes->ask_all(one_question_limit);
     const auto heard = held->nodes->heard();
-    const auto newer = std::ranges::find_if(
-        heard, [this](const heard_epoch& one) { return overtaken(facts_.role.own, one); });
-    if (newer != heard.end()) {
-      const auto now = newer->now;
+    if (const auto newest = newest_epoch(); overtaken(facts_.role.own, newest)) {
       set_trouble({});
-      co_return co_await step_aside(now);
+      co_return co_await step_aside(newest);
     }
     if (held->records_whole && facts_.synced == 0)
       co_await look_at_log_end();
@@ -232,6 +232,7 @@ void role_keeper::serve() {
   s.serves = true;
   s.gate.bar(msg::write_bar::none);
   show_place();
+  s.nodes->ask({}); // they ask back, and follow: until then writes rest on this disk
   begin("virtual address", [this] { return free_address(); });
 }
 
@@ -308,20 +309,20 @@ void role_keeper::show_place() {
     config_.on_place();
 }
 
+msg::epoch role_keeper::newest_epoch() const {
+  return std::max({facts_.role.seen, state_->nodes->newest(), facts_.sink.fenced.value_or(msg::epoch{})});
+}
+
 /// Whoever is active gives way to a newer epoch, at once. Everybody keeps the newest one in mind.
 void role_keeper::look_at_others() {
   auto& s = *state_;
-  auto newest = facts_.role.seen;
-  for (const auto& one : s.nodes->heard())
-    newest = std::max(newest, one.now);
-  if (facts_.sink.fenced)
-    newest = std::max(newest, *facts_.sink.fenced);
-  if (newest <= facts_.role.seen || s.changing || s.asking || s.writing)
+  const auto newest = newest_epoch();
+  if (s.changing || s.asking || s.writing)
     return;
-  if (facts_.role.role == standby_role::active) {
-    begin("step aside", [this, newest] { return step_aside(newest); });
+  if (facts_.role.role == standby_role::active && overtaken(facts_.role.own, newest))
+    return begin("step aside", [this, newest] { return step_aside(newest); });
+  if (newest <= facts_.role.seen)
     return;
-  }
   s.writing = true;
   begin("epoch", [this, newest]() -> work_t {
     const std::shared_ptr<void> leave(nullptr, [held = state_](void*) { held->writing = false; });
@@ -366,7 +367,8 @@ std::pair<std::string, std::string> role_keeper::whom_to_follow() const {
   };
   const bool had_it = facts_.role.role == standby_role::yielded || facts_.role.role == standby_role::diverged;
   for (const auto& one : heard) {
-    const bool source = one.role == standby_role::active || (one.role == standby_role::yielded && !had_it);
+    const bool later = !had_it || one.now > facts_.role.own;
+    const bool source = one.role == standby_role::active || (one.role == standby_role::yielded && later);
     if (source && one.now >= facts_.role.own && (best == nullptr || rank(*best) < rank(one)))
       best = &one;
   }
@@ -393,7 +395,9 @@ void role_keeper::follow() {
   orders->ha_id = own->ha_id;
   orders->purpose = own->observer ? msg::stream_purpose::observer : msg::stream_purpose::standby;
   orders->seen = facts_.role.seen;
+  orders->own = facts_.role.own;
   orders->history = facts_.fence;
+  orders->promotable = facts_.role.role == standby_role::passive && facts_.role.complete;
   // Repeated, since a new life of the sink knows nobody.
   caf::anon_send(config_.head, msg::orders_atom::value, msg::sink_orders_ptr(std::move(orders)));
 }
@@ -457,9 +461,14 @@ awaitable<void> role_keeper::rest(std::chrono::milliseconds span) const {
 }
 
 awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question) {
-  const auto nonce = read_question(question.body);
-  if (!nonce)
+  const auto asked = read_question(question.body);
+  if (!asked)
     co_return refuse_role(400, "The question needs a Nonce of 16 to 128 characters");
+  state_->nodes->take(asked->asker);
+  if (facts_.paired && newest_epoch() > facts_.role.seen)
+    poke_();
+  if (facts_.paired && follows_another(facts_.role.role) && asked->asker.now > facts_.role.own)
+    state_->nodes->ask(between_counter_questions);
   const auto node = config_.ha_state();
   if (!facts_.paired && node->consensus_enabled && std::chrono::steady_clock::now() >= state_->next_reading)
     co_await read_records();
@@ -468,12 +477,16 @@ awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question
     co_return refuse_role(409, "Synchronous replication is not set up on this node");
   const auto& role = facts_.role;
   heard_epoch own{node->consensus_id, std::max(role.own, role.seen), role.role, facts_.synced};
+  if (role.role == standby_role::yielded && role.seen > role.own) { // its entries are none of that epoch
+    own.role = standby_role::passive;
+    own.index = 0;
+  }
   if (was_pair) { // standbys still follow the cluster, and none of them may be promoted beside it (SYN-17)
     own.now = facts_.fence.now.which;
     own.role = node->passive ? standby_role::passive : standby_role::active;
   }
   msg::cluster_answer out;
-  out.json = sign_answer(own, *nonce, config_.member_key);
+  out.json = sign_answer(own, asked->nonce, config_.member_key);
   co_return out;
 }
 

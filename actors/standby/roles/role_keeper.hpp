@@ -58,6 +58,8 @@ private:
   void stop_serving(msg::write_bar why);
   void show_place();
   work_t free_address();
+  /// The highest one that this node has heard of.
+  [[nodiscard]] msg::epoch newest_epoch() const;
   void look_at_others();
   work_t step_aside(msg::epoch newer);
   void follow();
@@ -70,9 +72,15 @@ private:
   // Changes of role.
   [[nodiscard]] std::vector<heard_epoch>
   heard_and_followed(std::chrono::steady_clock::time_point since = {}) const;
+  /// False: the store has not come up to the end of the log.
+  boost::asio::awaitable<bool> learn_others();
   answer_t carry_out(const role_answer& plan, const msg::change_standby_role& wish);
   answer_t give_up(bool force, std::string warning);
   answer_t take_over(bool force, std::string warning);
+  answer_t take_over_alone(bool force, std::string warning);
+  /// Nothing was heard within the last second of a node that is active or has yielded.
+  [[nodiscard]] bool is_source_silent() const;
+  boost::asio::awaitable<std::uint64_t> missing_content();
   /// Of an active node that lost what `better` has. False: the role could not be written to the disk.
   boost::asio::awaitable<bool> await_decision(heard_epoch better);
   void begin_following();

@@ -53,9 +53,13 @@ role_answer plan_promotion(const role_wish& wish, const msg::role_record& own, c
     return {role_answer::step::nothing, {}};
   if (own.role == standby_role::promoting)
     return refuse_change("This node is being promoted already");
-  if (own.role == standby_role::diverged)
+  // Without the node that overtook it the healing never ends.
+  const bool left_alone = !sink.forked && std::ranges::all_of(heard, [](const heard_epoch& one) {
+    return one.role == standby_role::passive || one.role == standby_role::waiting;
+  });
+  if (own.role == standby_role::diverged && !(wish.force && left_alone))
     return refuse_change("This node still puts aside what it wrote after another one was promoted: try again "
-                         "once it follows");
+                         "once it follows. If that one is gone for good, add --force");
   if (!own.complete)
     return refuse_change(
         "The first copy of the active node's data never ended here: there is nothing to serve");
@@ -157,8 +161,8 @@ role_answer plan_change(const role_wish& wish, const msg::role_record& own, cons
   return wish.active ? plan_promotion(wish, own, sink, heard) : plan_yield(wish, own, streams);
 }
 
-bool overtaken(const msg::epoch& own, const heard_epoch& other) {
-  return own < other.now;
+bool overtaken(const msg::epoch& own, const msg::epoch& heard) {
+  return own < heard;
 }
 
 bool has_lost(const msg::epoch& own, std::uint64_t last, const heard_epoch& other) {

@@ -65,7 +65,7 @@ struct role_answer {
                                       const std::vector<msg::stream_row>& streams);
 
 /// True when an active node in epoch `own` must give way.
-[[nodiscard]] bool overtaken(const msg::epoch& own, const heard_epoch& other);
+[[nodiscard]] bool overtaken(const msg::epoch& own, const msg::epoch& heard);
 /// True when the other node has entries of epoch `own` that the active one, whose log ends at `last`, has lost: it sends nothing
 /// that is not on its own disk.
 [[nodiscard]] bool has_lost(const msg::epoch& own, std::uint64_t last, const heard_epoch& other);

@@ -21,8 +21,9 @@ namespace holdfast::standby {
 struct role_keeper::state {
   using instant = std::chrono::steady_clock::time_point;
 
-  state(const standby_config& config, gate_keeper& the_gate, stream_list& the_streams)
-      : gate(the_gate), streams(the_streams), nodes(std::make_shared<known_nodes>(config.executor)) {}
+  state(const standby_tools& with, gate_keeper& the_gate, stream_list& the_streams)
+      : gate(the_gate), streams(the_streams),
+        nodes(std::make_shared<known_nodes>(with.config.executor, with.poke)) {}
   ~state() { nodes->close(); }
 
   gate_keeper& gate;

@@ -3,10 +3,8 @@
 #include "messages/cluster_records.hpp"
 #include "messages/log_line.hpp"
 #include "messages/wall_clock.hpp"
-#include "net/base64.hpp"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/ip/host_name.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <map>
@@ -109,10 +107,7 @@ awaitable<bool> role_keeper::write_records(bool with_fence) {
   const auto held = state_;
   const auto own = config_.ha_state();
   const auto now = msg::wall_ms();
-  const auto key = config_.member_key.public_raw();
-  const msg::standby_record record{boost::asio::ip::host_name(), own->api_url, net::to_base64(key),
-                                   msg::stream_purpose::standby};
-  auto wanted = to_json(record);
+  auto wanted = to_json(own_record());
   msg::transaction tx;
   tx.principal = "system";
   tx.time = {now};

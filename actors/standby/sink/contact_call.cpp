@@ -1,6 +1,7 @@
 #include "actors/standby/sink/contact_call.hpp"
 
 #include "actors/standby/sink/first_contact.hpp"
+#include "actors/standby/sink/sink_plan.hpp"
 #include "messages/json_text.hpp"
 #include "net/http/http_client.hpp"
 #include "net/random.hpp"
@@ -74,6 +75,11 @@ awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, co
   if (!contact_holds(token->secret, contact_side::active, facts, msg::text_at(doc, "Proof"))) {
     out.error =
         "the node at " + wish.url + " was started with another --ha-token, or somebody stands between";
+    co_return out;
+  }
+  const auto theirs = msg::parse_fence(msg::text_at(doc, "History")).value_or(msg::fence_record{});
+  if (!of_one_pair(wish.own, wish.history, theirs)) {
+    out.error = other_pair_text(msg::text_at(doc, "Node"));
     co_return out;
   }
   net::http_client_options pinned;

@@ -2,10 +2,11 @@
 // (first_contact.hpp), then the active node hands out what an enrolment would: the roots, which make certificates and open
 // sealed secrets. Two POSTs to system/standby/contact:
 //
-//   {"Node","HaID","Token","Nonce"}                                   → {"Node","Nonce","Proof"}
+//   {"Node","HaID","Token","Nonce"}                                   → {"Node","Nonce","Proof","History"}
 //   the same with "ActiveNonce","Proof","Record":{standby_record}     → {"Node","State":{HA state: HaID, Roots, Token}}
 //
-// "Token" is what may be shown of a token of ours, else empty. Event loop only. Requirements: CFG-11, TOK-05.
+// "Token" is what may be shown of a token of ours, else empty. "History" is the text of the active's fence_record: a node
+// that has the data of another pair ends the contact there, and keeps its roots. Event loop only. Requirements: CFG-11, TOK-05.
 #pragma once
 
 #include "messages/ha_state.hpp"
@@ -34,6 +35,8 @@ struct contact_wish {
   std::string own_node;
   std::string ha_id;
   msg::standby_record record;
+  msg::epoch own; ///< as in msg::sink_orders, and so is `history`
+  msg::fence_record history;
 };
 struct contact_result {
   std::string error; ///< for people; empty: it worked

@@ -22,14 +22,17 @@ namespace {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
-constexpr std::size_t host_nonce_bytes = 16;
+constexpr std::size_t greeting_key_bytes = 32;
 constexpr std::size_t shortest_nonce = 16;
 constexpr std::size_t longest_nonce = 128;
-constexpr std::size_t most_greeted = 64;
 constexpr std::size_t pair_token_length = 48;
-constexpr auto greeting_life = 60s;
 constexpr auto registration_limit = 10s;
 constexpr std::int64_t ms_in_s = 1000;
+
+std::int64_t greeting_minute() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::minutes>(now).count();
+}
 
 msg::cluster_answer refuse_contact(unsigned status, std::string why) {
   msg::cluster_answer out;
@@ -89,6 +92,9 @@ bool opens_contact(const msg::object_view& view, const msg::system_secrets& secr
 
 } // namespace
 
+contact_host::contact_host(const standby_tools& with)
+    : standby_part(with), greeting_key_(net::random_hex(greeting_key_bytes)) {}
+
 awaitable<std::optional<std::string>> contact_host::secret_of(std::string shown) {
   if (shown.empty()) {
     const auto own = read_contact_token(config_.options.token);
@@ -108,14 +114,24 @@ awaitable<std::optional<std::string>> contact_host::secret_of(std::string shown)
   co_return whole.substr(shown.size() + 1);
 }
 
-std::string contact_host::greet(const std::string& nonce) {
-  const auto now = std::chrono::steady_clock::now();
-  std::erase_if(greeted_, [now](const auto& one) { return one.second.until < now; });
-  if (greeted_.size() >= most_greeted)
-    greeted_.erase(greeted_.begin());
-  auto& one = greeted_[nonce];
-  one = {net::random_hex(host_nonce_bytes), now + greeting_life};
-  return one.active_nonce;
+std::string contact_host::greeting(const std::string& nonce, std::int64_t minute) const {
+  return net::hmac_sha256_hex(greeting_key_, std::to_string(minute) + "|" + nonce);
+}
+
+bool contact_host::redeem(const contact_facts& facts) {
+  const auto now = greeting_minute();
+  std::erase_if(redeemed_, [now](const auto& one) { return one.second < now - 1; });
+  const bool ours = facts.active_nonce == greeting(facts.passive_nonce, now) ||
+                    facts.active_nonce == greeting(facts.passive_nonce, now - 1);
+  return ours && redeemed_.emplace(facts.active_nonce, now).second;
+}
+
+awaitable<std::string> contact_host::history() {
+  const auto read = co_await config_.ask->ask(config_.replay, registration_limit, msg::read_atom::value,
+                                              msg::consistency::local);
+  const auto fence =
+      read && read.value->view ? read.value->view->get(msg::cluster_prefix, msg::fence_key) : nullptr;
+  co_return fence ? fence->json : std::string();
 }
 
 awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
@@ -146,20 +162,19 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   facts.fingerprint = call.fingerprint;
   const auto proof = msg::text_at(doc, "Proof");
   if (proof.empty()) {
-    facts.active_nonce = greet(nonce);
+    facts.active_nonce = greeting(nonce, greeting_minute());
+    const auto epochs = co_await history();
     msg::cluster_answer out;
     out.json = msg::json_object()
                    .text("Node", state->consensus_id)
                    .text("Nonce", facts.active_nonce)
                    .text("Proof", contact_proof(*secret, contact_side::active, facts))
+                   .text("History", epochs)
                    .take();
     co_return out;
   }
-  const auto known = greeted_.find(nonce);
-  facts.active_nonce = known == greeted_.end() ? "" : known->second.active_nonce;
-  const bool proven = !facts.active_nonce.empty() && facts.active_nonce == msg::text_at(doc, "ActiveNonce") &&
-                      contact_holds(*secret, contact_side::passive, facts, proof);
-  greeted_.erase(nonce);
+  facts.active_nonce = msg::text_at(doc, "ActiveNonce");
+  const bool proven = contact_holds(*secret, contact_side::passive, facts, proof) && redeem(facts);
   const auto record = doc.FindMember("Record");
   if (!proven || record == doc.MemberEnd())
     co_return refuse_contact(401, "The other node was started with another --ha-token");
@@ -177,13 +192,18 @@ awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::stri
   tx->time = msg::log_time{msg::wall_ms()};
   if (const auto error = co_await put_trust_into_log(*tx); !error.empty())
     co_return refuse_contact(503, error + ": try again in a moment");
+  if (facts_.paired) // together: a standby that is in sync knows the node that it may have to replace
+    tx->mutations.push_back({std::string(msg::cluster_prefix),
+                             std::string(msg::standby_keys) + config_.ha_state()->consensus_id,
+                             to_json(own_record())});
   tx->mutations.push_back(
       {std::string(msg::cluster_prefix), std::string(msg::standby_keys) + node, to_json(*read)});
   const msg::transaction_ptr sent = std::move(tx);
   const auto written =
       co_await config_.ask->ask(config_.replay, registration_limit, msg::write_atom::value, sent);
   if (!written || written.value->status != msg::write_status::applied)
-    co_return refuse_contact(503, "The record of the other node could not be written: try again in a moment");
+    co_return refuse_contact(503, "The record of the other node could not be written: " +
+                                      (written ? written.value->reason : written.error));
   msg::log_line("standby_registered").with("node", node).with("name", read->name).info();
   const auto state = config_.ha_state();
   msg::ha_state given;

@@ -7,7 +7,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <rapidjson/document.h>
 
-#include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -16,17 +16,12 @@ namespace holdfast::standby {
 
 class contact_host : public standby_part {
 public:
-  explicit contact_host(const standby_tools& with) : standby_part(with) {}
+  explicit contact_host(const standby_tools& with);
 
   /// Open to everybody: whoever does not have the token learns nothing from it.
   boost::asio::awaitable<msg::cluster_answer> answer(msg::meet_standby call);
 
 private:
-  struct greeted {
-    std::string active_nonce;
-    std::chrono::steady_clock::time_point until;
-  };
-
   /// What only somebody with the token knows. Nothing: the token is not valid here.
   boost::asio::awaitable<std::optional<std::string>> secret_of(std::string shown);
   boost::asio::awaitable<msg::cluster_answer> take_in(std::string node, std::string record);
@@ -34,9 +29,15 @@ private:
   boost::asio::awaitable<std::string> found_trust();
   /// Adds what the nodes of the pair trust to `tx`, when the log does not have it yet. An empty string, or what failed.
   boost::asio::awaitable<std::string> put_trust_into_log(msg::transaction& tx);
-  std::string greet(const std::string& nonce);
+  /// This node's nonce for the other one's. It is computed, not kept: strangers could fill any table.
+  [[nodiscard]] std::string greeting(const std::string& nonce, std::int64_t minute) const;
+  /// True once for a nonce that this node gave within this minute or the last. For whoever has proven the token.
+  [[nodiscard]] bool redeem(const contact_facts& facts);
+  /// The text of the fence_record in the store; empty: there is none.
+  boost::asio::awaitable<std::string> history();
 
-  std::map<std::string, greeted> greeted_; ///< by the other side's nonce
+  std::string greeting_key_;                     ///< secret
+  std::map<std::string, std::int64_t> redeemed_; ///< nonce → minute
 };
 
 } // namespace holdfast::standby

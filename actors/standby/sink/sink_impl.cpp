@@ -68,11 +68,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
         if (plan_)
           perform_and_go_on(plan_->on_stored(generation, stored));
       },
-      [this](install_atom, std::uint64_t, bool good) {
-        coming_.reset();
-        if (plan_)
-          perform_and_go_on(plan_->on_installed(good));
-      },
+      [this](install_atom, std::uint64_t, bool good) { note_installed(good); },
       [this](propose_atom, std::uint64_t context, std::uint8_t, const raft::payload_ptr&) {
         refuse_proposal(context);
       },
@@ -128,18 +124,31 @@ void sink_impl::refuse_read(std::uint64_t context) {
   send(replay_, msg::read_atom::value, msg::reads_ptr(std::move(refused)));
 }
 
+void sink_impl::note_installed(bool good) {
+  coming_.reset();
+  uncompared_.reset(); // of the log that the base has replaced
+  if (plan_)
+    perform_and_go_on(plan_->on_installed(good));
+}
+
 void sink_impl::note_applied(std::uint64_t index) {
   applied_ = index;
   if (!plan_)
     return;
   plan_->on_applied(index, config_.files ? files_ : index);
+  if (plan_->is_live() && plan_->news().state == msg::sync_state::syncing)
+    follow_files();
   if (!link_ && index >= read_up_to_)
     read_on();
 }
 
 void sink_impl::follow(const msg::sink_orders_ptr& orders) {
-  if (plan_ && orders)
+  if (plan_ && orders) {
+    const auto before = plan_->ack().files;
     plan_->follow(*orders);
+    if (link_ && plan_->is_live() && plan_->ack().files != before)
+      link_->send(plan_->ack());
+  }
   // The same node may be named by another address, or not at all while it is slow to say its epoch: the stream goes on.
   const bool same = plan_ && orders && orders_ && plan_->news().state != msg::sync_state::connecting &&
                     (orders->expected_node.empty() || orders->expected_node == plan_->news().source);
@@ -230,21 +239,24 @@ void sink_impl::perform_and_go_on(sink_steps steps) {
 
 void sink_impl::perform(sink_steps steps) {
   write(steps);
+  if (steps.answer && link_) // first: clients wait for it
+    link_->send(std::move(*steps.answer));
   if (!steps.apply.entries.empty())
     apply(std::move(steps.apply));
   if (steps.compare)
-    compare(*steps.compare);
+    uncompared_ = steps.compare;
   if (steps.fetch && config_.files)
     fetch(*steps.fetch);
   if (!link_)
     return;
-  if (steps.answer)
-    link_->send(std::move(*steps.answer));
-  if (steps.realtime)
+  if (steps.realtime) {
     msg::log_line("standby_live")
         .with("source", plan_->news().source)
         .with("text", "Stream switch to realtime streaming")
         .info();
+    compare();
+    follow_files();
+  }
   if (!steps.close.empty())
     link_->end(steps.close);
   if (steps.realtime || !steps.close.empty() || plan_->news().yielded != told_.yielded)
@@ -281,7 +293,11 @@ void sink_impl::apply(msg::apply_batch batch) {
   send(replay_, msg::apply_atom::value, msg::apply_ptr(std::make_shared<msg::apply_batch>(std::move(batch))));
 }
 
-void sink_impl::compare(const chain_check& wanted) {
+/// A chain value covers all entries before it, so the newest one says enough.
+void sink_impl::compare() {
+  if (!uncompared_)
+    return;
+  const auto wanted = *std::exchange(uncompared_, std::nullopt);
   request(log_writer_, caf::infinite, msg::digests_atom::value, wanted.index)
       .then([this, wanted](const msg::log_digest& found) {
         if (found.error.empty()) // a base may have taken the place of that entry
@@ -302,15 +318,22 @@ void sink_impl::follow_files() {
   if (!config_.files || !orders_ || plan_->news().source.empty())
     return;
   renew_holder();
-  if (!holder_)
+  if (!holder_ || std::exchange(asking_files_, true))
     return;
   send(config_.files, msg::holder_atom::value,
        holder_); // repeated, since a new life of transfer knows nobody
   const auto told = [this](std::uint64_t files) {
-    files_ = files;
+    asking_files_ = false;
+    const bool more = files > std::exchange(files_, files);
     plan_->on_applied(applied_, files_);
+    if (more && link_ && plan_->is_live())
+      link_->send(plan_->ack()); // the source waits for this before it counts on this node
+    if (plan_->news().state != told_.state)
+      tell_news();
+    else if (more && files < applied_ && plan_->is_live() && told_.state == msg::sync_state::syncing)
+      follow_files();
   };
-  const auto failed = [](const caf::error&) {}; // it is being restarted
+  const auto failed = [this](const caf::error&) { asking_files_ = false; }; // it is being restarted
   request(config_.files, sink_news_interval, msg::handled_atom::value, applied_).then(told, failed);
 }
 
@@ -338,6 +361,7 @@ void sink_impl::renew_holder() {
 void sink_impl::tick() {
   delayed_send(this, sink_news_interval, caf::tick_atom::value);
   follow_files();
+  compare();
   // All that a source hands out is committed. The next life may begin with it.
   if (newest_.index.value > commit_told_) {
     commit_told_ = newest_.index.value;
@@ -369,6 +393,7 @@ void sink_impl::note_progress() {
       .with(base ? "bytes" : "entries", reached)
       .with("of", of)
       .with("percent", of == 0 ? whole_percent : reached * whole_percent / of)
+      .with("files", files_ >= applied_ ? "complete" : "missing")
       .info();
 }
 

@@ -62,6 +62,7 @@ protected:
 private:
   void refuse_proposal(std::uint64_t context);
   void refuse_read(std::uint64_t context);
+  void note_installed(bool good);
   void note_applied(std::uint64_t index);
   void follow(const msg::sink_orders_ptr& orders);
   void start(const msg::recovered_ptr& found);
@@ -75,7 +76,7 @@ private:
   void perform_and_go_on(sink_steps steps);
   void write(const sink_steps& steps);
   void apply(msg::apply_batch batch);
-  void compare(const chain_check& wanted);
+  void compare();
   void fetch(const msg::blob& wanted);
   /// transfer hears where content is to be had, and says up to which entry all of it is here.
   void follow_files();
@@ -95,6 +96,7 @@ private:
   msg::recovered_ptr found_;
   msg::sink_orders_ptr orders_;
   std::optional<raft::snapshot_meta> coming_; ///< the base that is being received
+  std::optional<chain_check> uncompared_;     ///< the newest one; looked at with the next tick
   std::uint64_t applied_ = 0;
   std::uint64_t files_ = 0;        ///< all content that entries up to here name is held
   msg::content_holder_ptr holder_; ///< the node that content is fetched from; null: none was reached
@@ -108,6 +110,7 @@ private:
   std::chrono::steady_clock::time_point heard_{}; ///< when the last frame came
   std::uint64_t ticks_ = 0;
   bool reading_ = false;
+  bool asking_files_ = false;
   bool disk_full_ = false;
 };
 

@@ -67,6 +67,15 @@ msg::epoch written_in(const msg::fence_record& history, std::uint64_t index) {
 
 } // namespace
 
+std::string other_pair_text(const std::string& node) {
+  return "node " + node +
+         " has none of the epochs of this node's log: was it started on an empty disk? This node keeps its "
+         "data. To go "
+         "on with them, stop that node, run `holdfast system active --force` here, then start that one on an "
+         "empty "
+         "base root with --ha-passive. To give them up, stop this node and empty its base root";
+}
+
 sink_plan::sink_plan(own_log log) : log_(std::move(log)) {
   if (log_.only_founded) {
     log_ = own_log{};
@@ -130,12 +139,15 @@ sink_steps sink_plan::take(const msg::stream::welcome& frame) {
                " of the log's stream, this one version " + std::to_string(msg::stream_version));
   if (!orders_.expected_node.empty() && frame.node != orders_.expected_node)
     return end("node " + frame.node + " answers there, and not " + orders_.expected_node);
+  auto theirs = frame.history.empty() ? msg::fence_record{} : msg::parse_fence(frame.history);
+  if (!theirs)
+    return end("the history of epochs that node " + frame.node + " sent cannot be read");
+  if (!of_one_pair(orders_.own, history_, *theirs))
+    return end(other_pair_text(frame.node));
   now_ = frame.now;
   if (auto refused = judge_epoch(frame.now))
     return *refused;
-  theirs_ = frame.history.empty() ? msg::fence_record{} : msg::parse_fence(frame.history);
-  if (!theirs_)
-    return end("the history of epochs that node " + frame.node + " sent cannot be read");
+  theirs_ = std::move(theirs);
   news_.state = msg::sync_state::syncing;
   news_.now = frame.now;
   news_.source = frame.node;
@@ -282,6 +294,7 @@ sink_steps sink_plan::on_disk(std::uint64_t index) {
 void sink_plan::on_applied(std::uint64_t index, std::uint64_t files) {
   news_.applied = index;
   files_ = files;
+  consider_in_sync();
 }
 
 sink_steps sink_plan::on_chain(const chain_check& wanted, std::uint32_t found) {
@@ -300,18 +313,24 @@ sink_steps sink_plan::distrust(const std::string& why) {
 sink_steps sink_plan::take(const msg::stream::live& frame) {
   on_one_line();
   live_at_ = frame.index;
+  realtime_ = false;
   sink_steps out;
   consider_live(out);
   return out;
 }
 
-/// In sync is who has acknowledged the end of the log.
 void sink_plan::consider_live(sink_steps& out) {
-  if (!live_at_ || on_disk_ < *live_at_ || news_.state == msg::sync_state::in_sync)
+  if (!live_at_ || on_disk_ < *live_at_ || std::exchange(realtime_, true))
     return;
-  news_.state = msg::sync_state::in_sync;
   out.answer = ack();
   out.realtime = true;
+  consider_in_sync();
+}
+
+/// In sync is who has acknowledged the end of the log, and holds the content that it names.
+void sink_plan::consider_in_sync() {
+  if (is_live() && files_ >= *live_at_)
+    news_.state = msg::sync_state::in_sync;
 }
 
 sink_steps sink_plan::take(const msg::stream::beat& frame) {
@@ -351,8 +370,11 @@ sink_steps sink_plan::take(const msg::stream::fetch& frame) {
   return out;
 }
 
+/// The source counts on a standby that names its files. So it names none before it could be promoted in that epoch, also after
+/// a crash of both.
 msg::stream::ack sink_plan::ack() const {
-  return {now_, on_disk_, news_.applied, files_};
+  const bool counts = now_.number == 0 || (orders_.promotable && orders_.own == now_);
+  return {now_, on_disk_, news_.applied, counts ? files_ : 0};
 }
 
 void sink_plan::on_lost(const std::string& why) {

@@ -33,6 +33,9 @@ struct sink_steps {
   std::string close;                         ///< why the stream must end; for people
 };
 
+/// For people: why this node does not follow `node`, whose log is not of this pair (msg::of_one_pair).
+[[nodiscard]] std::string other_pair_text(const std::string& node);
+
 class sink_plan {
 public:
   struct own_log {
@@ -66,6 +69,10 @@ public:
   void on_lost(const std::string& why);
   /// An entry that was on the disk before this life began: replay has to apply it too.
   void hand(raft::entry entry, msg::apply_batch& to);
+  /// This connection has reached the end of the source's log.
+  [[nodiscard]] bool is_live() const { return live_at_ && realtime_; }
+  /// How far this node is, for the source.
+  [[nodiscard]] msg::stream::ack ack() const;
   [[nodiscard]] const msg::sink_news& news() const { return news_; }
 
 private:
@@ -95,8 +102,8 @@ private:
   [[nodiscard]] static sink_steps end(std::string why);
   /// Refuses a source that a newer epoch has overtaken, and begins anew where this one begins an epoch.
   [[nodiscard]] std::optional<sink_steps> judge_epoch(const msg::epoch& now);
-  [[nodiscard]] msg::stream::ack ack() const;
   void consider_live(sink_steps& out);
+  void consider_in_sync();
   /// What the source sends goes on from this log's end: its history is that of this log.
   void on_one_line();
 
@@ -113,6 +120,7 @@ private:
   msg::epoch now_; ///< of this connection's source
   std::optional<coming_base> base_;
   std::optional<std::uint64_t> live_at_;
+  bool realtime_ = false;   ///< the source was told that live_at_ is on the disk
   bool wants_base_ = false; ///< the log turned out to be another one
   std::uint64_t generation_ = 1;
   msg::sink_news news_;

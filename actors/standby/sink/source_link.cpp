@@ -223,6 +223,8 @@ awaitable<std::string> source_link::state::meet(msg::sink_orders_ptr target, msg
   wish.token = with.token;
   wish.own_node = target->own_node;
   wish.ha_id = target->ha_id;
+  wish.own = target->own;
+  wish.history = target->history;
   const auto key = with.member_key.public_raw();
   wish.record = {with.hostname, own->api_url, net::to_base64(key), target->purpose};
   auto made = co_await make_contact(with.executor, std::move(wish));

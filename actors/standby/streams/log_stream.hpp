@@ -31,6 +31,8 @@ public:
 
   /// Serves the consumer until it ends, and then lets the request go.
   boost::asio::awaitable<void> run();
+  /// These entries have just reached the disk. A read would wait behind the log's next sync, and clients behind the read.
+  void offer(const msg::log_piece& added);
   /// There may be more to send.
   void wake();
   /// Sends this frame before any further entry.
@@ -62,9 +64,13 @@ private:
   boost::asio::awaitable<bool> send_pushed();
   boost::asio::awaitable<bool> send_base();
   boost::asio::awaitable<bool> send_entries();
+  /// The entries from next_ on; null: the log's writer does not answer.
+  boost::asio::awaitable<msg::log_piece_ptr> next_entries();
   boost::asio::awaitable<bool> send_live();
   boost::asio::awaitable<bool> pause();
   boost::asio::awaitable<void> keep_pace();
+  /// Of a stream that nobody waits for: it sends no entries before then.
+  void wait_for_turn();
   [[nodiscard]] bool far_behind() const;
   boost::asio::awaitable<void> say_goodbye();
   [[nodiscard]] std::uint64_t last_allowed() const;
@@ -92,6 +98,8 @@ private:
   std::optional<std::uint64_t> live_; ///< the index at which the end was reached
   bool caught_up_ = false;            ///< it has acknowledged that index
   std::uint64_t entry_bytes_ = 0;     ///< of an entry, about
+  msg::log_piece offered_;            ///< the newest entries, no more than are read at once
+  std::uint64_t offered_bytes_ = 0;
   stream_window window_;
   std::deque<msg::stream_frame> pushed_;
   std::optional<msg::stream::bye> farewell_;
@@ -102,6 +110,7 @@ private:
   clock::time_point spoke_at_ = clock::now();
   clock::time_point heard_at_ = clock::now();
   clock::time_point resumed_at_{}; ///< when the consumer was heard again after a pause
+  clock::time_point rests_until_{};
   bool woken_ = false;
   bool gone_ = false;
   bool replaced_ = false;

@@ -18,6 +18,8 @@ namespace {
 constexpr auto stream_beat_interval = std::chrono::milliseconds(250);
 /// How often a stream that nobody waits for looks for new entries.
 constexpr auto stream_look_interval = std::chrono::milliseconds(100);
+/// Between the looks of two such streams: many of them at once would hold the loop and the log's writer.
+constexpr auto between_stream_turns = std::chrono::milliseconds(2);
 constexpr auto stream_read_limit = std::chrono::seconds(10);
 /// Payload read at once. One entry may be longer, up to 8 MiB: both fit into a message.
 constexpr std::uint64_t stream_bytes_at_once = std::uint64_t{256} << 10;
@@ -40,7 +42,7 @@ awaitable<void> log_stream::serve() {
     bool went = false;
     if (next_ == 0)
       went = co_await send_base();
-    else if (next_ <= last_allowed())
+    else if (next_ <= last_allowed() && (!live_ || clock::now() >= rests_until_))
       went = co_await send_entries();
     else if (!live_)
       went = co_await send_live();
@@ -76,7 +78,9 @@ awaitable<bool> log_stream::pause() {
   refresh_row();
   if (!std::exchange(woken_, false)) {
     const auto beat = spoke_at_ + stream_beat_interval;
-    news_.expires_at(counted_ ? beat : std::min(beat, clock::now() + stream_look_interval));
+    if (!counted_ && clock::now() >= rests_until_)
+      wait_for_turn();
+    news_.expires_at(counted_ ? beat : std::min(beat, rests_until_));
     boost::system::error_code woken;
     co_await news_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     woken_ = false;
@@ -85,6 +89,11 @@ awaitable<bool> log_stream::pause() {
     co_return !gone_;
   msg::stream_frame beat = msg::stream::beat{facts_.fence.now.which, last_allowed(), msg::wall_ms()};
   co_return co_await send(std::move(beat));
+}
+
+void log_stream::wait_for_turn() {
+  rests_until_ = std::max(clock::now() + stream_look_interval, facts_.last_turn + between_stream_turns);
+  facts_.last_turn = rests_until_;
 }
 
 bool log_stream::far_behind() const {
@@ -106,16 +115,48 @@ awaitable<bool> log_stream::send_live() {
   co_return co_await send(std::move(frame));
 }
 
-awaitable<bool> log_stream::send_entries() {
-  const auto last = last_allowed();
+/// Only the sole voter's entries are taken: nobody can replace them.
+void log_stream::offer(const msg::log_piece& added) {
+  if (!counted_ || !live_ || !facts_.paired || facts_.role.role != msg::standby_role::active)
+    return;
+  std::uint64_t bytes = 0;
+  for (const auto& one : added.entries)
+    bytes += raft::payload_size(one) + sizeof one;
+  if (added.first != offered_.first + offered_.entries.size() ||
+      offered_bytes_ + bytes > stream_bytes_at_once) {
+    offered_ = {added.first, {}, 0, false};
+    offered_bytes_ = 0;
+  }
+  if (bytes > stream_bytes_at_once)
+    return;
+  offered_.entries.insert(offered_.entries.end(), added.entries.begin(), added.entries.end());
+  offered_.chain = added.chain;
+  offered_bytes_ += bytes;
+}
+
+awaitable<msg::log_piece_ptr> log_stream::next_entries() {
+  if (next_ >= offered_.first && next_ < offered_.first + offered_.entries.size()) {
+    auto out = std::exchange(offered_, {});
+    offered_bytes_ = 0;
+    out.entries.erase(out.entries.begin(),
+                      out.entries.begin() + static_cast<std::ptrdiff_t>(next_ - out.first));
+    out.first = next_;
+    co_return std::make_shared<const msg::log_piece>(std::move(out));
+  }
   co_await keep_pace();
   const auto asked = co_await config_.ask->ask(config_.log_writer, stream_read_limit, msg::stream_atom::value,
                                                next_, stream_bytes_at_once);
-  if (!asked || !*asked.value) {
+  co_return asked ? *asked.value : nullptr;
+}
+
+awaitable<bool> log_stream::send_entries() {
+  const auto found = co_await next_entries();
+  if (!found) {
     end(msg::bye_code::stopping, "the log of this node does not answer: try again");
     co_return true;
   }
-  const auto& piece = **asked.value;
+  const auto& piece = *found;
+  const auto last = last_allowed();
   if (piece.gone) { // compacted meanwhile: nothing is kept for a consumer
     next_ = 0;
     co_return true;
@@ -152,6 +193,8 @@ awaitable<bool> log_stream::send_entries() {
   entry_bytes_ = bytes / out.what.size();
   next_ = until + 1; // before the frame is out: its ack may come while send() still waits
   window_.sent(until, bytes);
+  if (!counted_ && live_ && bytes < stream_bytes_at_once / 2) // what comes meanwhile goes together
+    wait_for_turn();
   msg::stream_frame frame = std::move(out);
   co_return co_await send(std::move(frame));
 }

@@ -27,7 +27,8 @@ constexpr auto silence_look = std::chrono::milliseconds(100);
 /// Content that standbys are to hold before it gets a name.
 struct wanted_stream_content {
   msg::blob_id what;
-  std::set<std::string> missing; ///< nodes that have not said that they hold it
+  std::set<std::string> missing; ///< nodes that were asked, and may still answer
+  std::set<std::string> holders;
 };
 
 } // namespace
@@ -58,6 +59,8 @@ void stream_list::take(msg::stream_offer_ptr offer) {
       if (one.get() != &which && one->node() == which.node())
         one->give_way();
     }
+    for (const auto& one : to->wanted) // it was asked on its last stream
+      one->missing.erase(which.node());
   };
   told.on_end = [this, to = state_](const log_stream& which) {
     if (const auto row = facts_.streams.find(which.node()); row != facts_.streams.end())
@@ -67,8 +70,8 @@ void stream_list::take(msg::stream_offer_ptr offer) {
   };
   told.on_held = [to = state_](const log_stream& which, const msg::blob_id& what) {
     for (const auto& one : to->wanted) {
-      if (one->what == what)
-        one->missing.erase(which.node());
+      if (one->what == what && one->missing.erase(which.node()) != 0)
+        one->holders.insert(which.node());
     }
     to->holders.set(to->holders.get() + 1);
   };
@@ -82,6 +85,11 @@ void stream_list::take(msg::stream_offer_ptr offer) {
   if (state_->refused)
     made->end(state_->refused->code, state_->refused->text);
   begin("stream", [made] { return made->run(); });
+}
+
+void stream_list::offer(const msg::log_piece& added) {
+  for (const auto& one : state_->all)
+    one->offer(added);
 }
 
 void stream_list::wake() {
@@ -137,13 +145,14 @@ void stream_list::admit() {
   state_->refused.reset();
 }
 
-awaitable<bool> stream_list::all_hold(msg::blob what, std::chrono::milliseconds limit) {
+awaitable<std::set<std::string>> stream_list::fetch(msg::blob what, std::set<std::string> nodes,
+                                                    std::chrono::milliseconds limit) {
   const auto room = life_.lock();
   const auto to = state_;
   const auto wanted = std::make_shared<wanted_stream_content>();
   wanted->what = what.id;
   for (const auto& one : std::vector(to->all)) {
-    if (!one->in_sync())
+    if (!one->in_sync() || !nodes.contains(one->node()))
       continue;
     wanted->missing.insert(one->node());
     one->push(msg::stream::fetch{what});
@@ -152,7 +161,6 @@ awaitable<bool> stream_list::all_hold(msg::blob what, std::chrono::milliseconds 
   const std::shared_ptr<void> leave(nullptr, [to, wanted](void*) { std::erase(to->wanted, wanted); });
   const auto until = stream_clock::now() + limit;
   while (!facts_.closed) {
-    // Nobody waits for one that is not in sync any more. When it comes back it needs the content to be in sync.
     std::erase_if(wanted->missing, [&](const std::string& node) {
       return std::none_of(to->all.begin(), to->all.end(),
                           [&](const auto& one) { return one->node() == node && one->in_sync(); });
@@ -162,7 +170,7 @@ awaitable<bool> stream_list::all_hold(msg::blob what, std::chrono::milliseconds 
     // A silent standby tells nothing, so that is looked at from time to time.
     co_await to->holders.changed(to->holders.version(), std::min(until, stream_clock::now() + silence_look));
   }
-  co_return wanted->missing.empty();
+  co_return wanted->holders;
 }
 
 } // namespace holdfast::standby

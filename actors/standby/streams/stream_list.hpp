@@ -6,6 +6,7 @@
 #include "actors/standby/standby_part.hpp"
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 namespace holdfast::standby {
@@ -18,6 +19,8 @@ public:
   /// Serves this consumer until it ends. Keeps its row in facts_.streams and pokes at every ack of a standby. The row says
   /// `in_sync` once the end of the log was acknowledged; whether writes wait is for the gate to say.
   void take(msg::stream_offer_ptr offer);
+  /// These entries have just reached the disk. Streams that writes wait for send them without reading the log.
+  void offer(const msg::log_piece& added);
   /// facts_.synced or facts_.committed rose: streams that wait go on.
   void wake();
   /// Sends a frame to every standby (no observer, no backup): yield, fetch.
@@ -26,8 +29,10 @@ public:
   void refuse_all(msg::bye_code code, const std::string& why);
   /// Undoes refuse_all().
   void admit();
-  /// True once every standby in sync has said that it holds this content; false when one does not within `limit`.
-  boost::asio::awaitable<bool> all_hold(msg::blob what, std::chrono::milliseconds limit);
+  /// Asks these nodes to hold the content. Answers with those that said so within `limit`; nobody waits for one that is
+  /// silent or has no stream.
+  boost::asio::awaitable<std::set<std::string>> fetch(msg::blob what, std::set<std::string> nodes,
+                                                      std::chrono::milliseconds limit);
   /// Called with what a standby in sync wishes: to become the active one (stream::take).
   std::function<void(const std::string& node, bool force)> on_take;
 

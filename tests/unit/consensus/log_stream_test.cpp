@@ -40,6 +40,25 @@ TEST_CASE("PRE-03 entries are handed out as they were written, with the chain va
   CHECK_FALSE(disk.piece(5)->gone);
 }
 
+TEST_CASE("SYN-16 whoever watches the syncs is told what each one added, with the chain value of the disk") {
+  handed_out disk;
+  std::vector<msg::log_piece_ptr> told;
+  const auto watcher = disk.world.system().spawn([&told](caf::event_based_actor*) -> caf::behavior {
+    return {
+        [&told](msg::synced_atom, std::uint64_t, const msg::log_piece_ptr& added) { told.push_back(added); }};
+  });
+  caf::anon_send(disk.source, msg::synced_atom::value, watcher);
+  disk.append(2, raft::kind_noop, msg::byte_buffer(1000));
+  REQUIRE(told.size() == 2);
+  CHECK_FALSE(told[0]);
+  REQUIRE(told[1]);
+  CHECK(told[1]->first == 2);
+  CHECK(told[1]->entries.size() == 1);
+  CHECK(told[1]->chain == disk.piece(2)->chain);
+  caf::anon_send_exit(watcher, caf::exit_reason::kill);
+  disk.world.settle();
+}
+
 TEST_CASE("what was compacted is gone, and a base stands for it") {
   handed_out disk;
   std::uint64_t index = 2;

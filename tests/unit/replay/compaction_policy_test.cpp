@@ -42,6 +42,8 @@ TEST_CASE("a short log is cut when its files hold secrets in the clear for too l
   CHECK(decide_compaction(f) == decision::wait);
   f.clear_texts_due = true;
   CHECK(decide_compaction(f) == decision::cut_for_clear_texts);
+  f.log_entries = 0; // it takes two cuts, and nobody may write in between
+  CHECK(decide_compaction(f) == decision::cut_for_clear_texts);
   f.cut_pending = true;
   CHECK(decide_compaction(f) == decision::wait);
 }

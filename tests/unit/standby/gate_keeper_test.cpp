@@ -66,6 +66,36 @@ TEST_CASE("D-13 a node that was just promoted waits for nobody, and says that it
   CHECK(node.gate->ceiling() == msg::apply_gate::open);
 }
 
+TEST_CASE(
+    "SYN-16 a standby that lacks content is in sync no more, and strict rules give that content no name") {
+  for (const bool strict : {false, true}) {
+    active_node node(10s, strict);
+    node.restart(10, 15, {"b"});
+    node.follows("b", 15);
+    CHECK(node.settled([&] { return node.look() == 15; }));
+    node.on_loop([&] {
+      CHECK(node.keeper->count_holders({"b"}) == msg::content_copies::enough);
+      CHECK(node.keeper->count_holders({}) ==
+            (strict ? msg::content_copies::refused : msg::content_copies::alone));
+    });
+    node.follows("b", 15);
+    node.on_loop([&] { CHECK(node.keeper->counted().contains("b") == strict); });
+  }
+}
+
+TEST_CASE("D-13 a write that waits when the role is given up takes no effect") {
+  active_node node(10s);
+  node.restart(10, 15, {"b"});
+  node.follows("b", 12);
+  CHECK(node.settled([&] { return node.look() == 12; }));
+  node.on_loop([&] {
+    node.facts.role.role = msg::standby_role::yielded;
+    node.keeper->begin_role();
+  });
+  CHECK(node.gate->ceiling() == 12);
+  CHECK(node.gate->rests_here_alone(13));
+}
+
 TEST_CASE("before the role is given up every standby in sync has everything") {
   active_node node(10s);
   node.restart(10, 15, {"b"});

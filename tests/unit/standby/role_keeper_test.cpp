@@ -3,7 +3,7 @@
 #include "actors/standby/roles/role_keeper.hpp"
 
 #include "actors/standby/gate/gate_keeper.hpp"
-#include "actors/standby/roles/epoch_answer.hpp"
+#include "actors/standby/roles/known_nodes.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/streams/stream_list.hpp"
 #include "net/base64.hpp"
@@ -95,8 +95,8 @@ TEST_CASE("an answer about an epoch counts from its node alone, and once") {
   const auto shown = net::to_base64(key.public_raw());
   const heard_epoch own{"a", {4, "b"}, msg::standby_role::yielded, 812};
   const std::string nonce = "0123456789abcdef";
-  CHECK(read_question(to_question(nonce)) == nonce);
-  CHECK_FALSE(read_question(to_question("short")));
+  CHECK(read_question(to_question({nonce, {}}))->nonce == nonce);
+  CHECK_FALSE(read_question(to_question({"short", {}})));
   const auto json = sign_answer(own, nonce, key);
   const auto read = read_answer(json, nonce, "a", shown);
   REQUIRE(read);
@@ -107,6 +107,24 @@ TEST_CASE("an answer about an epoch counts from its node alone, and once") {
   CHECK_FALSE(read_answer(json, nonce, "c", shown));
   const auto other = net::to_base64(net::private_key::generate().public_raw());
   CHECK_FALSE(read_answer(json, nonce, "a", other));
+}
+
+TEST_CASE("SYN-11 what an asker says of its epoch and address counts when a known node has signed it") {
+  boost::asio::io_context loop;
+  const auto key = net::private_key::generate();
+  known_nodes nodes(loop.get_executor());
+  nodes.set(
+      {{"b", {"host", "https://old/", net::to_base64(key.public_raw()), msg::stream_purpose::standby}}});
+  const epoch_claim claim{"b", {2, "b"}, "https://new/", {}};
+  nodes.take(sign_claim(claim, net::private_key::generate()));
+  auto changed = sign_claim(claim, key);
+  changed.now.number = 3;
+  nodes.take(changed);
+  CHECK(nodes.newest() == msg::epoch{});
+  CHECK(nodes.url_of("b") == "https://old/");
+  nodes.take(read_question(to_question({"0123456789abcdef", sign_claim(claim, key)}))->asker);
+  CHECK(nodes.newest() == claim.now);
+  CHECK(nodes.url_of("b") == "https://new/");
 }
 
 TEST_CASE("SYN-09 a passive node stays one, and says what a promotion would cost") {

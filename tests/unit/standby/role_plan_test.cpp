@@ -76,6 +76,16 @@ TEST_CASE("nothing is promoted beside an active node") {
   CHECK(plan_change({true, false}, own, sink, yielded, {}).what == step::fetch);
 }
 
+TEST_CASE(
+    "a node that was overtaken is promoted by force when the other one is gone before it could follow") {
+  const auto own = role_of(standby_role::diverged, 3, "a");
+  const auto lost = sink_in(msg::sync_state::connecting, 10, 10);
+  CHECK(plan_change({true, false}, own, lost, {}, {}).what == step::refuse);
+  CHECK(plan_change({true, true}, own, lost, {}, {}).what == step::promote);
+  CHECK(plan_change({true, true}, own, lost, {{"b", {4, "b"}, standby_role::active, 10}}, {}).what ==
+        step::refuse);
+}
+
 TEST_CASE("after a loss the node that had everything is promoted, another one by force alone") {
   const auto own = role_of(standby_role::passive, 3, "a");
   const auto whole = plan_change({true, false}, own, sink_in(msg::sync_state::in_sync, 10, 10), {}, {});
@@ -108,9 +118,9 @@ TEST_CASE("the role is given up where somebody can take it over") {
 }
 
 TEST_CASE("of two that were promoted at the same moment one gives way") {
-  CHECK(overtaken({3, "a"}, {"b", {3, "b"}, standby_role::active, 1}));
-  CHECK_FALSE(overtaken({3, "b"}, {"a", {3, "a"}, standby_role::active, 1}));
-  CHECK(overtaken({3, "b"}, {"a", {4, "a"}, standby_role::active, 1}));
+  CHECK(overtaken({3, "a"}, {3, "b"}));
+  CHECK_FALSE(overtaken({3, "b"}, {3, "a"}));
+  CHECK(overtaken({3, "b"}, {4, "a"}));
 }
 
 TEST_CASE("C-25 an active node finds out that its disk lost what a standby has") {

@@ -37,7 +37,7 @@ sink_plan at_ten() {
   msg::sink_orders orders;
   orders.own_node = "sink";
   orders.history = first_history();
-  orders.seen = first_epoch;
+  orders.seen = orders.own = first_epoch;
   plan.follow(orders);
   return plan;
 }
@@ -85,8 +85,35 @@ TEST_CASE("SYN-06 an entry is acknowledged and applied once it is on the disk, a
   REQUIRE(synced.answer);
   CHECK(std::get<stream::ack>(*synced.answer).on_disk == 12);
   CHECK(synced.realtime);
-  CHECK(plan.news().state == msg::sync_state::in_sync);
   CHECK_FALSE(plan.on_disk(12).realtime);
+  plan.on_applied(12, 11);
+  CHECK(plan.news().state == msg::sync_state::syncing); // content is missing
+  plan.on_applied(12, 12);
+  CHECK(plan.news().state == msg::sync_state::in_sync);
+  CHECK(plan.ack().files == 0); // its role on the disk does not say so yet
+  msg::sink_orders noted;
+  noted.own = first_epoch;
+  noted.promotable = true;
+  plan.follow(noted);
+  CHECK(plan.ack().files == 12);
+}
+
+TEST_CASE("SYN-05 a whole copy is not given up for the log of a node that began anew") {
+  auto plan = at_ten();
+  const auto anew = msg::next_fence({}, {{1, "z"}, 1}, 0, false);
+  CHECK(plan.on_frame(welcome_of(anew, 3)).close.find("empty disk") != std::string::npos);
+  plan.on_lost("");
+  CHECK(plan.hello()->generation == 0);
+  CHECK(plan.hello()->seen == first_epoch);
+
+  auto later = first_history();
+  for (std::uint64_t number = 2; number <= msg::fence_record::most_before + 2; ++number) {
+    CHECK(of_one_pair(first_epoch, {}, later));
+    later = msg::next_fence(later, {{number, "b"}, 10 * number}, 0, false);
+  }
+  CHECK(of_one_pair(first_epoch, first_history(), later)); // its epoch is too old to be listed
+  CHECK(of_one_pair({}, {}, anew));
+  CHECK_FALSE(of_one_pair(first_epoch, {}, {}));
 }
 
 TEST_CASE("a log that turns out to be another one takes a base") {

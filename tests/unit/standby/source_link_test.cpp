@@ -152,20 +152,21 @@ TEST_CASE("CFG-11 who has the same text is registered and gets the roots") {
   CHECK(met.trust.token == active.state.token);
   REQUIRE(active.written);
   CHECK(active.written->mutations.back().key == std::string(msg::standby_keys) + passive_id);
+  CHECK(active.written->mutations.rbegin()[1].key == std::string(msg::standby_keys) + active_id);
 }
 
 TEST_CASE(
     "D-16 from the first contact on the log holds what the nodes trust, so that it can be replaced there") {
   met_node active;
   REQUIRE(active.meet(shared_text, "pair").error.empty());
-  REQUIRE(active.written->mutations.size() == 4);
+  REQUIRE(active.written->mutations.size() == 5);
   CHECK(active.written->mutations[1].key == msg::roots_key);
   CHECK(active.written->mutations[1].json == to_json(active.state.roots));
   CHECK(active.written->mutations[2].key == msg::token_key);
   CHECK(active.written->mutations[2].json->find(active.state.token) != std::string::npos);
   CHECK(active.written->mutations[2].json->find(shared_text) == std::string::npos);
   REQUIRE(active.meet(shared_text, "pair").error.empty());
-  CHECK(active.written->mutations.size() == 1); // it may have been replaced since
+  CHECK(active.written->mutations.size() == 2); // it may have been replaced since
 }
 
 TEST_CASE("CFG-05, CFG-11 another text, another HaID and somebody in the path get nothing, and the reason is "

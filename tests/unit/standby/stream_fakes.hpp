@@ -83,6 +83,22 @@ struct paper_log {
   std::string base;                  ///< of index first - 1
 
   [[nodiscard]] std::uint64_t last() const { return first + payloads.size() - 1; }
+  [[nodiscard]] msg::log_piece_ptr piece(std::uint64_t from, std::uint64_t most_bytes) const {
+    auto out = std::make_shared<msg::log_piece>();
+    out->first = from;
+    out->gone = from < first;
+    std::uint64_t bytes = 0;
+    for (auto at = from; !out->gone && at <= last() && bytes < most_bytes; ++at) {
+      raft::entry one;
+      one.term = {1};
+      one.index = {at};
+      one.payload = std::make_shared<const std::string>(payloads.at(at - first));
+      bytes += one.payload->size();
+      out->entries.push_back(std::move(one));
+      out->chain = static_cast<std::uint32_t>(at);
+    }
+    return out;
+  }
 };
 
 class source {
@@ -150,13 +166,16 @@ public:
     });
     return socket;
   }
-  /// Entries reach the disk here.
-  void write(const std::vector<std::string>& payloads) {
+  /// Entries reach the disk here. `offered`: the log's writer tells them along with its sync.
+  void write(const std::vector<std::string>& payloads, bool offered = false) {
     on_loop([&] {
+      const auto first = log.last() + 1;
       log.payloads.insert(log.payloads.end(), payloads.begin(), payloads.end());
       applied = std::max(applied + 1, log.last());
       store.apply(applied, msg::transaction{});
       facts.synced = facts.committed = log.last();
+      if (offered)
+        streams->offer(*log.piece(first, ~std::uint64_t{0}));
       streams->wake();
     });
   }
@@ -180,6 +199,7 @@ public:
   replay::object_store store;
   std::uint64_t applied = 0;
   int ended = 0;
+  int reads = 0; ///< of entries, from the log's writer
   std::optional<stream_list> streams;
 
 private:
@@ -194,20 +214,8 @@ private:
           return out;
         },
         [this](msg::stream_atom, std::uint64_t from, std::uint64_t most_bytes) {
-          auto out = std::make_shared<msg::log_piece>();
-          out->first = from;
-          out->gone = from < log.first;
-          std::uint64_t bytes = 0;
-          for (auto at = from; !out->gone && at <= log.last() && bytes < most_bytes; ++at) {
-            raft::entry one;
-            one.term = {1};
-            one.index = {at};
-            one.payload = std::make_shared<const std::string>(log.payloads.at(at - log.first));
-            bytes += one.payload->size();
-            out->entries.push_back(std::move(one));
-            out->chain = static_cast<std::uint32_t>(at);
-          }
-          return msg::log_piece_ptr(out);
+          ++reads;
+          return log.piece(from, most_bytes);
         },
         [this](msg::basefile_atom, std::uint64_t, std::uint64_t offset, std::uint64_t most_bytes) {
           auto out = std::make_shared<msg::base_piece>();

@@ -132,12 +132,40 @@ TEST_CASE("a standby is in sync once it has acknowledged the end, and content is
   CHECK(runtime::loop_fixture::eventually([&] { return state() == msg::sync_state::in_sync; }));
 
   const msg::blob wanted{{}, 5};
-  auto held = boost::asio::co_spawn(from.loop.io, from.streams->all_hold(wanted, std::chrono::seconds(5)),
+  const std::set<std::string> both{"passive", "gone"};
+  auto held = boost::asio::co_spawn(from.loop.io, from.streams->fetch(wanted, both, std::chrono::seconds(5)),
                                     boost::asio::use_future);
   CHECK(from.expect<msg::stream::fetch>(to).what == wanted);
   from.say(to, msg::stream::held{wanted.id});
-  CHECK(held.get());
-  CHECK_FALSE(from.loop.run(from.streams->all_hold(wanted, std::chrono::milliseconds(50))));
+  CHECK(held.get() == std::set<std::string>{"passive"});
+  CHECK(from.loop.run(from.streams->fetch(wanted, both, std::chrono::milliseconds(50))).empty());
+}
+
+TEST_CASE(
+    "SYN-16 a standby gets what a sync added without a read of the log, and what was not told by a read") {
+  source from(true);
+  from.write({"one"});
+  from.enlist("passive", "key");
+  const auto to = from.connect(standby_hello("passive"), "key");
+  from.expect<msg::stream::welcome>(to);
+  from.expect<msg::stream::entries>(to);
+  from.expect<msg::stream::live>(to);
+  const auto before = from.reads;
+  from.write({"two", "three"}, true);
+  const auto told = from.expect<msg::stream::entries>(to);
+  CHECK(told.first == 2);
+  CHECK(told.what.size() == 2);
+  CHECK(told.chain == 3);
+  CHECK(from.reads == before);
+
+  from.on_loop([&] { from.log.payloads.emplace_back("four"); });
+  from.write({"five"}, true);
+  const auto both = from.expect<msg::stream::entries>(to);
+  CHECK(both.first == 4);
+  CHECK(both.what.size() == 2);
+  from.write({std::string(std::size_t{1} << 20, 'x')}, true); // too much to keep
+  CHECK(from.expect<msg::stream::entries>(to).first == 6);
+  CHECK(from.reads == before + 2);
 }
 
 TEST_CASE("a refusal ends every stream with its reason, and the next one too") {

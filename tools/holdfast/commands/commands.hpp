@@ -70,6 +70,10 @@ void add_local_commands(CLI::App& app, context& c);
 void add_backup_commands(CLI::App& app, context& c);
 void add_completion_command(CLI::App& app, context& c);
 
+/// system/standby of a passive that waits for its first copy: it has no users, and tells everybody why it waits. Null for
+/// any other server.
+[[nodiscard]] document waiting_standby(context& c);
+
 /// `a/b` with one slash between the parts.
 [[nodiscard]] std::string join(std::string_view a, std::string_view b);
 

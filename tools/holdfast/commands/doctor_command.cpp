@@ -50,6 +50,22 @@ examined_member visit(context& c, const value& peer) {
   return out;
 }
 
+std::vector<examined_member> visit_all(context& c) {
+  std::vector<examined_member> members;
+  try {
+    const document peers = c.server().members();
+    for (const auto& peer : peers.GetArray())
+      members.push_back(visit(c, peer));
+  } catch (const failure&) {
+    const auto pair = waiting_standby(c);
+    if (pair.IsNull())
+      throw;
+    throw failure{"this node has no copy of the active node's data yet, and cannot be promoted: " +
+                  (text(pair, "Trouble").empty() ? "start the active node" : text(pair, "Trouble"))};
+  }
+  return members;
+}
+
 document report(const std::vector<examined_member>& members, const std::vector<finding>& findings,
                 std::uint64_t now_s) {
   document out{rapidjson::kObjectType};
@@ -73,14 +89,20 @@ document report(const std::vector<examined_member>& members, const std::vector<f
 
 } // namespace
 
+document waiting_standby(context& c) {
+  settings nobody = c.config;
+  nobody.no_token = true;
+  nobody.time_limit = member_limit;
+  session node{std::move(nobody), c.make_transport()};
+  auto pair = standby_of(node);
+  return pair.IsObject() && text(pair, "Role") == "waiting" ? std::move(pair) : document{};
+}
+
 void add_doctor_command(CLI::App& ha, context& c) {
   auto* doctor = ha.add_subcommand("doctor", "ask every member how it is; each finding comes with a remedy, "
                                              "and an error among them ends with exit code 1");
   doctor->callback([&c] {
-    const document peers = c.server().members();
-    std::vector<examined_member> members;
-    for (const auto& peer : peers.GetArray())
-      members.push_back(visit(c, peer));
+    const auto members = visit_all(c);
     const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
     const auto findings = examine(members, now_s);
     c.print(report(members, findings, now_s));

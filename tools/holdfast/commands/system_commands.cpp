@@ -71,7 +71,16 @@ void add_system_commands(CLI::App& app, context& c) {
     });
   }
   system->add_subcommand("standby", "a synchronous pair as this node sees it: roles, epochs, who follows")
-      ->callback([&c] { c.print(c.server().get("system/standby")); });
+      ->callback([&c] {
+        try {
+          c.print(c.server().get("system/standby"));
+        } catch (const failure&) {
+          const auto pair = waiting_standby(c);
+          if (pair.IsNull())
+            throw;
+          c.print(pair);
+        }
+      });
   system->add_subcommand("actions", "the actions of the server")->callback([&c] {
     c.print(c.server().get("system/actions"));
   });
