@@ -4,7 +4,8 @@
     report.py RUN.json… [--document FILE]
 
 Only what stands between the two marks of the document is replaced. With several runs a later one's sections
-replace an earlier one's of the same name, so one section can be measured again alone.
+replace an earlier one's of the same name, so one section can be measured again alone. The plot compares with etcd:
+a document without such rows gets none.
 """
 import argparse
 import json
@@ -54,6 +55,10 @@ def merged(runs):
     return rows
 
 
+def beside_etcd(rows):
+    return any(row["peer_name"] == "etcd" for row in rows)
+
+
 def figures(runs, rows):
     # A run of the vip section alone may have been made where there is no etcd.
     machine = next((run["machine"] for run in reversed(runs) if run["machine"]["etcd"]), runs[-1]["machine"])
@@ -65,8 +70,9 @@ def figures(runs, rows):
                      + (f"; failed: {'; '.join(run['failed'])}" if run["failed"] else ""))
     met = sum(row["met"] is True for row in rows)
     missed = sum(row["met"] is False for row in rows)
-    lines += ["", f"Medians, with the least and the most of the samples in brackets. {met} goals met, {missed} missed.",
-              "", "![Times better than etcd](performance.svg)"]
+    lines += ["", f"Medians, with the least and the most of the samples in brackets. {met} goals met, {missed} missed."]
+    if beside_etcd(rows):
+        lines += ["", "![Times better than etcd](performance.svg)"]
     return lines + table(rows)
 
 
@@ -83,7 +89,8 @@ def main():
     before, rest = text.split(BEGIN)
     after = rest.split(END)[1]
     options.document.write_text(before + BEGIN + "\n" + "\n".join(figures(runs, rows)) + "\n\n" + END + after)
-    options.document.with_suffix(".svg").write_text(svg(rows))
+    if beside_etcd(rows):
+        options.document.with_suffix(".svg").write_text(svg(rows))
     print(f"{options.document}: {len(rows)} rows of {len(runs)} run(s)")
 
 

@@ -17,7 +17,8 @@ from systems import Holdfast, free_port, wait_for
 
 POSTGRES = pathlib.Path("/usr/lib/postgresql/15/bin")
 AS_POSTGRES = ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
-TABLE = "CREATE TABLE kv (key text PRIMARY KEY, value text)"
+# Not compressed: a row takes as many bytes as it has, as an object does.
+TABLE = "CREATE TABLE kv (key text PRIMARY KEY, value text); ALTER TABLE kv ALTER value SET STORAGE EXTERNAL"
 PUT = "INSERT INTO kv VALUES ('{}', '{}') ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 
 
@@ -54,11 +55,12 @@ class HoldfastPair:
             return False
 
     def fill(self, count, size):
-        client = self.nodes[0].client(timeout=60)
-        others = ["pause", *(f"probe-{number}" for number in range(1, 5))]  # of load.Probe, and of the section itself
-        for name in [*(f"bench-{number}" for number in range(1, count + 1)), *others]:
-            client.call("POST", "profiles", {"Name": name, "Description": "x" * size})
-        client.close()
+        Holdfast.fill(self, count, size)
+        Holdfast.fill(self, 4, size, "probe-")  # of load.Probe
+        self.leader().client().call("POST", "profiles", {"Name": "pause"})
+
+    def leader(self):
+        return self.nodes[0]
 
     def url(self):
         return f"https://{self.nodes[0].address}:{self.nodes[0].api_port}"
