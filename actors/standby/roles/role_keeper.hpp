@@ -1,9 +1,10 @@
 // Carries out changes of role, step by step, each on the disk before the next one: after a crash the next start goes on. Also
 // knows the other nodes: asks each for its epoch once a second, and answers them. Nothing is promoted by itself.
 //
-//   role_keeper.cpp   what this node is, and what it shows of it
-//   role_changes.cpp  promotion, and giving the role up
-//   role_store.cpp    raft/standby.json, and the records of the pair in the store
+//   role_keeper.cpp     what this node is, and what it shows of it
+//   role_following.cpp  whom a passive follows, and what it has reached
+//   role_changes.cpp    promotion, and giving the role up
+//   role_store.cpp      raft/standby.json, and the records of the pair in the store
 //
 // Requirements: SYN-07, SYN-09, SYN-10, SYN-11, SYN-12.
 #pragma once
@@ -62,12 +63,14 @@ private:
   [[nodiscard]] msg::epoch newest_epoch() const;
   void look_at_others();
   work_t step_aside(msg::epoch newer);
-  void follow();
-  void note_copy();
-  [[nodiscard]] std::pair<std::string, std::string> whom_to_follow() const;
   void leave_pair();
   void come_back();
   void set_trouble(std::string text);
+
+  // Following.
+  void follow();
+  void note_copy();
+  [[nodiscard]] std::pair<std::string, std::string> whom_to_follow() const;
 
   // Changes of role.
   [[nodiscard]] std::vector<heard_epoch>
