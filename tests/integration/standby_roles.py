@@ -108,6 +108,8 @@ def test_crashes(place, *_):
         active, other = other, active
         wait_whole(active, other)
     expect(has(active, "before"), "a write is lost")
+    epochs = sorted(one["Epoch"] for one in wait_role(active, "active")["Before"])
+    expect(epochs == list(range(1, len(STEPS) + 1)) and not [*place.path.glob("*/diverged/*")], f"the epochs before: {epochs}")
 
 
 def test_absence(place, *_):

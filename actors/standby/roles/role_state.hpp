@@ -50,6 +50,7 @@ struct role_keeper::state {
   bool only_vote = false;     ///< this node leads, and nobody else has a vote
   bool planned = false;       ///< the last active node gave up its role, and the address with it
   std::string own_record;     ///< in the store, as JSON
+  std::optional<msg::revision> fence_rev; ///< of facts_.fence; nothing: the store had none
   instant next_reading{};
   instant looked{};
   std::chrono::system_clock::time_point looked_at{};

@@ -85,6 +85,7 @@ awaitable<void> role_keeper::read_records() {
                         (ceiling == msg::apply_gate::open || view.applied_index() >= ceiling);
   const auto fence = view.get(msg::cluster_prefix, msg::fence_key);
   facts_.fence = fence ? msg::parse_fence(fence->json).value_or(msg::fence_record{}) : msg::fence_record{};
+  held->fence_rev = fence ? std::optional(fence->rev) : std::nullopt;
   const auto own = config_.ha_state()->consensus_id;
   std::map<std::string, msg::standby_record> others;
   held->own_record.clear();
@@ -118,6 +119,10 @@ awaitable<bool> role_keeper::write_records(bool with_fence) {
     const msg::begun_epoch begun{facts_.role.own, facts_.role.begun};
     const auto next =
         msg::next_fence(facts_.fence, begun, static_cast<std::uint64_t>(now), facts_.role.forced);
+    // After a start the store shows an older record until the standby is back. One made from that would lack epochs.
+    tx.preconditions.push_back({std::string(msg::cluster_prefix), std::string(msg::fence_key),
+                                held->fence_rev ? msg::expectation::revision : msg::expectation::absent,
+                                held->fence_rev.value_or(msg::revision{})});
     tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::fence_key), to_json(next)});
   }
   if (tx.mutations.empty())
