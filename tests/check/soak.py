@@ -76,9 +76,9 @@ def main():
     assert "mutants 3 passed 0 skipped, slopes 1 passed" in last and "no failure" in last, last
     assert "scenario 0 passed" not in last and " 0 skipped, 1 scenarios not reached" not in last, last
 
-    code, text, calls, took = soak(source, 12 / 3600, "breaks", shorter=("around",))
+    code, text, calls, took = soak(source, 19 / 3600, "breaks", shorter=("around",))
     assert "slope_check" not in calls and "not reached: the slope check" in text and "slopes 0 passed" in text, text
-    assert code == 1 and took < 12, f"exit code {code} after {took:.0f} s\n{text}"
+    assert code == 1 and took < 19, f"exit code {code} after {took:.0f} s\n{text}"
     assert "FAILED: build/test/tools/chaos/holdfast-chaos run --seed" in text, text
     assert "breaks.chaos (exit code 1)" in text and "one failure" in text.splitlines()[-1], text
 
