@@ -179,7 +179,7 @@ def beside_slow(node, rounds, writes):
 
 
 def many_slow(node):
-    """With room for a busy machine: the soak allows a fifth more."""
+    """With room for a busy machine. The goal is a fifth more: tests/soak/pairs.py measures it."""
     alone, beside = beside_slow(node, rounds=3, writes=150)
     print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
     assert beside <= 3 * alone + 0.01, (alone, beside)

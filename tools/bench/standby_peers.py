@@ -38,7 +38,10 @@ class HoldfastPair:
         self.nodes = [first, place.node("second", extra=[*common, "--ha-passive", "--ha-join", join])]
 
     def start(self):
-        self.nodes[0].start()
+        """Clients have a token. A password is hashed anew after each change of role, and PostgreSQL asks for none here."""
+        token = self.nodes[0].start().client().call("GET", "users/rocketskates/token")["Token"]
+        for node in self.nodes:
+            node.authorization = f"Bearer {token}"
         return self
 
     def copy(self):

@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent.parent / "tests" / "integration"))
 from cluster_harness import Cluster, node_serves  # noqa: E402
 from harness import BASIC as BASIC_AUTH  # noqa: E402,F401
-from harness import Client, Node, free_port, wait_for  # noqa: E402
+from harness import Node, free_port, wait_for  # noqa: E402
 
 from netns import NET  # noqa: E402
 
@@ -103,7 +103,7 @@ class Holdfast:
 
     def writer(self, node, timeout):
         """A callable put(key, value) -> done or not, over one kept connection."""
-        client = Client(node.address, node.api_port, timeout=timeout)
+        client = node.client(timeout=timeout)
 
         def put(key, value):
             body = {"Name": key, "Description": value}
