@@ -3,7 +3,7 @@
 
     pairs.py HOLDFASTD HOLDFAST [CHECK…]
 
-Without names all but slow_consumers run, about a quarter of an hour. The figures are printed; one above its bound fails the run at its end.
+Without names all run, about a quarter of an hour. The figures are printed; one above its bound fails the run at its end.
 """
 import concurrent.futures
 import hashlib
@@ -170,14 +170,12 @@ def distant(place, _):
     return {"alone_p50_ms": alone, "p50_ms": beside, "distant_ratio": beside / alone, "catch_up_s": time.monotonic() - began}
 
 
-CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, moments, distant, nobody_active)
-# The product misses their bounds (docs/performance-replication.md), so they would end every soak before its hunts.
-BY_NAME = (slow_consumers,)
+CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, moments, distant, nobody_active)
 
 
 def main(daemon, binary, *names):
     missed = []
-    for check in CHECKS + BY_NAME if names else CHECKS:
+    for check in CHECKS:
         if names and check.__name__ not in names:
             continue
         with Workplace(daemon) as place:

@@ -85,8 +85,8 @@ def downloads(bench, ours, name, size):
             theirs.append(download([nginx], name, size))
     got, from_tree, theirs = ([size / 1000 / taken for taken in samples] for samples in (got, from_tree, theirs))
     bench.table.add(f"download of {sized(size)} over HTTPS", "MB/s", got, theirs, ("ratio", ">=", 0.6), peer="nginx")
-    bench.table.add("  by nginx, from a member's tree", "MB/s", from_tree, theirs, ("ratio", ">=", 0.9),
-                    peer="nginx, a file of its own", note="the same work: a tenth is left for chance")
+    bench.table.add("  by nginx, from a member's tree", "MB/s", from_tree, theirs, ("ratio", ">=", 1),
+                    peer="nginx, a file of its own", note="the same work on both sides")
 
 
 def from_three(bench, ours, name, size):
