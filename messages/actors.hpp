@@ -2,6 +2,7 @@
 // Atom names carry at most ten characters (CAF 0.17).
 #pragma once
 
+#include "messages/member_digest.hpp"
 #include "messages/object_view.hpp"
 #include "messages/read.hpp"
 #include "messages/transaction.hpp"
@@ -34,6 +35,7 @@ struct member_progress {
 /// One member for status calls (contract §8.1, NodeInfo).
 struct member_row {
   std::string consensus_id;
+  std::string name; ///< --drp-id, else the host's name; empty: the member has not told it
   std::string virt_interface;
   std::string virt_interface_script;
   std::string consensus_addr;
@@ -66,6 +68,9 @@ struct consensus_status {
   std::vector<member_progress> progress; ///< on the leader alone
   std::vector<member_row> rows;          ///< filled by the node's cluster
   std::uint64_t backup_bytes = 0;        ///< that backups of this node take; by the same
+  member_digest own;
+  std::vector<heard_digest> digests; ///< of the others, none older than two seconds
+  bool role_moves_often = false;     ///< the rules have moved the active role so often that it stays now
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).
@@ -83,6 +88,8 @@ struct actor_row {
   std::uint64_t restarts = 0;
   std::int64_t started_ms = 0;
   std::string last_error;
+  std::vector<std::string> watches;    ///< actors of other members that it watches, as ACTOR@MEMBER
+  std::vector<std::string> watched_by; ///< actors of other members that watch it, likewise
 };
 
 } // namespace holdfast::msg

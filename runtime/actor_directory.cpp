@@ -1,5 +1,8 @@
 #include "runtime/actor_directory.hpp"
 
+#include "runtime/mark_ring.hpp"
+#include "runtime/message_recorder.hpp"
+
 #include <algorithm>
 
 namespace holdfast::runtime {
@@ -33,11 +36,18 @@ std::string_view to_string(life_state state) {
   return "unknown";
 }
 
+actor_card::actor_card(std::string name, std::string parent, std::shared_ptr<mark_ring> marks)
+    : name_(std::move(name)), parent_(std::move(parent)), recorder_(std::make_unique<message_recorder>()),
+      marks_(marks ? std::move(marks) : std::make_shared<mark_ring>()) {}
+
+actor_card::~actor_card() = default;
+
 void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
   id_.store(actor_id, std::memory_order_relaxed);
   started_ms_.store(wall_ms, std::memory_order_relaxed);
   earlier_messages_.store(messages_.load(std::memory_order_relaxed), std::memory_order_relaxed);
   mailbox_.store(0, std::memory_order_relaxed);
+  recorder_->forget_mailbox();
   suspend(false);
   set_state(life_state::running);
 }
@@ -50,11 +60,25 @@ void actor_card::died(std::string_view reason) {
     set_last_error(reason);
 }
 
-void actor_card::arrived() {
+void actor_card::arrived(const void* message) {
+  recorder_->arrived(message);
   raise_to(mailbox_high_, mailbox_.fetch_add(1, std::memory_order_relaxed) + 1);
 }
 
+void actor_card::begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns) {
+  recorder_->begins(message, word, sender, now_ns);
+}
+
+void actor_card::skipped() {
+  recorder_->skipped();
+}
+
+std::int64_t actor_card::began_ns() const {
+  return recorder_->began_ns();
+}
+
 void actor_card::handled(std::uint64_t busy_ns) {
+  recorder_->handled(busy_ns);
   messages_.fetch_add(1, std::memory_order_relaxed);
   busy_ns_.fetch_add(busy_ns, std::memory_order_relaxed);
   raise_to(longest_ns_, busy_ns);
@@ -88,12 +112,14 @@ msg::actor_row actor_card::row() const {
   return row;
 }
 
+actor_directory::actor_directory() : marks_(std::make_shared<mark_ring>()) {}
+
 card_ptr actor_directory::open(std::string_view name, std::string_view parent) {
   const std::lock_guard lock(mutex_);
   const auto found = cards_.find(name);
   if (found != cards_.end())
     return found->second;
-  auto card = std::make_shared<actor_card>(std::string(name), std::string(parent));
+  auto card = std::make_shared<actor_card>(std::string(name), std::string(parent), marks_);
   cards_.emplace(card->name(), card);
   return card;
 }
@@ -118,6 +144,15 @@ std::vector<msg::actor_row> actor_directory::rows() const {
   for (const auto& [name, card] : cards_)
     rows.push_back(card->row());
   return rows;
+}
+
+std::vector<card_ptr> actor_directory::cards() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<card_ptr> out;
+  out.reserve(cards_.size());
+  for (const auto& [name, card] : cards_)
+    out.push_back(card);
+  return out;
 }
 
 } // namespace holdfast::runtime

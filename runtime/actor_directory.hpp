@@ -20,10 +20,15 @@ enum class life_state : std::uint8_t { starting, running, suspended, restarting,
 
 [[nodiscard]] std::string_view to_string(life_state state);
 
+class message_recorder;
+class mark_ring;
+
 /// The counters of one named actor. Times are nanoseconds of the steady clock.
 class actor_card {
 public:
-  actor_card(std::string name, std::string parent) : name_(std::move(name)), parent_(std::move(parent)) {}
+  /// `marks`: those of the node; null: the card has a ring that nobody else reads.
+  actor_card(std::string name, std::string parent, std::shared_ptr<mark_ring> marks = nullptr);
+  ~actor_card();
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& parent() const { return parent_; }
@@ -33,9 +38,19 @@ public:
   /// The actor ended. An empty reason is an orderly end.
   void died(std::string_view reason);
 
-  /// A message was put into the mailbox / taken out of it (handled or dropped).
-  void arrived();
+  /// A message was put into the mailbox. `message` tells it from others and is never followed.
+  void arrived(const void* message = nullptr);
+  /// The actor's own thread: it begins with a message, then has handled (or dropped) it, or left it in the mailbox.
+  void begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns);
   void handled(std::uint64_t busy_ns);
+  void skipped();
+
+  /// The last messages and their times (runtime/message_recorder.hpp).
+  [[nodiscard]] const message_recorder& recorder() const { return *recorder_; }
+  /// The steps that writes took on this node (runtime/mark_ring.hpp).
+  [[nodiscard]] mark_ring& marks() const { return *marks_; }
+  /// The actor's own thread: when it began with the present message.
+  [[nodiscard]] std::int64_t began_ns() const;
 
   void count_restart() { restarts_.fetch_add(1, std::memory_order_relaxed); }
   void set_state(life_state state) { state_.store(state, std::memory_order_relaxed); }
@@ -52,6 +67,8 @@ public:
 private:
   const std::string name_;
   const std::string parent_;
+  const std::unique_ptr<message_recorder> recorder_;
+  const std::shared_ptr<mark_ring> marks_;
   std::atomic<std::uint64_t> id_{0};
   std::atomic<std::uint64_t> messages_{0};
   std::atomic<std::uint64_t> earlier_messages_{0};
@@ -70,6 +87,8 @@ using card_ptr = std::shared_ptr<actor_card>;
 
 class actor_directory {
 public:
+  actor_directory();
+
   /// The card of that name; made on first use. Names are unique within a node.
   [[nodiscard]] card_ptr open(std::string_view name, std::string_view parent);
   /// Null when there is none.
@@ -78,8 +97,12 @@ public:
   void drop(std::string_view name);
   /// One row an actor, in order of names.
   [[nodiscard]] std::vector<msg::actor_row> rows() const;
+  /// The cards, in order of names.
+  [[nodiscard]] std::vector<card_ptr> cards() const;
+  [[nodiscard]] mark_ring& marks() const { return *marks_; }
 
 private:
+  const std::shared_ptr<mark_ring> marks_;
   mutable std::mutex mutex_;
   std::map<std::string, card_ptr, std::less<>> cards_;
 };

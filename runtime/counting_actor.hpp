@@ -54,7 +54,7 @@ public:
     // CAF drops messages for an actor that has ended. The card may belong to the next life by then, which
     // would seem to have a message that it never handles.
     if (!over_.load(std::memory_order_relaxed))
-      card_->arrived();
+      card_->arrived(element.get());
     Base::enqueue(std::move(element), unit);
   }
 
@@ -66,8 +66,12 @@ public:
     if (card_->suspended() && !is_system_message(element))
       return caf::invoke_message_result::skipped;
     const auto began = std::chrono::steady_clock::now();
+    card_->begins(&element, word_of(element), element.sender ? element.sender->id() : 0,
+                  began.time_since_epoch().count());
     const auto result = Base::consume(element);
-    if (result != caf::invoke_message_result::skipped)
+    if (result == caf::invoke_message_result::skipped)
+      card_->skipped();
+    else
       card_->handled(static_cast<std::uint64_t>((std::chrono::steady_clock::now() - began).count()));
     return result;
   }
@@ -92,6 +96,14 @@ protected:
   [[nodiscard]] const card_ptr& card() const { return card_; }
 
 private:
+  /// The atom that a message begins with; 0 for one without, as an answer is.
+  static std::uint64_t word_of(const caf::mailbox_element& element) {
+    const auto& content = element.content();
+    return !content.empty() && content.template match_element<caf::atom_value>(0)
+               ? static_cast<std::uint64_t>(content.template get_as<caf::atom_value>(0))
+               : 0;
+  }
+
   // A suspended actor still hears that it should end, or that what it watches ended.
   static bool is_system_message(const caf::mailbox_element& element) {
     const auto& content = element.content();

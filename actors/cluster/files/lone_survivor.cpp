@@ -2,6 +2,7 @@
 
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/enrolment/founding.hpp"
+#include "actors/cluster/files/damaged_log.hpp"
 #include "messages/enrolment_state.hpp"
 #include "messages/entry_kinds.hpp"
 #include "messages/transaction_codec.hpp"
