@@ -1,6 +1,7 @@
 #include "actors/api/events/event_registrations.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace holdfast::api {
 
