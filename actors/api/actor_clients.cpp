@@ -165,7 +165,7 @@ net::http_server_stats actor_node_client::http() const {
 }
 
 net::tls_context_ptr actor_node_client::check_certificate(const net::pem_pair& pem) const {
-  return net::make_api_context(pem, parts_.cluster_tls);
+  return net::make_api_context(pem, parts_.cluster_tls, {}, parts_.tls13_only);
 }
 
 void actor_node_client::store_certificate(const net::pem_pair& pem) const {
@@ -185,7 +185,7 @@ void actor_node_client::show_cluster(const net::pem_pair& pem, const net::cluste
   net::tls_context_ptr context;
   try {
     if (!pem.cert.empty())
-      context = net::make_api_context(pem, parts_.cluster_tls, listener_.tls());
+      context = net::make_api_context(pem, parts_.cluster_tls, listener_.tls(), parts_.tls13_only);
   } catch (const net::tls_error& error) {
     msg::log_line("cluster_certificate_unusable")
         .with("reason", error.what())

@@ -55,6 +55,8 @@ public:
     /// See node_client::license; may be empty.
     std::function<std::optional<msg::license_facts>(const msg::object_view&)> license;
     std::function<msg::member_trust_status()> member_trust; ///< may be empty
+    std::function<node_figures()> figures;                  ///< may be empty
+    bool tls13_only = false;
     certificate_files files;
     net::pem_pair certificate;
   };
@@ -78,6 +80,7 @@ public:
   msg::member_trust_status member_trust() const override {
     return parts_.member_trust ? parts_.member_trust() : msg::member_trust_status{};
   }
+  node_figures figures() const override { return parts_.figures ? parts_.figures() : node_figures{}; }
   msg::ha_state_ptr ha_state() const override { return parts_.ha_state(); }
   std::optional<msg::license_facts> license(const msg::object_view& view) const override {
     return parts_.license ? parts_.license(view) : std::nullopt;

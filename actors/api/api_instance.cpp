@@ -131,7 +131,22 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     co_await exchange->respond(std::move(answer));
     co_return;
   }
+  auto* const latencies = latencies_of(head);
+  const auto arrived = std::chrono::steady_clock::now();
   co_await forwarder_->handle(std::move(exchange));
+  if (latencies != nullptr)
+    latencies->add(std::chrono::steady_clock::now() - arrived);
+}
+
+/// Null for a request that lasts as long as its client likes, or waits for members on purpose.
+runtime::latency_buckets* api_instance::latencies_of(const net::http_head& head) {
+  if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/") ||
+      head.wants_websocket || moves_content(head) || !head.header("prefer").empty())
+    return nullptr;
+  const auto stand = shared_.routing();
+  if (stand && stand->clustered && !stand->active && !answered_here(head))
+    return &system_.requests.forwarded;
+  return only_reads(head) ? &system_.requests.read : &system_.requests.write;
 }
 
 /// A node of a synchronous pair that does not serve answers what every node answers by itself, and names the active one for

@@ -59,6 +59,9 @@ public:
   /// once a day and after each change of it, and logs a warning if so. Runs until the instance is closed.
   boost::asio::awaitable<void> keep_house();
 
+  /// The text of /metrics, for a listener that asks for no password. The caller keeps the instance.
+  [[nodiscard]] boost::asio::awaitable<std::string> metrics() { return collect_metrics(system_); }
+
   [[nodiscard]] bool filled() const { return filled_; }
   [[nodiscard]] services& shared() { return shared_; }
   [[nodiscard]] api_auth& auth() { return auth_; }
@@ -66,6 +69,7 @@ public:
 
 private:
   [[nodiscard]] std::optional<error_body> refused_by_passive(const net::http_head& head) const;
+  [[nodiscard]] runtime::latency_buckets* latencies_of(const net::http_head& head);
   boost::asio::awaitable<void> watch_password();
   void look_at_password_again();
   boost::asio::awaitable<void> rest(std::chrono::milliseconds span);

@@ -50,6 +50,13 @@ void cluster::close() {
   config_.watchers = nullptr;
 }
 
+std::map<std::string, std::string> cluster::consensus_ids() const {
+  std::map<std::string, std::string> out;
+  for (const auto& [id, record] : known_.records.members)
+    out.emplace(record.raft_id, id);
+  return out;
+}
+
 void cluster::on_members(const msg::members_ptr& members) {
   known_.set_members(members);
   routing_.show();
@@ -61,6 +68,10 @@ void cluster::on_members(const msg::members_ptr& members) {
 void cluster::on_role(const msg::role_info& role) {
   if (role.active != known_.role.active)
     records_.note_new_active();
+  if (!role.leader.is_nil() && role.term != led_term_) {
+    led_term_ = role.term;
+    ++elections_;
+  }
   known_.role = role;
   routing_.show();
   held_.tell();

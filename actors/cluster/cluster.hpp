@@ -50,6 +50,11 @@ public:
 
   /// For metrics.
   [[nodiscard]] msg::member_trust_status trust() const { return trust_watch_.status(); }
+  /// Terms in which this node came to know a leader, since it started.
+  [[nodiscard]] std::uint64_t elections() const { return elections_; }
+  [[nodiscard]] std::uint64_t format() const { return known_.records.format(); }
+  /// Of the members, by raft id.
+  [[nodiscard]] std::map<std::string, std::string> consensus_ids() const;
 
   // From the cluster actor.
   void on_members(const msg::members_ptr& members);
@@ -131,6 +136,8 @@ private:
                     note_upgrade();
                   }}};
 
+  std::uint64_t elections_ = 0;
+  raft::term_t led_term_; ///< the last one that elections_ counts
   bool following_ = false;
   bool again_ = false;
   std::shared_ptr<void> errands_ = std::make_shared<int>(); ///< also held by each coroutine that is under way

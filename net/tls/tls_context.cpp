@@ -103,10 +103,10 @@ int select_context(SSL* ssl, int*, void*) {
 } // namespace
 
 tls_context_ptr make_api_context(const pem_pair& pem, std::shared_ptr<tls_slot> cluster,
-                                 std::weak_ptr<tls_slot> own) {
+                                 std::weak_ptr<tls_slot> own, bool tls13_only) {
   auto context = std::make_shared<ssl::context>(ssl::context::tls_server);
   SSL_CTX* raw = context->native_handle();
-  SSL_CTX_set_min_proto_version(raw, TLS1_2_VERSION);
+  SSL_CTX_set_min_proto_version(raw, tls13_only ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_CTX_set_options(raw, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
   // AES-128-GCM moves a sixth more bytes than AES-256-GCM for the same CPU.
   SSL_CTX_set_ciphersuites(raw, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");

@@ -80,6 +80,6 @@ private:
 /// or key and certificate do not belong together.
 [[nodiscard]] tls_context_ptr make_api_context(const pem_pair& pem,
                                                std::shared_ptr<tls_slot> cluster = nullptr,
-                                               std::weak_ptr<tls_slot> own = {});
+                                               std::weak_ptr<tls_slot> own = {}, bool tls13_only = false);
 
 } // namespace holdfast::net

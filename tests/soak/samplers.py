@@ -14,6 +14,8 @@ TICKS = os.sysconf("SC_CLK_TCK")
 MEMORY, CPU = "private memory in MB", "CPU in percent"
 DESCRIPTORS, SOCKETS, THREADS, OBJECTS = "descriptors", "sockets", "threads", "objects"
 SNAPSHOT, BACKUPS, METRICS = "snapshot in MB", "folders in backup/", "samples in /metrics"
+# They come and go with the role, and are made from the list of members anew each time.
+LEADERS_ROWS = ("holdfast_peer_behind_entries{", "holdfast_peer_silent_seconds{")
 ROLES = ("", " keeper", " guard")  # the daemon, its child, and the child of that
 GAUGES = ("holdfast_store_nodes", "holdfast_store_nodes_waiting", "holdfast_store_answers", "holdfast_store_answers_bytes",
           "holdfast_job_log_bytes", "holdfast_backup_bytes", "holdfast_http_open", "holdfast_http_websockets")
@@ -136,7 +138,8 @@ class Sampler(threading.Thread):
             rows = [row for row in data.decode().splitlines() if not row.startswith("#")]
             gauges = {gauge: float(value) for gauge, value in (row.rsplit(" ", 1) for row in rows)}
             objects = sum(value for gauge, value in gauges.items() if gauge.startswith("holdfast_objects{"))
-            self.add(name, {METRICS: len(rows), OBJECTS: objects} |
+            of_leader = sum(row.startswith(LEADERS_ROWS) for row in rows)
+            self.add(name, {METRICS: len(rows) - of_leader, OBJECTS: objects} |
                      {gauge: gauges[gauge] for gauge in GAUGES if gauge in gauges})
 
 

@@ -32,7 +32,7 @@ FEWEST_MINUTES, USUAL_MINUTES, FINE_MINUTES = 1.0, 3.0, 10.0
 UUID = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 # What a line may rise by in a third of the run. One member more or less is a folder in backup/ while it joins, some threads,
-# and 6 samples in /metrics.
+# and 8 samples in /metrics.
 DISK = Bound(2.0, 0.1)
 LATENCY = {"write p50 in ms": Bound(20, 1.0), "read p50 in ms": Bound(20, 1.0),
            "write p99 in ms": Bound(300, 1.0), "read p99 in ms": Bound(300, 1.0)}

@@ -1,5 +1,6 @@
 #include "tools/holdfastd/command_line.hpp"
 
+#include "tools/holdfastd/foreign_options.hpp"
 #include "tools/holdfastd/settings_table.hpp"
 
 #include <getopt.h>
@@ -14,7 +15,7 @@ namespace {
 
 constexpr std::size_t names_width = 34;
 
-/// The options in the form that getopt wants, and the row each belongs to; null: help and version.
+/// The options in the form that getopt wants, and the row each belongs to; null: it is no setting.
 struct long_options {
   std::vector<option> options;
   std::vector<const option_row*> rows;
@@ -30,6 +31,9 @@ long_options known_options() {
   long_options out;
   out.add("help", no_argument, 'h', nullptr);
   out.add("version", no_argument, 'v', nullptr);
+  out.add("compatibility", no_argument, 'c', nullptr);
+  for (const auto& foreign : foreign_options)
+    out.add(foreign.flag + dashes, foreign.takes_value ? required_argument : optional_argument, 'f', nullptr);
   for (const auto& row : option_table()) {
     const int argument = row.what == option_row::kind::flag ? optional_argument : required_argument;
     for (const char* name : {row.flag, row.alias})
@@ -73,6 +77,10 @@ command_line read_command_line(int argc, const char* const* argv) {
       out.help = true;
     else if (code == 'v')
       out.version = true;
+    else if (code == 'c')
+      out.compatibility = true;
+    else if (code == 'f')
+      out.values[word.substr(0, word.find('='))] = "";
     else
       out.values[known.rows[static_cast<std::size_t>(at)]->flag] = optarg == nullptr ? "true" : optarg;
   }
@@ -89,6 +97,8 @@ std::string help_text() {
       "Usage: holdfastd [OPTIONS]\n\nOptions:\n";
   append_line(out, "-h,--help", "print this text and exit");
   append_line(out, "--version", "print the version and exit");
+  append_line(out, "--compatibility",
+              "print the version, the format of the log and the protocols as JSON, and exit");
   std::string_view group;
   for (const auto& row : option_table()) {
     if (row.group != group)

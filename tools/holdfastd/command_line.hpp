@@ -12,6 +12,7 @@ struct command_line {
   std::map<std::string, std::string, std::less<>> values;
   bool help = false;
   bool version = false;
+  bool compatibility = false;
   std::string error; ///< what could not be understood; empty: all was
 };
 

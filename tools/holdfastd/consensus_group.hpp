@@ -42,6 +42,9 @@ public:
   void plan_standby_life(msg::standby_life plan) { standby_plan_ = std::move(plan); }
   void set_sink(standby::sink_config sink) { setup_.sink = std::move(sink); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }
+  void count_syncs(std::shared_ptr<runtime::latency_buckets> into) {
+    setup_.disk.sync_latencies = std::move(into);
+  }
   void set_ha_state(std::function<msg::ha_state_ptr()> state) { setup_.replay.ha_state = std::move(state); }
   void set_observer(caf::strong_actor_ptr observer) { setup_.observer = std::move(observer); }
 

@@ -32,6 +32,6 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "the guard of the virtual address cannot be started: %s\n", error.what());
     return 1;
   }
-  daemon::set_up_log(parsed.value->log_level);
+  daemon::set_up_log(parsed.value->log_level, parsed.value->log_json);
   return daemon::run_daemon(*parsed.value, parsed.warnings, std::move(*guard));
 }

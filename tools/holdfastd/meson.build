@@ -15,6 +15,9 @@ daemon_lib = static_library('holdfast_daemon',
   'settings.cpp',
   'settings_table.cpp',
   'signals.cpp',
+  'program_watch.cpp',
+  'service_watching.cpp',
+  'status_text.cpp',
   cpp_args: systemd_dep.found() ? ['-DHOLDFAST_HAS_SYSTEMD'] : [],
   include_directories: root_inc, dependencies: daemon_deps)
 daemon_dep = declare_dependency(link_with: daemon_lib, dependencies: daemon_deps)

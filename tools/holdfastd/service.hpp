@@ -13,6 +13,7 @@
 #include "consensus_group.hpp"
 #include "net/event_loop.hpp"
 #include "prepare.hpp"
+#include "program_watch.hpp"
 #include "runtime/actor_host.hpp"
 #include "signal_inbox.hpp"
 
@@ -46,6 +47,10 @@ private:
   [[nodiscard]] api::instance_parts make_parts();
   void start_root();
   void feed_watchdog();
+  /// With --metrics-listen. Throws std::runtime_error when it cannot listen.
+  void offer_metrics();
+  [[nodiscard]] api::node_figures figures();
+  boost::asio::awaitable<void> keep_status_text();
   /// Main thread: answers signals until one asks for the end, and returns that.
   int wait_for_end();
   void renew_certificate();
@@ -60,10 +65,12 @@ private:
 
   const settings& settings_;
   const prepared& with_;
+  program_watch installed_;
   net::event_loop loop_;
   runtime::actor_host host_;
   runtime::directory_ptr directory_ = std::make_shared<runtime::actor_directory>();
   std::shared_ptr<runtime::bulk_pace> pace_ = std::make_shared<runtime::bulk_pace>();
+  std::shared_ptr<runtime::latency_buckets> syncs_ = std::make_shared<runtime::latency_buckets>();
   std::shared_ptr<replay::change_feed> feed_ = std::make_shared<replay::change_feed>();
   msg::apply_gate_ptr gate_ = std::make_shared<msg::apply_gate>();
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place_ =
@@ -90,6 +97,7 @@ private:
   msg::node_actor root_;
   boost::asio::steady_timer watchdog_;
   signal_inbox signals_;
+  bool ending_ = false; ///< loop thread
 };
 
 } // namespace holdfast::daemon

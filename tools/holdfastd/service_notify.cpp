@@ -1,5 +1,6 @@
 #include "tools/holdfastd/service_notify.hpp"
 
+#include <cstdlib>
 #include <string>
 
 #ifdef HOLDFAST_HAS_SYSTEMD
@@ -7,6 +8,10 @@
 #endif
 
 namespace holdfast::daemon {
+
+bool somebody_is_notified() {
+  return std::getenv("NOTIFY_SOCKET") != nullptr;
+}
 
 #ifdef HOLDFAST_HAS_SYSTEMD
 

@@ -8,6 +8,8 @@
 
 namespace holdfast::daemon {
 
+/// False: the calls below go nowhere.
+[[nodiscard]] bool somebody_is_notified();
 void notify_ready();
 void notify_stopping();
 /// One line for `systemctl status`.

@@ -4,6 +4,8 @@
 #include "net/ip_text.hpp"
 #include "tools/holdfastd/command_line.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
+#include "tools/holdfastd/foreign_options.hpp"
+#include "tools/holdfastd/program_watch.hpp"
 #include "tools/holdfastd/settings_table.hpp"
 
 #include <cstdlib>
@@ -40,6 +42,17 @@ std::string read_all(settings& into, const command_line& words, const environmen
     }
   }
   return {};
+}
+
+/// As they were spelled, with commas between them.
+std::string foreign_options_among(const command_line& words, const environment& env) {
+  std::string out;
+  for (const auto& foreign : foreign_options) {
+    const bool typed = words.values.contains(foreign.flag);
+    if (typed || !env(foreign.environment).value_or("").empty())
+      out += (out.empty() ? "" : ", ") + std::string(typed ? foreign.flag : foreign.environment);
+  }
+  return out;
 }
 
 /// What the consensus core could not run with, in the names of the options.
@@ -115,6 +128,8 @@ settings_outcome parse_settings(int argc, const char* const* argv, const environ
     out.output = help_text();
   else if (words.version)
     out.output = std::string("holdfastd ") + HOLDFAST_VERSION + "\n";
+  else if (words.compatibility)
+    out.output = compatibility_text();
   if (!out.output.empty())
     return out;
   if (!words.error.empty()) {
@@ -130,6 +145,9 @@ settings_outcome parse_settings(int argc, const char* const* argv, const environ
     out.exit_code = usage_exit_code;
     return out;
   }
+  if (const auto foreign = foreign_options_among(words, env); !foreign.empty())
+    out.warnings.push_back("these settings of dr-provision have no effect here, and may be left out: " +
+                           foreign);
   out.value = std::move(values);
   return out;
 }

@@ -29,6 +29,10 @@ struct settings : cluster::ha_options {
   std::string drp_id;                 ///< CFG-04; empty: the lowest MAC
   std::string tls_key = "server.key"; ///< relative to base_root, as tls_cert
   std::string tls_cert = "server.crt";
+  bool tls13_only = false;        ///< on the API's port
+  std::string metrics_ip;         ///< empty: every address
+  std::uint16_t metrics_port = 0; ///< of metrics without a password; 0: there are none
+  bool log_json = false;
 
   std::string admin_password_file; ///< of the first user; empty: the well-known password
   std::string entitlement_key;     ///< LIC-01; a file, empty: no entitlement is asked for

@@ -150,6 +150,29 @@ std::string take_level(settings& into, const std::string& value) {
   return "one of trace, debug, info, warn, error";
 }
 
+std::string take_log_format(settings& into, const std::string& value) {
+  into.log_json = lower(value) == "json";
+  return into.log_json || lower(value) == "text" ? "" : "text or json";
+}
+
+/// dr-provision writes "12" for 1.2. Less than 1.2 is never spoken, so a lower minimum is kept too.
+std::string take_tls_version(settings& into, const std::string& value) {
+  auto digits = value;
+  std::erase(digits, '.');
+  into.tls13_only = digits == "13";
+  return digits.size() == 2 && digits >= "10" && digits <= "13" ? "" : "1.2 or 1.3";
+}
+
+std::string take_metrics_address(settings& into, const std::string& value) {
+  const bool everywhere = value.starts_with(':');
+  const auto at = net::parse_endpoint(everywhere ? "0.0.0.0" + value : value);
+  if (!at)
+    return "IP:PORT, or :PORT for every address";
+  into.metrics_ip = everywhere ? "" : at->address;
+  into.metrics_port = at->port;
+  return {};
+}
+
 /// Both forms are taken here; which one is right depends on the load balancer and is checked at the end.
 std::string take_virtual_address(settings& into, const std::string& value) {
   if (!net::is_ip(value) && !net::parse_cidr(value))
@@ -235,6 +258,8 @@ constexpr auto rows = std::to_array<option_row>({
      take_path<&settings::tls_key>},
     {"--tls-cert", "", "RS_TLS_CERT_FILE", kind::text, "FILE", "server.crt", "Node", "certificate of the API",
      take_path<&settings::tls_cert>},
+    {"--tls-min-version", "", "RS_TLS_MIN_VERSION", kind::text, "VERSION", "1.2", "Node",
+     "oldest version of TLS that clients of the API may speak: 1.2 or 1.3", take_tls_version},
     {"--admin-password-file", "", "RS_ADMIN_PASSWORD_FILE", kind::text, "FILE", "", "Node",
      "file whose first line is the password that the user rocketskates is made with, instead of the "
      "well-known one",
@@ -255,6 +280,13 @@ constexpr auto rows = std::to_array<option_row>({
      take_path<&settings::dial_map>},
     {"--log-level", "", "RS_LOG_LEVEL", kind::text, "LEVEL", "info", "Node",
      "trace, debug, info, warn or error", take_level},
+    {"--log-format", "", "RS_LOG_FORMAT", kind::text, "FORMAT", "text", "Node",
+     "text for pairs of key=value, or json for one object a line", take_log_format},
+    {"--metrics-port", "", "RS_METRICS_PORT", kind::text, "PORT", "", "Node",
+     "the same as --metrics-listen :PORT, which wins", take_port<&settings::metrics_port>},
+    {"--metrics-listen", "", "RS_METRICS_LISTEN", kind::text, "IP:PORT", "", "Node",
+     "also offer /metrics there, without TLS and without a password; :PORT for every address",
+     take_metrics_address},
     {"--heartbeat", "", "RS_HEARTBEAT", kind::text, "TIME", "100ms", "Timing",
      "time between the leader's heartbeats", take_span<&settings::heartbeat>},
     {"--election-timeout", "", "RS_ELECTION_TIMEOUT", kind::text, "TIME", "500ms", "Timing",

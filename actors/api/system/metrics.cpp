@@ -6,78 +6,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <fstream>
-#include <initializer_list>
 #include <utility>
 
 namespace holdfast::api {
 
 namespace {
 
-class text_writer {
-public:
-  void head(std::string_view name, std::string_view kind, std::string_view help) {
-    out_ += "# HELP ";
-    out_ += name;
-    out_ += ' ';
-    out_ += help;
-    out_ += "\n# TYPE ";
-    out_ += name;
-    out_ += ' ';
-    out_ += kind;
-    out_ += '\n';
-  }
-  using label = std::pair<std::string_view, std::string_view>;
-  void value(std::string_view name, std::initializer_list<label> labels, std::string_view number) {
-    out_ += name;
-    char before = '{';
-    for (const auto& [label_name, content] : labels) {
-      out_ += std::exchange(before, ',');
-      out_ += label_name;
-      out_ += "=\"";
-      // The text format escapes quotes and backslashes; a line break would end the value.
-      for (const char c : content) {
-        if (c == '"' || c == '\\')
-          out_ += '\\';
-        out_ += c == '\n' ? ' ' : c;
-      }
-      out_ += '"';
-    }
-    out_ += labels.size() == 0 ? " " : "} ";
-    out_ += number;
-    out_ += '\n';
-  }
-  void value(std::string_view name, std::string_view label_name, std::string_view content,
-             std::string_view number) {
-    value(name, {{label_name, content}}, number);
-  }
-  void single(std::string_view name, std::string_view kind, std::string_view help, std::uint64_t number) {
-    head(name, kind, help);
-    value(name, {}, std::to_string(number));
-  }
-  [[nodiscard]] std::string take() { return std::move(out_); }
-
-private:
-  std::string out_;
-};
-
-std::string seconds(std::uint64_t ns) {
-  char text[40];
-  constexpr std::uint64_t ns_per_s = 1000000000;
-  const int size =
-      std::snprintf(text, sizeof text, "%llu.%09llu", static_cast<unsigned long long>(ns / ns_per_s),
-                    static_cast<unsigned long long>(ns % ns_per_s));
-  return {text, static_cast<std::size_t>(size)};
-}
-
-std::string signed_seconds(std::int64_t ms) {
-  constexpr std::uint64_t ns_per_ms = 1000000;
-  const auto size = static_cast<std::uint64_t>(ms < 0 ? -ms : ms);
-  return (ms < 0 ? "-" : "") + seconds(size * ns_per_ms);
-}
-
-void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows) {
+void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows, const member_labels& labels) {
   struct column {
     const char* name;
     const char* kind;
@@ -101,7 +37,7 @@ void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows) {
   for (const auto& one : columns) {
     out.head(one.name, one.kind, one.help);
     for (const auto& row : rows)
-      out.value(one.name, "actor", row.name, one.read(row));
+      out.value(one.name, "actor", labels.actor(row.name), one.read(row));
   }
 }
 
@@ -154,7 +90,7 @@ void write_vip(text_writer& out, const msg::vip_status& vip) {
 }
 
 /// Roots, certificates and the token. Times are since the Unix epoch, so that an alarm compares them with its own.
-void write_trust(text_writer& out, const metrics_input& input) {
+void write_trust(text_writer& out, const metrics_input& input, const member_labels& labels) {
   const auto& trust = *input.trust;
   const auto& member = input.member_trust;
   out.head("holdfast_trust_root_ends_seconds", "gauge",
@@ -178,7 +114,7 @@ void write_trust(text_writer& out, const metrics_input& input) {
     out.value("holdfast_trust_refused_total", "why", why, std::to_string(count));
   out.head("holdfast_peer_clock_offset_seconds", "gauge", "How far a member's clock is ahead of this one's.");
   for (const auto& [peer, ms] : member.clocks_ahead)
-    out.value("holdfast_peer_clock_offset_seconds", "peer", peer, signed_seconds(ms));
+    out.value("holdfast_peer_clock_offset_seconds", "peer", labels.member(peer), signed_seconds(ms));
 }
 
 void write_certificates(text_writer& out, const metrics_input& input) {
@@ -336,12 +272,18 @@ std::uint64_t resident_bytes() {
 std::string metrics_text(const metrics_input& input) {
   text_writer out;
   out.single("holdfast_resident_bytes", "gauge", "Resident memory of the process.", input.resident_bytes);
-  if (input.status)
+  const member_labels labels(input.status ? &*input.status : nullptr, input.figures);
+  write_process_metrics(out);
+  if (input.requests != nullptr)
+    write_node_metrics(out, input.figures, *input.requests);
+  if (input.status) {
     write_consensus(out, *input.status);
+    write_member_metrics(out, *input.status, labels);
+  }
   if (input.vip && input.vip->managed)
     write_vip(out, *input.vip);
   if (input.trust && !input.trust->roots.empty())
-    write_trust(out, input);
+    write_trust(out, input, labels);
   if (input.standby && (input.standby->paired || !input.standby->streams.empty()))
     write_standby(out, *input.standby, input.status ? input.status->last_index : 0);
   write_certificates(out, input);
@@ -356,7 +298,7 @@ std::string metrics_text(const metrics_input& input) {
   out.single("holdfast_auth_scrypt_total", "counter", "Password hashes computed.", input.auth.scrypts);
   if (input.view != nullptr)
     write_store(out, *input.view);
-  write_actors(out, input.actors);
+  write_actors(out, input.actors, labels);
   return out.take();
 }
 

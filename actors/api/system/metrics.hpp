@@ -1,7 +1,8 @@
-// Prometheus text format 0.0.4 of what a node knows of itself. Pure; any thread.
+// Prometheus text format 0.0.4 of what a node knows of itself. Any thread.
 #pragma once
 
 #include "actors/api/access/auth.hpp"
+#include "actors/api/system/node_metrics.hpp"
 #include "messages/actors.hpp"
 #include "messages/files.hpp"
 #include "messages/measured_view.hpp"
@@ -31,6 +32,8 @@ struct metrics_input {
   api_auth::counters auth;
   const msg::object_view* view = nullptr;
   std::uint64_t resident_bytes = 0;
+  node_figures figures;
+  const request_times* requests = nullptr;
 };
 
 [[nodiscard]] std::string metrics_text(const metrics_input& input);

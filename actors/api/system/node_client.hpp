@@ -1,6 +1,7 @@
 // What the API asks of the node around it. The actor implements it; tests by hand. Event loop only.
 #pragma once
 
+#include "actors/api/system/node_metrics.hpp"
 #include "messages/actors.hpp"
 #include "messages/cluster.hpp"
 #include "messages/ha_state.hpp"
@@ -75,6 +76,7 @@ public:
   virtual void offer_stream(msg::stream_offer offer) { offer.ended(); }
   /// What this member alone knows of it.
   [[nodiscard]] virtual msg::member_trust_status member_trust() const { return {}; }
+  [[nodiscard]] virtual node_figures figures() const { return {}; }
   /// On the active node: replaces the trust root. Answered when that is done, or after 15 s.
   virtual boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order) { co_return no_rotation(); }
   /// Never null.

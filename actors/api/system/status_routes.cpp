@@ -59,6 +59,15 @@ awaitable<net::http_response> get_active(request_context&, system_services& with
 }
 
 awaitable<net::http_response> get_metrics(request_context&, system_services& with) {
+  auto text = co_await collect_metrics(with);
+  auto answer = json_response(std::move(text));
+  answer.content_type = metrics_content_type;
+  co_return answer;
+}
+
+} // namespace
+
+awaitable<std::string> collect_metrics(system_services& with) {
   metrics_input input;
   const auto view = co_await local_view(with);
   input.view = view.get();
@@ -75,12 +84,10 @@ awaitable<net::http_response> get_metrics(request_context&, system_services& wit
   input.http = with.node.http();
   input.auth = with.auth.stats();
   input.resident_bytes = resident_bytes();
-  auto answer = json_response(metrics_text(input));
-  answer.content_type = "text/plain; version=0.0.4; charset=utf-8";
-  co_return answer;
+  input.figures = with.node.figures();
+  input.requests = &with.requests;
+  co_return metrics_text(input);
 }
-
-} // namespace
 
 awaitable<msg::standby_status_ptr> pair_status(system_services& with) {
   const auto place = with.shared.place ? with.shared.place() : nullptr;

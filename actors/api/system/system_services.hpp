@@ -14,6 +14,7 @@ struct system_services {
   api_auth& auth;
   node_client& node;
   actor_rates rates{};
+  request_times requests{};
   bool default_password = false; ///< the default password was in use at the last look
 };
 
@@ -34,6 +35,8 @@ void add_verify_routes(router& into, system_services& with);
 /// system/actors and system/cert (architecture §9, contract §8.2).
 void add_system_routes(router& into, system_services& with);
 
+/// The text of /metrics.
+[[nodiscard]] boost::asio::awaitable<std::string> collect_metrics(system_services& with);
 /// How this node's synchronous pair stands. Null on a node that is in none, and when its room does not answer.
 [[nodiscard]] boost::asio::awaitable<msg::standby_status_ptr> pair_status(system_services& with);
 

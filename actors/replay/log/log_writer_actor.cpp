@@ -191,6 +191,7 @@ std::string log_writer_impl::perform_waiting() {
     return {};
   ++syncs_;
   const auto ended = steady_clock::now();
+  config_.sync_latencies->add(ended - began);
   config_.pace->synced(clock().now(), ended - began, bytes);
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - began).count();
   longest_sync_us_ = std::max(longest_sync_us_, static_cast<std::uint64_t>(took));

@@ -14,6 +14,7 @@
 #include "messages/standby.hpp"
 #include "runtime/bulk_pace.hpp"
 #include "runtime/counting_actor.hpp"
+#include "runtime/latency_buckets.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -55,6 +56,8 @@ struct log_writer_config {
   /// Tests set it to stay on their own thread.
   std::function<void(snapshot_job& job, const std::function<void()>& done)> run_job;
   /// Shared with all other bulk work of the process.
+  /// For metrics, which are read also while the writer waits for the disk.
+  std::shared_ptr<runtime::latency_buckets> sync_latencies = std::make_shared<runtime::latency_buckets>();
   std::shared_ptr<runtime::bulk_pace> pace = std::make_shared<runtime::bulk_pace>();
 };
 

@@ -1,0 +1,153 @@
+#include "actors/api/system/node_metrics.hpp"
+
+#include "messages/wall_clock.hpp"
+
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+namespace holdfast::api {
+
+namespace {
+
+/// Near enough: the program is loaded within milliseconds.
+const std::int64_t process_began_ms = msg::wall_ms();
+
+std::string seconds_of_us(std::uint64_t us) {
+  return seconds(us * 1000);
+}
+
+/// `kind` may be empty.
+void write_latencies(text_writer& out, const std::string& name, std::string_view kind,
+                     const runtime::latency_buckets::snapshot& seen) {
+  const auto& bounds = runtime::latency_buckets::bounds_us;
+  std::uint64_t count = 0;
+  for (std::size_t at = 0; at < seen.counts.size(); ++at) {
+    count += seen.counts[at];
+    auto bound = at < bounds.size() ? seconds_of_us(bounds[at]) : "+Inf";
+    bound.erase(bound.find_last_not_of('0') + 1); // as Prometheus writes it: queries compare the text
+    bound.erase(bound.find_last_not_of('.') + 1);
+    if (kind.empty())
+      out.value(name + "_bucket", "le", bound, std::to_string(count));
+    else
+      out.value(name + "_bucket", {{"kind", kind}, {"le", bound}}, std::to_string(count));
+  }
+  for (const auto& [ending, total] :
+       {std::pair{"_sum", seconds_of_us(seen.sum_us)}, std::pair{"_count", std::to_string(count)}}) {
+    if (kind.empty())
+      out.value(name + ending, {}, total);
+    else
+      out.value(name + ending, "kind", kind, total);
+  }
+}
+
+std::uint64_t open_descriptors() {
+  struct stat folder {};
+  if (::stat("/proc/self/fd", &folder) == 0 && folder.st_size > 0) // Linux 6.2 and later count them
+    return static_cast<std::uint64_t>(folder.st_size);
+  std::error_code failed;
+  std::uint64_t count = 0;
+  for (std::filesystem::directory_iterator at("/proc/self/fd", failed), end; !failed && at != end;
+       at.increment(failed))
+    ++count;
+  return count;
+}
+
+} // namespace
+
+member_labels::member_labels(const msg::consensus_status* status, const node_figures& figures) {
+  if (status != nullptr) {
+    for (const auto& row : status->rows) {
+      const bool unique = std::ranges::count(status->rows, row.name, &msg::member_row::name) == 1;
+      labels_[row.consensus_id] = unique && !row.name.empty() ? row.name : row.consensus_id;
+    }
+  }
+  for (const auto& [raft_id, consensus_id] : figures.consensus_ids) {
+    auto label = member(consensus_id);
+    labels_[raft_id] = std::move(label);
+  }
+}
+
+std::string member_labels::member(const std::string& id) const {
+  const auto found = labels_.find(id);
+  return found == labels_.end() ? id : found->second;
+}
+
+std::string member_labels::actor(const std::string& name) const {
+  const std::string peer = "peer:";
+  return name.starts_with(peer) ? peer + member(name.substr(peer.size())) : name;
+}
+
+void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests) {
+  out.head("holdfast_build_info", "gauge",
+           "The version that runs, the one that a restart would run, and the format of the log.");
+  out.value("holdfast_build_info",
+            {{"version", HOLDFAST_VERSION},
+             {"installed", figures.installed.version},
+             {"format", std::to_string(figures.format)}},
+            "1");
+  out.single("holdfast_consensus_elections_total", "counter",
+             "Terms in which this node came to know a leader.", figures.elections);
+  out.head("holdfast_wal_sync_seconds", "histogram", "Syncs of the log.");
+  write_latencies(out, "holdfast_wal_sync_seconds", "", figures.syncs);
+  const std::string name = "holdfast_request_seconds";
+  out.head(name, "histogram", "Requests for objects, without streams, long polls and files.");
+  write_latencies(out, name, "read", requests.read.take());
+  write_latencies(out, name, "write", requests.write.take());
+  write_latencies(out, name, "forwarded", requests.forwarded.take());
+}
+
+void write_member_metrics(text_writer& out, const msg::consensus_status& status,
+                          const member_labels& labels) {
+  out.single("holdfast_consensus_voters", "gauge", "Members that vote.", status.voters);
+  out.single("holdfast_consensus_has_leader", "gauge", "1 while this node knows a leader.",
+             status.leader_id.empty() ? 0 : 1);
+  out.head("holdfast_loop_late_seconds", "gauge",
+           "The most that the event loop was late in the last second.");
+  out.value("holdfast_loop_late_seconds", {}, seconds_of_us(status.own.loop_late_us));
+  if (status.own.disk_size != 0) {
+    out.single("holdfast_disk_free_bytes", "gauge", "Room on the file system of the log.",
+               status.own.disk_free);
+    out.single("holdfast_disk_size_bytes", "gauge", "Size of that file system.", status.own.disk_size);
+  }
+  out.head("holdfast_peer_link_up", "gauge", "1 while the link to that member is up.");
+  for (const auto& row : status.rows) {
+    if (row.consensus_id != status.node_id)
+      out.value("holdfast_peer_link_up", "peer", labels.member(row.consensus_id), row.offline ? "0" : "1");
+  }
+  out.head("holdfast_peer_behind_entries", "gauge", "Entries that a member lacks; the leader alone tells.");
+  for (const auto& row : status.progress)
+    out.value("holdfast_peer_behind_entries", "peer", labels.member(row.id), std::to_string(row.behind));
+  out.head("holdfast_peer_silent_seconds", "gauge", "Time since a member answered; the leader alone tells.");
+  for (const auto& row : status.progress)
+    out.value("holdfast_peer_silent_seconds", "peer", labels.member(row.id), signed_seconds(row.silent_ms));
+}
+
+void write_process_metrics(text_writer& out) {
+  rusage used{};
+  ::getrusage(RUSAGE_SELF, &used);
+  const auto us = [](const timeval& time) {
+    return static_cast<std::uint64_t>(time.tv_sec * 1'000'000 + time.tv_usec);
+  };
+  out.head("process_cpu_seconds_total", "counter", "User and system time.");
+  out.value("process_cpu_seconds_total", {}, seconds_of_us(us(used.ru_utime) + us(used.ru_stime)));
+  std::uint64_t mapped = 0;
+  std::uint64_t resident = 0;
+  std::ifstream("/proc/self/statm") >> mapped >> resident;
+  const auto page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  out.single("process_virtual_memory_bytes", "gauge", "Memory that is mapped.", mapped * page);
+  out.single("process_resident_memory_bytes", "gauge", "Memory that is resident.", resident * page);
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  out.single("process_open_fds", "gauge", "Open file descriptors.", open_descriptors());
+  out.single("process_max_fds", "gauge", "Most file descriptors that may be open.", files.rlim_cur);
+  out.head("process_start_time_seconds", "gauge", "When the process began, in Unix time.");
+  out.value("process_start_time_seconds", {}, signed_seconds(process_began_ms));
+}
+
+} // namespace holdfast::api

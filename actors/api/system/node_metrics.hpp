@@ -1,0 +1,54 @@
+// The metrics that alerts and the dashboard are made of: program and process, the other members, the disk, latencies.
+// Names stay once they are released.
+#pragma once
+
+#include "actors/api/system/metrics_writer.hpp"
+#include "messages/actors.hpp"
+#include "messages/installed_program.hpp"
+#include "runtime/latency_buckets.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace holdfast::api {
+
+/// What the daemon counts outside the API.
+struct node_figures {
+  msg::installed_program installed;
+  std::uint64_t format = 1;    ///< that the cluster's log is written in
+  std::uint64_t elections = 0; ///< terms in which this node came to know a leader, since it started
+  runtime::latency_buckets::snapshot syncs;         ///< of the log
+  std::map<std::string, std::string> consensus_ids; ///< by raft id
+};
+
+/// How long requests took, from their head to the end of their answer.
+struct request_times {
+  runtime::latency_buckets read;
+  runtime::latency_buckets write;
+  runtime::latency_buckets forwarded; ///< passed on to the active member
+};
+
+/// The labels of members. Pure.
+class member_labels {
+public:
+  /// `status` may be null.
+  member_labels(const msg::consensus_status* status, const node_figures& figures);
+  /// The name of the member with that ConsensusID or raft id. The ConsensusID stands in for a name that is not known, or that
+  /// another member has too: Prometheus drops a second sample with the same labels.
+  [[nodiscard]] std::string member(const std::string& id) const;
+  /// An actor's name, with the member's in place of the id in that of a peer.
+  [[nodiscard]] std::string actor(const std::string& name) const;
+
+private:
+  std::map<std::string, std::string> labels_;
+};
+
+/// Pure.
+void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests);
+/// Pure.
+void write_member_metrics(text_writer& out, const msg::consensus_status& status, const member_labels& labels);
+/// The process_* of Prometheus's client libraries. Reads /proc/self.
+void write_process_metrics(text_writer& out);
+
+} // namespace holdfast::api

@@ -1,0 +1,143 @@
+#include "tools/holdfastd/program_watch.hpp"
+
+#include "messages/entry_kinds.hpp"
+#include "messages/json_text.hpp"
+#include "net/peer/peer_hello.hpp"
+#include "net/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/auxv.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+namespace holdfast::daemon {
+
+namespace {
+
+constexpr int program_patience_ms = 5'000;
+
+msg::installed_program this_program() {
+  return {.replaced = false,
+          .version = HOLDFAST_VERSION,
+          .format = msg::newest_format,
+          .oldest_protocol = net::oldest_protocol,
+          .newest_protocol = net::newest_protocol,
+          .trouble = {}};
+}
+
+std::string name_at_start() {
+  const auto* name =
+      reinterpret_cast<const char*>(::getauxval(AT_EXECFN)); // NOLINT(performance-no-int-to-ptr)
+  std::error_code failed;
+  return std::filesystem::absolute(name != nullptr ? name : "/proc/self/exe", failed).string();
+}
+
+/// The first line that the program writes to either stream, or why it was not started. It gets nothing else of this process.
+std::string first_line_of(std::string path, std::string option) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0)
+    return std::generic_category().message(errno);
+  const net::unique_fd from(ends[0]);
+  net::unique_fd into(ends[1]);
+  posix_spawn_file_actions_t files;
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawn_file_actions_adddup2(&files, into.get(), STDOUT_FILENO);
+  ::posix_spawn_file_actions_adddup2(&files, into.get(), STDERR_FILENO);
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  const std::array<char*, 3> arguments = {path.data(), option.data(), nullptr};
+  const std::array<char*, 1> no_variables = {nullptr};
+  pid_t child = -1;
+  const int error =
+      ::posix_spawn(&child, path.c_str(), &files, nullptr, arguments.data(), no_variables.data());
+  ::posix_spawn_file_actions_destroy(&files);
+  if (error != 0)
+    return std::generic_category().message(error);
+  into = net::unique_fd();
+  pollfd wait{from.get(), POLLIN, 0};
+  std::string text(512, '\0');
+  const auto got =
+      ::poll(&wait, 1, program_patience_ms) == 1 ? ::read(from.get(), text.data(), text.size()) : 0;
+  ::kill(child, SIGKILL);
+  while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
+  }
+  text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
+  return text.substr(0, text.find('\n'));
+}
+
+msg::installed_program ask_program(const std::string& path) {
+  msg::installed_program out;
+  out.replaced = true;
+  if (rapidjson::Document told; msg::parse_object(first_line_of(path, "--compatibility"), told)) {
+    out.version = msg::text_at(told, "Version");
+    out.format = msg::number_at(told, "Format");
+    out.oldest_protocol = msg::number_at(told, "OldestProtocol");
+    out.newest_protocol = msg::number_at(told, "NewestProtocol");
+  }
+  if (!out.version.empty())
+    return out;
+  const auto line = first_line_of(path, "--version");
+  if (const std::string name = "holdfastd "; line.starts_with(name) && line.size() > name.size())
+    out.version = line.substr(name.size());
+  else
+    out.trouble = path + " does not run: " + (line.empty() ? "it says nothing" : line);
+  return out;
+}
+
+} // namespace
+
+std::string compatibility_text() {
+  const auto own = this_program();
+  return msg::json_object()
+             .text("Version", own.version)
+             .number("Format", own.format)
+             .number("OldestProtocol", own.oldest_protocol)
+             .number("NewestProtocol", own.newest_protocol)
+             .take() +
+         "\n";
+}
+
+program_watch::program_watch() : program_watch(name_at_start()) {}
+
+program_watch::program_watch(std::string path)
+    : path_(std::move(path)), asked_(running_), answer_(this_program()) {}
+
+program_watch::file_identity program_watch::identity_of(const std::string& path) {
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0)
+    return {};
+  return {file.st_dev, file.st_ino, file.st_ctim.tv_sec * 1'000'000'000 + file.st_ctim.tv_nsec};
+}
+
+msg::installed_program program_watch::look() {
+  const auto now = identity_of(path_);
+  // The file that runs cannot be written to, and its inode is not given to another one.
+  if (std::get<0>(now) == std::get<0>(running_) && std::get<1>(now) == std::get<1>(running_))
+    return this_program();
+  const std::lock_guard lock(guard_);
+  if (now == asked_ && !asking_)
+    return answer_;
+  if (!std::exchange(asking_, true)) {
+    asked_ = now;
+    asker_ = std::jthread([this] {
+      auto told = ask_program(path_);
+      const std::lock_guard done(guard_);
+      answer_ = std::move(told);
+      asking_ = false;
+    });
+  }
+  msg::installed_program unknown;
+  unknown.replaced = true;
+  return unknown;
+}
+
+} // namespace holdfast::daemon
