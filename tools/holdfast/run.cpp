@@ -1,5 +1,6 @@
 #include "tools/holdfast/run.hpp"
 
+#include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <algorithm>
@@ -42,6 +43,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     c.out = &out;
     app.require_subcommand(1);
     app.set_version_flag("--version", std::string{"holdfast "} + HOLDFAST_VERSION);
+    arrange_help(app);
     add_global_flags(app, c);
     add_object_commands(app, c);
     add_content_commands(app, c);
@@ -49,6 +51,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     add_event_commands(app, c);
     add_info_commands(app, c);
     add_system_commands(app, c);
+    add_actor_commands(app, c);
     add_local_commands(app, c);
     add_backup_commands(app, c);
     add_completion_command(app, c);
@@ -68,7 +71,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     err << deepest.help();
     return 1;
   } catch (const std::exception& error) {
-    err << "Error: " << error.what() << "\n";
+    err << "Error: " << printable_lines(error.what()) << "\n";
     return 1;
   }
 }

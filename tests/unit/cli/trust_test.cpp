@@ -334,6 +334,24 @@ TEST_CASE("a broken connection: a write that is known again by its key goes to t
   }
 }
 
+TEST_CASE("C-23 a command that looks goes on at the next member at once, and to no stranger there") {
+  net_world w;
+  cluster(w);
+  w.cli("https://a:1", read_prefs);
+  w.servers["https://a:1"].refuses = 1; // a second try would reach it
+  w.got.clear();
+  const auto got = w.cli("https://a:1", {"actors"});
+  CHECK(got.code == 0);
+  CHECK(got.err == "https://a:1 does not answer; https://b:1 does in its place\n");
+  CHECK(w.saw("https://b:1 GET /api/v3/system/actors"));
+  CHECK(w.reached("https://a:1") == 0);
+  w.servers["https://a:1"].up = false;
+  w.servers["https://b:1"].certificate = print_of('e');
+  CHECK(w.cli("https://a:1", {"actors"}).code == 1);
+  CHECK(w.reached("https://b:1") == 0);
+  CHECK(w.pauses == 0);
+}
+
 TEST_CASE("the server that was named is back: nobody says that it does not answer") {
   net_world w;
   cluster(w);

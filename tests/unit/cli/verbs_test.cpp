@@ -244,6 +244,38 @@ TEST_CASE("architecture 9: actors shows what matters as a table") {
             .code == 0);
 }
 
+TEST_CASE("C-23 a control names its member and its reason, and prints what was done") {
+  const auto got = cli({"actors", "revive", "vip", "--on", "server-2", "--why", "a drill", "--force"},
+                       {{"POST /api/v3/system/actors/vip/revive?member=server-2&why=a drill&force=true {}",
+                         {200, {}, R"({"Text":"vip runs again on server-2"})"}}});
+  CHECK(got.code == 0);
+  CHECK(got.out.find("vip runs again on server-2") != std::string::npos);
+}
+
+TEST_CASE("REM-02 a member is named by a name that is unique, but removed by its id alone") {
+  const fake_transport::exchange peers{
+      "GET /api/v3/system/consensus/peers",
+      {200,
+       {},
+       R"([{"ConsensusID":"a","Name":"one"},{"ConsensusID":"b","Name":"twin"},{"ConsensusID":"c","Name":"twin"}])"}};
+  CHECK(cli({"ha", "transfer", "one"},
+            {peers, {"POST /api/v3/system/consensus/transfer/a {}", {200, {}, "{}"}}})
+            .code == 0);
+  CHECK(cli({"ha", "transfer", "twin"}, {peers}).err ==
+        "Error: 2 members are called twin: name one by its ConsensusID, b or c\n");
+  const auto removal = cli({"ha", "remove", "one"}, {peers});
+  CHECK(removal.code == 1);
+  CHECK(removal.err.ends_with("holdfast ha remove a\n"));
+}
+
+TEST_CASE("what a server says puts no control character into an error or a table") {
+  CHECK(cli({"prefs", "list"}, {{"GET /api/v3/prefs", {500, {}, "a\x1b[2J\xc2\x9b\x9b\nb \xc3\xa4"}}}).err ==
+        "Error: a?[2J??\nb \xc3\xa4\n");
+  CHECK(
+      cli({"-F", "table", "prefs", "list"}, {{"GET /api/v3/prefs", {200, {}, R"([{"Name":"a\u0007\nb"}])"}}})
+          .out == "Name\na? b\n");
+}
+
 TEST_CASE("C-03 repair-state asks no server, and names a folder that is no base root") {
   const auto got = cli({"ha", "repair-state", "--base-root", "/nonexistent"});
   CHECK(got.code == 1);

@@ -64,7 +64,8 @@ public:
 
   reply perform(const std::string& endpoint, const request& what) override {
     const auto url = locate(endpoint, what);
-    return from_client(wait(client_.send(url, to_client(what, url), limit_, body_limit)));
+    const auto limit = what.limit.count() != 0 ? what.limit : limit_;
+    return from_client(wait(client_.send(url, to_client(what, url), limit, body_limit)));
   }
 
   reply download(const std::string& endpoint, const request& what, const answer_sink& sink) override {

@@ -1,5 +1,7 @@
 #include "tools/holdfast/client/output.hpp"
 
+#include "tools/holdfast/client/printable.hpp"
+
 #include <rapidjson/prettywriter.h>
 #include <rapidjson/stringbuffer.h>
 #include <yaml-cpp/yaml.h>
@@ -208,7 +210,12 @@ std::string render(const value& v, const output_options& options) {
     return text.ends_with('\n') ? text : text + "\n";
   }
   const bool table = options.format == "table";
-  return render_grid(make_grid(ordered, options), table ? " | " : "\t", table);
+  grid lines = make_grid(ordered, options);
+  if (table && (ordered.IsArray() || ordered.IsObject())) { // people read tables, at a terminal
+    for (auto& line : lines)
+      std::transform(line.begin(), line.end(), line.begin(), printable);
+  }
+  return render_grid(lines, table ? " | " : "\t", table);
 }
 
 } // namespace holdfast::cli

@@ -22,6 +22,8 @@ constexpr const char* default_user = "rocketskates";
 /// Waits between rounds over all addresses: a daemon that is being restarted is back within seconds.
 constexpr std::array<std::chrono::seconds, 3> waits{1s, 1s, 2s};
 constexpr auto patience = 5s;
+/// A password is hashed, which takes a busy server longer than a look does.
+constexpr auto log_in_limit = 10s;
 
 bool only_reads(const request& what) {
   return what.method == "GET" || what.method == "HEAD";
@@ -40,6 +42,13 @@ session::session(settings s, std::shared_ptr<transport> how)
       [this](const std::string& shown, const std::string& authority) { return judge(shown, authority); });
   if (settings_.time_limit != std::chrono::milliseconds::zero())
     how_->be_brief(settings_.time_limit);
+  else if (settings_.looks)
+    how_->be_brief(looking_limit);
+}
+
+std::string session::silence_of(const std::string& endpoint) const {
+  const auto found = silent_.find(place_of(endpoint));
+  return found == silent_.end() ? std::string{} : found->second;
 }
 
 std::string session::authorization() const {
@@ -115,6 +124,7 @@ void session::fetch_token() {
     ask.path = "users/" + settings_.username + "/token";
     ask.parameters = {{"ttl", session_ttl}};
     decorate(ask);
+    ask.limit = settings_.looks ? log_in_limit : 0s;
     return reach(ask, [&](const std::string& address) { return how_->perform(address, ask); });
   };
   reply answer = log_in();
@@ -186,7 +196,14 @@ std::vector<std::string> session::addresses(const request& what) const {
 reply session::reach_once(const request& what, const sender& send) {
   const bool repeatable = only_reads(what) || (honours_keys_ && what.repeatable);
   std::string why;
+  const auto tell = [&why](const std::string& address, const std::string& cause) {
+    why += (why.empty() ? "cannot reach " : "; nor ") + address + ": " + cause;
+  };
   for (const auto& address : addresses(what)) {
+    if (const auto cause = silence_of(address); !cause.empty()) {
+      tell(address, cause);
+      continue;
+    }
     for (bool again = true; again;) {
       again = false;
       asked_ = address;
@@ -207,7 +224,9 @@ reply session::reach_once(const request& what, const sender& send) {
           throw failure{"no answer from " + address + ": " + lost.what() +
                         "; whether the request took effect is unknown: look before you repeat it"};
         } else {
-          why += (why.empty() ? "cannot reach " : "; nor ") + address + ": " + lost.what();
+          tell(address, lost.what());
+          if (settings_.looks && !refused_)
+            silent_[place_of(address)] = lost.what();
         }
       }
     }
@@ -222,7 +241,7 @@ reply session::reach(const request& what, const sender& send) {
       return reach_once(what, send);
     } catch (const no_answer& lost) {
       const bool late = std::chrono::steady_clock::now() - began > patience;
-      if (!patient_ || late || settings_.time_limit.count() != 0 || round == waits.size())
+      if (!patient_ || late || settings_.looks || settings_.time_limit.count() != 0 || round == waits.size())
         throw failure{lost.what()};
       how_->pause(waits[round]);
     }

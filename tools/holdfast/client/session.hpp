@@ -9,6 +9,7 @@
 #include "tools/holdfast/client/transport.hpp"
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -56,6 +57,12 @@ public:
   /// cluster told.
   [[nodiscard]] settings settings_for(const value& member) const;
 
+  /// Why that server did not answer a session that looks (settings::looks); empty: it did, or was not asked.
+  [[nodiscard]] std::string silence_of(const std::string& endpoint) const;
+
+  /// Call this when the CLI itself has added a member: the next command asks for them all.
+  void expect_new_members();
+
   /// Call this when the CLI itself has given the server another certificate: it is believed from now on.
   void believe(const std::string& fingerprint);
 
@@ -95,6 +102,7 @@ private:
   bool honours_keys_ = false; ///< the server knows a repeated write by its Idempotency-Key
   std::string token_;
   std::string last_error_;
+  std::map<std::string, std::string> silent_; ///< silence_of(), by place_of()
 };
 
 } // namespace holdfast::cli

@@ -120,13 +120,24 @@ void session::believe(const std::string& fingerprint) {
 
 document session::members() {
   document peers = get("system/consensus/peers");
-  if (!settings_.insecure)
-    learn_members(known_, home_, "", peers);
+  if (settings_.insecure)
+    return peers;
+  const auto before = known_.members;
+  learn_members(known_, home_, "", peers);
+  if (settings_.looks && known_.members != before) // the next look may need them
+    learn("", peers);
   return peers;
+}
+
+void session::expect_new_members() {
+  known_.told_s = 0;
+  if (known_.met())
+    memory_.save(home_, known_);
 }
 
 settings session::settings_for(const value& member) const {
   settings out = settings_;
+  out.looks = false; // no other member answers in its place
   if (const auto url = text(member, "ApiUrl"); !url.empty())
     out.endpoints = {url};
   if (const auto shown = text(member, "ApiFingerprint"); !shown.empty() && !settings_.insecure) {

@@ -15,6 +15,8 @@
 
 namespace holdfast::cli {
 
+inline constexpr std::chrono::seconds looking_limit{2};
+
 struct settings {
   std::vector<std::string> endpoints; ///< tried in turn; the first that authenticates wins
   std::string username = "rocketskates";
@@ -29,6 +31,8 @@ struct settings {
   bool insecure = false;                   ///< any server is believed, and nothing is remembered
   bool read_locally = false;               ///< reads are answered by the server named, from what it has
   std::chrono::milliseconds time_limit{0}; ///< one try a request, no longer than this; 0: as long as it takes
+  /// The command only looks: each member has `looking_limit` for a request, and one that was silent is not asked again.
+  bool looks = false;
   std::string url_proxy;
   std::string reference; ///< --ref
   std::string trace;

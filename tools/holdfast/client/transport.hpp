@@ -35,6 +35,8 @@ struct request {
   bool own_certificate = false;
   /// A long body is sent only once the server says that it takes it (RFC 9110 §10.1.1).
   bool asks_first = false;
+  /// For perform(), in the place of what be_brief() has set; 0: that holds.
+  std::chrono::milliseconds limit{0};
 };
 
 struct reply {

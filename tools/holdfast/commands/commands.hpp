@@ -55,6 +55,9 @@ void add_file_commands(CLI::App& app, context& c);
 void add_event_commands(CLI::App& app, context& c);
 void add_info_commands(CLI::App& app, context& c);
 void add_system_commands(CLI::App& app, context& c);
+void add_actor_commands(CLI::App& app, context& c);
+/// Call it before any command is added: each takes the form of its page from its parent.
+void arrange_help(CLI::App& app);
 /// `certs get|set` for the certificate that the API has at `path`.
 void add_certificate_commands(CLI::App& group, const std::string& path, const std::string& meaning,
                               context& c);
@@ -73,6 +76,16 @@ void add_completion_command(CLI::App& app, context& c);
 /// system/standby of a passive that waits for its first copy: it has no users, and tells everybody why it waits. Null for
 /// any other server.
 [[nodiscard]] document waiting_standby(context& c);
+
+/// The ConsensusID of the member of that name among `peers` (session::members); empty: there is none. Throws failure when
+/// several have the name.
+[[nodiscard]] std::string id_of_name(const value& peers, const std::string& name);
+/// The same for a word that is a ConsensusID or a name. A word that is neither comes back, and the server refuses it.
+[[nodiscard]] std::string member_id(context& c, const std::string& word);
+
+/// The request that kills, suspends, resumes or revives an actor. An empty `member` is the server named.
+[[nodiscard]] request actor_control(const std::string& actor, const std::string& verb,
+                                    const std::string& member, const std::string& why);
 
 /// `a/b` with one slash between the parts.
 [[nodiscard]] std::string join(std::string_view a, std::string_view b);

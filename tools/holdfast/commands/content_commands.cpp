@@ -50,7 +50,7 @@ void add_content_write(CLI::App& group, const std::string& name, context& c) {
 } // namespace
 
 void add_content_commands(CLI::App& app, context& c) {
-  auto* group = app.add_subcommand("contents", "work with content packs");
+  auto* group = app.add_subcommand("contents", "content packs: on the server, and as files and folders");
   group->require_subcommand(1);
   group->add_subcommand("list", "list the content packs")->callback([&c] {
     c.print(c.server().get("contents"));

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ostream>
 
 namespace holdfast::cli {
 
@@ -30,6 +31,9 @@ examined_member visit(context& c, const value& peer) {
   out.id = text(peer, "ConsensusID");
   out.address = text(peer, "ApiUrl");
   out.observer = flag(peer, "Observer");
+  out.error = c.server().silence_of(out.address);
+  if (!out.error.empty())
+    return out;
   settings there = c.server().settings_for(peer);
   there.time_limit = member_limit;
   try {
@@ -87,6 +91,19 @@ document report(const std::vector<examined_member>& members, const std::vector<f
   return out;
 }
 
+/// As text or table it is two lists: the members, then the findings with their texts whole.
+void print_report(context& c, const document& whole_report) {
+  output_options how = c.config.output;
+  if (how.format != "table" && how.format != "text")
+    return c.print(whole_report);
+  if (how.print_fields.empty())
+    how.print_fields = {"Name", "ConsensusID", "Role", "Active", "Version", "LagEntries", "SkewMs", "Error"};
+  *c.out << render(whole_report["Members"], how) << "\n";
+  how.print_fields = {"Severity", "Rule", "Name", "What", "Remedy"};
+  how.truncate_length = 0;
+  *c.out << (whole_report["Findings"].Empty() ? "no findings\n" : render(whole_report["Findings"], how));
+}
+
 } // namespace
 
 document waiting_standby(context& c) {
@@ -102,10 +119,11 @@ void add_doctor_command(CLI::App& ha, context& c) {
   auto* doctor = ha.add_subcommand("doctor", "ask every member how it is; each finding comes with a remedy, "
                                              "and an error among them ends with exit code 1");
   doctor->callback([&c] {
+    c.config.looks = true;
     const auto members = visit_all(c);
     const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
     const auto findings = examine(members, now_s);
-    c.print(report(members, findings, now_s));
+    print_report(c, report(members, findings, now_s));
     const auto errors = std::count_if(findings.begin(), findings.end(),
                                       [](const finding& found) { return found.how == severity::error; });
     if (errors > 0)

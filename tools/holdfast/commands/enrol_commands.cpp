@@ -179,6 +179,7 @@ void add_enroll(CLI::App& ha, context& c) {
     if (clustered)
       introduce(state, c);
     c.print(summary(target.send("POST", enroll_path, to_compact(sorted(state)))));
+    c.server().expect_new_members();
   });
 }
 
@@ -280,6 +281,10 @@ void add_remove(CLI::App& ha, context& c) {
         return;
       }
     }
+    // REM-02: a name may be that of the machine which has taken the place of the one that is meant.
+    if (const auto id = id_of_name(peers, w->url); !id.empty())
+      throw failure{"a member is removed by its ConsensusID, not by its name; that of " + w->url + " is " +
+                    id + ": holdfast ha remove " + id};
     if (msg::parse_node_uid(w->url))
       return remove_standby(w->url, *hostile, c);
     throw failure{"no member " + w->url + "; `holdfast system ha peers` lists them by ConsensusID"};
@@ -294,10 +299,10 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   add_remove(ha, c);
   auto w = std::make_shared<enrol_words>();
   auto* verb = ha.add_subcommand("transfer", "hand the active role over, to a member or to the best one");
-  verb->add_option("id", w->url, "its consensus id");
+  verb->add_option("member", w->url, "its name or ConsensusID");
   verb->callback([w, &c] {
     const std::string path = "system/consensus/transfer";
-    c.print(c.server().send("POST", w->url.empty() ? path : join(path, w->url), "{}"));
+    c.print(c.server().send("POST", w->url.empty() ? path : join(path, member_id(c, w->url)), "{}"));
   });
 }
 

@@ -265,7 +265,7 @@ void add_file_upkeep(CLI::App& group, const std::string& prefix, context& c) {
 }
 
 void add_file_group(CLI::App& app, const std::string& prefix, context& c) {
-  auto* group = app.add_subcommand(prefix, "work with " + prefix);
+  auto* group = app.add_subcommand(prefix, prefix + " that every member keeps: upload, download, list");
   group->require_subcommand(1);
   add_file_list(*group, prefix, c);
   add_file_download(*group, prefix, "", c);

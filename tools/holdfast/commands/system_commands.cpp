@@ -1,4 +1,4 @@
-// system: actions, active/passive, certs, upgrade; and `actors`, the live tree of a node.
+// system: actions, active/passive, certs, upgrade; and `ha` and `vip`.
 #include "net/base64.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
@@ -14,27 +14,6 @@ struct system_words {
   std::string first;
   std::string second;
 };
-
-void add_actor_commands(CLI::App& app, context& c) {
-  auto* actors = app.add_subcommand("actors", "the live tree of actors with mailbox, rates, time, restarts");
-  actors->callback([actors, &c] {
-    if (!actors->get_subcommands().empty())
-      return;
-    if (c.config.output.print_fields.empty())
-      c.config.output.print_fields = {"Name",      "State",  "Mailbox",  "Messages",
-                                      "PerSecond", "MeanNs", "Restarts", "LastError"};
-    c.print(c.server().get("system/actors"));
-  });
-  for (const char* verb_name : {"kill", "suspend", "resume"}) {
-    auto w = std::make_shared<system_words>();
-    const std::string verb = verb_name;
-    auto* command = actors->add_subcommand(verb, verb + " one actor by name (superuser, logged)");
-    command->add_option("name", w->first)->required();
-    command->callback([w, verb, &c] {
-      c.print(c.server().send("POST", join("system/actors", join(w->first, verb)), "{}"));
-    });
-  }
-}
 
 } // namespace
 
@@ -62,7 +41,8 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
 }
 
 void add_system_commands(CLI::App& app, context& c) {
-  auto* system = app.add_subcommand("system", "the server itself");
+  auto* system =
+      app.add_subcommand("system", "the server itself: its certificate, actions, its role in a pair");
   system->require_subcommand(1);
   for (const char* role : {"active", "passive"}) {
     const std::string path = std::string{"system/"} + role;
@@ -109,22 +89,22 @@ void add_system_commands(CLI::App& app, context& c) {
   add_certificate_commands(*system, "system/cert",
                            "the API's TLS certificate: the cluster's, or that of a node that stands alone",
                            c);
-  auto* ha = system->add_subcommand("ha", "the cluster: who leads, who is active, members, enrolment");
+  auto* ha = system->add_subcommand("ha", "the same as: holdfast ha");
   ha->require_subcommand(1);
   add_ha_commands(*ha, c);
   add_repair_command(*ha, c);
   add_recover_command(*ha, c);
-  auto* shortcut = app.add_subcommand("ha", "short for: system ha");
+  auto* shortcut =
+      app.add_subcommand("ha", "members and roles: peers, doctor, transfer, enroll, remove, upgrade");
   shortcut->require_subcommand(1);
   add_ha_commands(*shortcut, c);
   add_repair_command(*shortcut, c);
   add_recover_command(*shortcut, c);
-  auto* vip = app.add_subcommand("vip", "the virtual address");
+  auto* vip = app.add_subcommand("vip", "the virtual address: who holds it, its lease, conflicts");
   vip->require_subcommand(1);
   vip->add_subcommand("status",
                       "who holds it, the lease, the guard, announcements, conflicts; as this node sees it")
       ->callback([&c] { c.print(c.server().get("system/vip")); });
-  add_actor_commands(app, c);
 }
 
 } // namespace holdfast::cli

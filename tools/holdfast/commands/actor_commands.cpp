@@ -1,0 +1,66 @@
+// actors: the live tree of a member, and the verbs that act on one actor of any member.
+#include "tools/holdfast/commands/commands.hpp"
+
+namespace holdfast::cli {
+
+namespace {
+
+struct actor_words {
+  std::string actor;
+  std::string member;
+  std::string why;
+};
+
+void list_actors(context& c) {
+  if (c.config.output.print_fields.empty())
+    c.config.output.print_fields = {"Name",      "State",  "Mailbox",  "Messages",
+                                    "PerSecond", "MeanNs", "Restarts", "LastError"};
+  c.config.looks = true;
+  request what;
+  what.path = "system/actors";
+  what.one_node = false; // the session tells who answers in the place of a silent member
+  c.print(parse_json(c.server().call(std::move(what)).body, "the answer"));
+}
+
+void add_actor_verb(CLI::App& actors, const std::string& verb, const std::string& meaning, context& c) {
+  auto w = std::make_shared<actor_words>();
+  auto* command = actors.add_subcommand(verb, meaning);
+  command->add_option("name", w->actor, "the actor, as `holdfast actors` lists it")->required();
+  command->add_option("--on", w->member, "the member, by name or ConsensusID; default: the one spoken to");
+  command->add_option("--why", w->why, "the reason, for the journal");
+  command->callback([w, verb, &c] {
+    const reply answer = c.server().call(actor_control(w->actor, verb, w->member, w->why));
+    if (!answer.body.empty()) // a member of 0.1.0 says nothing
+      c.print(parse_json(answer.body, "the answer"));
+  });
+}
+
+} // namespace
+
+request actor_control(const std::string& actor, const std::string& verb, const std::string& member,
+                      const std::string& why) {
+  request what;
+  what.method = "POST";
+  what.path = join("system/actors", join(actor, verb));
+  what.body = "{}";
+  if (!member.empty())
+    what.parameters.emplace_back("member", member);
+  if (!why.empty())
+    what.parameters.emplace_back("why", why);
+  what.one_node = member.empty();
+  return what;
+}
+
+void add_actor_commands(CLI::App& app, context& c) {
+  auto* actors = app.add_subcommand("actors", "the actors of a member; kill, suspend, resume or revive one");
+  actors->callback([actors, &c] {
+    if (actors->get_subcommands().empty())
+      list_actors(c);
+  });
+  add_actor_verb(*actors, "kill", "end an actor, which its supervisor starts again", c);
+  add_actor_verb(*actors, "suspend", "let an actor handle nothing, for a minute at most", c);
+  add_actor_verb(*actors, "resume", "let a suspended actor go on", c);
+  add_actor_verb(*actors, "revive", "start an actor again that failed for good, with its group", c);
+}
+
+} // namespace holdfast::cli
