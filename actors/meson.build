@@ -20,6 +20,6 @@ replay_dep = log_actors_dep
 peer_dep = log_actors_dep
 
 member_actors = static_library('holdfast_member_actors', node_sources, cluster_actor_sources, vip_sources, rotation_sources, standby_sources, standby_stream_sources, transfer_sources,
-  include_directories: root_inc, dependencies: [log_actors_dep, cluster_dep, standby_dep, archive_dep], override_options: 'unity_size=@0@'.format(get_option('unity_size') * 8 / 5))
-node_dep = declare_dependency(link_with: member_actors, dependencies: [log_actors_dep, cluster_dep, standby_dep, archive_dep])
+  health_sources, include_directories: root_inc, dependencies: [findings_dep, log_actors_dep, cluster_dep, standby_dep, archive_dep], override_options: 'unity_size=@0@'.format(get_option('unity_size') * 8 / 5))
+node_dep = declare_dependency(link_with: member_actors, dependencies: [findings_dep, log_actors_dep, cluster_dep, standby_dep, archive_dep])
 vip_dep = node_dep

@@ -532,9 +532,25 @@ paths:
   /api/v3/system/actors/{name}/{verb}:
     parameters: [{$ref: "#/components/parameters/name"}, {name: verb, in: path, required: true, schema: {type: string}}]
     post:
-      summary: "kill, suspend or resume an actor; superusers alone. A suspended one goes on by itself after 60 s."
+      summary: "kill, suspend, resume or revive an actor; superusers alone. A suspended one goes on by itself after 60 s."
+      parameters:
+        - {name: member, in: query, description: "Name or ConsensusID of the member that is meant; without it, the one that is asked.", schema: {type: string}}
+        - {name: why, in: query, description: "For the journal.", schema: {type: string, maxLength: 512}}
+        - {name: force, in: query, description: "Also when nothing would be written meanwhile.", schema: {type: boolean}}
       responses:
-        "204": {description: Done.}
+        "200": {description: "Done: Member, Name, Actor, Verb, Text.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/console:
+    get:
+      summary: "The console's stream, a websocket whose lines docs/console.schema.json describes. It needs no majority."
+      responses:
+        "101": {description: Upgraded.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/console/probe:
+    post:
+      summary: "Commits a transaction that changes nothing, to be traced; superusers alone."
+      responses:
+        "200": {description: "Done: Index.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/actions:
     get:

@@ -43,6 +43,7 @@ void each_field(Record& record, Visit&& visit) {
     visit("Format", record.format);
     visit("Incarnation", record.incarnation);
     visit("Joined", record.joined_ms);
+    visit("Name", record.name);
     visit("OS", record.os);
     visit("Observer", record.observer);
     visit("PublicKey", record.public_key);

@@ -60,6 +60,7 @@ struct member_record {
   std::string raft_id; ///< what the consensus core calls this incarnation; single-use
   std::uint64_t incarnation = 1;
   std::string drp_id;
+  std::string name; ///< --drp-id, else the host's name; release 0.1.0 tells none
   std::string consensus_addr;
   std::string api_url;
   std::string api_fingerprint; ///< SHA-256 of the leaf certificate that is shown at api_url, hex

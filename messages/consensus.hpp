@@ -89,6 +89,7 @@ struct role_info {
   raft::node_id active;       ///< nil: nobody is active in this term
   bool leader_silent = false; ///< a follower heard nothing of its leader for as long as the leader's lease
   bool disk_full = false;
+  bool handed_over = false; ///< this term began because the leader before told a member to take over
   /// Leader only, refreshed about every second: lowest durable index of the members that answer, and whether
   /// one of them is being fed a snapshot. What compaction looks at.
   bool has_followers = false;

@@ -6,12 +6,25 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace holdfast::net {
 struct peer_credentials;
 }
 
 namespace holdfast::msg {
+
+struct routed_member {
+  std::string consensus_id;
+  std::string name;
+  std::string raft_id{}; ///< what its certificate names
+  std::string api_url{}; ///< empty: not known
+  std::string api_fingerprint{};
+  bool observer = false;
+  bool votes = false;
+
+  bool operator==(const routed_member&) const = default;
+};
 
 struct routing_view {
   bool clustered = false; ///< a member of a cluster; false: the node is alone and answers everything
@@ -29,6 +42,7 @@ struct routing_view {
   std::set<std::string> voters;  ///< of these
   bool joint = false;            ///< the voters are changing: nothing gains a majority of both sets by these
   std::string without_files;     ///< ConsensusID of a linked member whose version keeps no files; empty: none
+  std::vector<routed_member> known; ///< all members, this one too; empty while consensus has not spoken
   /// What this node shows to members and whom it believes; null: none yet. Holds a key: never logged.
   std::shared_ptr<const net::peer_credentials> credentials;
 

@@ -31,7 +31,7 @@ struct write_mark {
   std::uint64_t first = 0; ///< index
   std::uint64_t last = 0;
   std::int64_t at_ns = 0; ///< steady clock
-  std::uint32_t peer = 0; ///< the first four bytes of its id in the log; 0: none
+  std::uint32_t peer = 0; ///< the last four bytes of its id in the log; 0: none
   write_step step = write_step::none;
 };
 

@@ -16,6 +16,7 @@ using namespace std::chrono_literals;
 constexpr auto read_limit = 5s;
 constexpr auto write_limit = 10s;
 constexpr auto enrol_limit = 120s;
+constexpr auto health_limit = 3s;                        ///< each of its parts may be silent for 400 ms
 constexpr auto standby_limit = std::chrono::seconds(45); ///< a change of role waits for the other node
 constexpr auto digest_limit = 5s;
 constexpr auto status_limit = 800ms; ///< STA-10: within 1 s
@@ -59,7 +60,8 @@ awaitable<std::optional<msg::consensus_status>> actor_node_client::status() {
 
 awaitable<msg::cluster_answer> actor_node_client::cluster(msg::cluster_call call) {
   const msg::cluster_call_ptr sent = std::make_shared<const msg::cluster_call>(std::move(call));
-  auto asked = co_await ask_.ask(parts_.cluster, enrol_limit, msg::call_atom::value, sent);
+  const auto limit = std::holds_alternative<msg::get_health>(*sent) ? health_limit : enrol_limit;
+  auto asked = co_await ask_.ask(parts_.cluster, limit, msg::call_atom::value, sent);
   if (asked && *asked.value)
     co_return **asked.value;
   msg::cluster_answer out;
@@ -71,7 +73,8 @@ awaitable<msg::cluster_answer> actor_node_client::cluster(msg::cluster_call call
 
 awaitable<msg::cluster_answer> actor_node_client::standby(msg::standby_call call) {
   const msg::standby_call_ptr sent = std::make_shared<const msg::standby_call>(std::move(call));
-  auto asked = co_await ask_.ask(parts_.standby, standby_limit, msg::call_atom::value, sent);
+  const auto limit = std::holds_alternative<msg::show_standby>(*sent) ? health_limit : standby_limit;
+  auto asked = co_await ask_.ask(parts_.standby, limit, msg::call_atom::value, sent);
   if (asked && *asked.value)
     co_return **asked.value;
   msg::cluster_answer out;
@@ -122,8 +125,15 @@ awaitable<std::optional<msg::log_digest>> actor_node_client::digest(std::uint64_
 awaitable<std::vector<msg::actor_row>> actor_node_client::actors() {
   auto asked = co_await ask_.ask(parts_.node, status_limit, msg::actors_atom::value);
   if (asked)
-    co_return std::move(*asked.value);
+    co_return parts_.named ? parts_.named(std::move(*asked.value)) : std::move(*asked.value);
   co_return std::vector<msg::actor_row>{};
+}
+
+awaitable<msg::health_answer_ptr> actor_node_client::health(msg::health_query query) {
+  const bool waits_for_others = query.sample || query.past_entries > 0;
+  const std::chrono::milliseconds limit = waits_for_others ? read_limit : part_limit;
+  const auto asked = co_await ask_.ask(parts_.health, limit, msg::query_atom::value, query);
+  co_return asked ? *asked.value : nullptr;
 }
 
 awaitable<std::optional<msg::vip_status>> actor_node_client::vip() {

@@ -5,6 +5,7 @@
 #include "actors/api/system/node_client.hpp"
 #include "messages/actors.hpp"
 #include "messages/consensus.hpp"
+#include "messages/console_actor.hpp"
 #include "messages/view_slot.hpp"
 #include "runtime/asker.hpp"
 
@@ -47,6 +48,9 @@ public:
     msg::vip_actor vip;           ///< a relay
     msg::rotation_actor rotation; ///< a relay
     msg::standby_actor standby;   ///< a relay
+    msg::health_actor health;     ///< a relay
+    /// Gives actors the names that people know; may be empty.
+    std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
     /// Turns the consensus room's names into the operator's; may be empty.
     std::function<msg::consensus_status(msg::consensus_status)> present;
     std::shared_ptr<net::tls_slot> cluster_tls; ///< what fellow members meet on the API port; may be null
@@ -69,6 +73,7 @@ public:
   boost::asio::awaitable<std::vector<msg::actor_row>> actors() override;
   boost::asio::awaitable<std::optional<msg::vip_status>> vip() override;
   boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call call) override;
+  boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query query) override;
   boost::asio::awaitable<std::string> control(std::string verb, std::string name) override;
   boost::asio::awaitable<msg::trust_status> trust() override;
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order) override;

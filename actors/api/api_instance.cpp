@@ -10,6 +10,7 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
 #include "actors/api/objects/object_routes.hpp"
+#include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
 #include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
@@ -46,6 +47,7 @@ api_instance::api_instance(instance_parts parts)
     events_.publish(e);
   };
   shared_.workers = &workers_;
+  shared_.writes = parts_.forwarding.writes = &writes_;
   shared_.files = parts_.files.get();
   shared_.gate = parts_.gate;
   shared_.place = parts_.place;
@@ -67,6 +69,7 @@ api_instance::api_instance(instance_parts parts)
   add_trust_routes(router_, system_);
   add_standby_routes(router_, system_);
   add_system_routes(router_, system_);
+  add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
   add_all_routes(router_, events_, parts_.ring);
   refuse_unlisted(router_);
@@ -126,6 +129,11 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     co_await exchange->respond(std::move(refusal));
     co_return;
   }
+  if (names_a_member(head)) {
+    const bool answered = co_await answered_by_member(console_, *exchange);
+    if (answered)
+      co_return;
+  }
   if (auto refusal = refused_by_passive(head)) {
     auto answer = to_response(*refusal);
     co_await exchange->respond(std::move(answer));
@@ -165,6 +173,26 @@ std::optional<error_body> api_instance::refused_by_passive(const net::http_head&
                       std::string(to_string(why == msg::write_bar::none ? msg::write_bar::passive : why)));
   refusal.not_done = true;
   return naming_active(shared_, head, std::move(refusal));
+}
+
+awaitable<msg::api_report> api_instance::report() {
+  const auto self = shared_from_this();
+  msg::api_report out;
+  msg::cluster_call health = msg::get_health{};
+  auto told = co_await system_.node.cluster(std::move(health));
+  if (http_status::is_error(told.status))
+    co_return out;
+  out.health = co_await with_health_of_api(std::move(told.json), system_);
+  if (const auto place = shared_.place ? shared_.place() : nullptr; place && place->paired) {
+    msg::standby_call pair = msg::show_standby{};
+    told = co_await system_.node.standby(std::move(pair));
+    out.standby = std::move(told.json);
+  }
+  out.reads = writes_.reads();
+  out.write_times = writes_.times().take();
+  out.connections = system_.node.http().open;
+  out.resident_bytes = resident_bytes();
+  co_return out;
 }
 
 void api_instance::on_changes(const msg::changes_ptr& batch) {

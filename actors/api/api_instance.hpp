@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/api/access/auth.hpp"
+#include "actors/api/console/console_routes.hpp"
 #include "actors/api/content/bootstrap.hpp"
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/events/log_ring.hpp"
@@ -31,6 +32,7 @@ struct instance_parts {
   std::shared_ptr<void> life{};   ///< held by the instance; the end of the loop waits for its release
   msg::apply_gate_ptr gate{};     ///< see services, as the next one
   std::function<msg::standby_place_ptr()> place{};
+  runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>(); ///< for traces
   forwarder_config forwarding;
   /// Password of the default user, when this node fills an empty store. Without one that user is not made.
   std::optional<std::string> first_password{default_password};
@@ -61,6 +63,8 @@ public:
 
   /// The text of /metrics, for a listener that asks for no password. The caller keeps the instance.
   [[nodiscard]] boost::asio::awaitable<std::string> metrics() { return collect_metrics(system_); }
+  /// For the actor `health`. Never throws.
+  boost::asio::awaitable<msg::api_report> report();
 
   [[nodiscard]] bool filled() const { return filled_; }
   [[nodiscard]] services& shared() { return shared_; }
@@ -97,6 +101,8 @@ private:
   api_auth auth_;
   router router_;
   system_services system_;
+  write_book writes_{parts_.directory};
+  console_services console_{system_, writes_, parts_.directory, parts_.ring};
   event_hub events_;
   std::shared_ptr<request_forwarder> forwarder_;
   boost::asio::any_io_executor loop_;

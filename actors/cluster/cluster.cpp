@@ -1,5 +1,6 @@
 #include "actors/cluster/cluster.hpp"
 
+#include "actors/cluster/own_record.hpp"
 #include "messages/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -199,6 +200,7 @@ msg::member_row cluster::row_of(const msg::member_info& member, const msg::conse
   const bool own = raft_id == raw.node_id;
   msg::member_row row;
   row.consensus_id = known_.to_consensus_id(raft_id);
+  row.name = name_of_member(row.consensus_id, known_, config_);
   if (const auto found = known_.records.members.find(row.consensus_id);
       found != known_.records.members.end()) {
     const auto& record = found->second;

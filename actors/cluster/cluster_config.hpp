@@ -80,6 +80,7 @@ struct cluster_config {
   std::string wal;  ///< directory of the log
   std::string tree; ///< directory of files/ and isos/; empty: no files are kept
   std::string drp_id;
+  std::string name; ///< what people call this member: --drp-id, else the host's name
   std::string hostname;
   std::uint16_t api_port = 0;
   std::uint16_t consensus_port = 0; ///< where an enrolment names an address alone

@@ -70,7 +70,10 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   const auto written = co_await change_global(move_on, std::move(call.principal));
   if (written.status != msg::write_status::applied)
     co_return not_finished(written);
-  msg::log_line("upgrade_finished").with("format", msg::newest_format).info();
+  msg::log_line("upgrade_finished")
+      .with("format", msg::newest_format)
+      .journal("the upgrade is finished: no member can go back to the old version")
+      .info();
   co_return say_format();
 }
 

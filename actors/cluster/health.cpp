@@ -4,6 +4,8 @@
 #include "messages/json_text.hpp"
 #include "messages/wall_clock.hpp"
 
+#include <algorithm>
+
 namespace holdfast::cluster {
 
 namespace {
@@ -91,6 +93,40 @@ std::string health::progress_json(const msg::consensus_status& status) const {
   return msg::json_list(out);
 }
 
+std::string health::members_json(const msg::consensus_status& status) const {
+  std::vector<std::string> out;
+  for (const auto& member : known_members(known_, config_)) {
+    msg::json_object row;
+    row.text("ConsensusID", member.consensus_id)
+        .text("Name", member.name)
+        .text("ApiUrl", member.api_url)
+        .flag("Observer", member.observer)
+        .flag("Votes", member.votes);
+    if (const auto* record = known_.records.by_raft_id(member.raft_id))
+      row.text("Version", record->version);
+    if (const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
+        heard != status.digests.end())
+      row.raw("ClockOffsetUs", std::to_string(heard->clock_offset_us))
+          .raw("ClockErrorUs", std::to_string(heard->clock_error_us));
+    out.push_back(row.take());
+  }
+  return msg::json_list(out);
+}
+
+void health::write_vitals(const msg::consensus_status& status, msg::json_object& out) const {
+  out.text("Name", name_of_member(known_.state->consensus_id, known_, config_))
+      .raw("Members", members_json(status))
+      .number("SyncP99Us", status.own.sync_p99_us)
+      .number("LoopLateUs", status.own.loop_late_us)
+      .number("DiskFree", status.own.disk_free)
+      .number("DiskSize", status.own.disk_size)
+      .number("Crashes", status.own.crashes)
+      .flag("Draining", status.own.draining)
+      .text("Illness", status.own.illness)
+      .flag("RoleMovesOften", status.role_moves_often)
+      .number("StateDiffers", config_.verdict ? config_.verdict->differs : 0);
+}
+
 awaitable<msg::cluster_answer> health::report() {
   const auto seen = co_await node_.status();
   const auto began = std::chrono::steady_clock::now();
@@ -139,6 +175,7 @@ awaitable<msg::cluster_answer> health::report() {
   if (files)
     out.raw("Files", files_json(*files));
   out.text("VoteWaits", known_.vote_waits);
+  write_vitals(seen, out);
   trust_.write_health(out);
   out.raw("Progress", progress_json(seen))
       .raw("Links", links ? links_json(*links.value) : "[]")

@@ -19,6 +19,8 @@ public:
 private:
   [[nodiscard]] std::string links_json(const std::vector<msg::link_row>& rows) const;
   [[nodiscard]] std::string progress_json(const msg::consensus_status& status) const;
+  [[nodiscard]] std::string members_json(const msg::consensus_status& status) const;
+  void write_vitals(const msg::consensus_status& status, msg::json_object& out) const;
 
   const vip_calls& vip_;
   const backup_care& backups_;

@@ -19,6 +19,7 @@ msg::member_record record_of(const msg::ha_state& as, const known_facts& known,
   out.raft_id = known.own_raft_id();
   out.incarnation = known.incarnation;
   out.drp_id = config.drp_id;
+  out.name = config.name;
   out.consensus_addr = as.consensus_addr;
   out.api_url = as.api_url;
   out.api_fingerprint = config.api_fingerprint();
@@ -43,6 +44,35 @@ bool has_foreign_key(const known_facts& known, const cluster_config& config) {
   return known.records.format() >= msg::member_keys_format && stored != known.records.members.end() &&
          !stored->second.public_key.empty() &&
          stored->second.public_key != net::to_base64(config.member_key.public_raw());
+}
+
+std::string name_of_member(const std::string& consensus_id, const known_facts& known,
+                           const cluster_config& config) {
+  if (consensus_id == known.state->consensus_id && !config.name.empty())
+    return config.name;
+  const auto found = known.records.members.find(consensus_id);
+  if (found == known.records.members.end() || (found->second.name.empty() && found->second.drp_id.empty()))
+    return consensus_id;
+  return found->second.name.empty() ? found->second.drp_id : found->second.name;
+}
+
+std::vector<msg::routed_member> known_members(const known_facts& known, const cluster_config& config) {
+  std::vector<msg::routed_member> out;
+  if (!known.members())
+    return out;
+  for (const auto& member : known.members()->members) {
+    auto& one = out.emplace_back();
+    one.raft_id = to_string(member.id);
+    one.consensus_id = known.to_consensus_id(one.raft_id);
+    one.name = name_of_member(one.consensus_id, known, config);
+    one.api_url =
+        one.consensus_id == known.state->consensus_id ? known.state->api_url : known.api_url_of(one.raft_id);
+    if (const auto* record = known.records.by_raft_id(one.raft_id))
+      one.api_fingerprint = record->api_fingerprint;
+    one.observer = member.observer;
+    one.votes = member.votes;
+  }
+  return out;
 }
 
 } // namespace holdfast::cluster

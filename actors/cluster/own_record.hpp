@@ -12,4 +12,11 @@ namespace holdfast::cluster {
 /// The cluster knows this member by another key than the one it has: nobody believes its certificates.
 [[nodiscard]] bool has_foreign_key(const known_facts& known, const cluster_config& config);
 
+/// What people call a member. Of one that told no name it is the id of its server, and before that is known its ConsensusID.
+[[nodiscard]] std::string name_of_member(const std::string& consensus_id, const known_facts& known,
+                                         const cluster_config& config);
+/// The members of the configuration in effect; empty while consensus has not spoken.
+[[nodiscard]] std::vector<msg::routed_member> known_members(const known_facts& known,
+                                                            const cluster_config& config);
+
 } // namespace holdfast::cluster

@@ -95,7 +95,7 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
   for (const auto& [id, record] : known_.records.members) {
     if (id == wanted || record.consensus_addr == wanted)
       found = &record;
-    else if (!record.drp_id.empty() && record.drp_id == wanted) // REM-02
+    else if (!wanted.empty() && (record.drp_id == wanted || record.name == wanted)) // REM-02
       co_return refused(404, wanted + " is the id of the server whose ConsensusID is " + id +
                                  ": remove takes the ConsensusID");
   }

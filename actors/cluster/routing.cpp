@@ -1,8 +1,11 @@
 #include "actors/cluster/routing.hpp"
 
+#include "actors/cluster/own_record.hpp"
 #include "messages/log_line.hpp"
 #include "net/ip_text.hpp"
 #include "net/peer/peer_hello.hpp"
+
+#include <algorithm>
 
 namespace holdfast::cluster {
 
@@ -39,12 +42,68 @@ void routing::show() {
       now->active_url = record->api_url;
   }
   now->credentials = links_.shown();
+  now->known = known_members(known_, config_);
+  if (now->clustered) {
+    journal_members(now->known);
+    journal_active(now->active_id);
+  }
   const auto before = config_.routing->get();
   if (before && *before == *now)
     return;
   if (before)
     note_active(*before, *now);
   config_.routing->set(std::move(now));
+}
+
+void routing::journal_members(const std::vector<msg::routed_member>& now) {
+  if (now.empty())
+    return;
+  const auto tell = [this](const char* event, const msg::routed_member& one, const char* what) {
+    msg::log_line(event)
+        .with("member", one.consensus_id)
+        .with("name", one.name)
+        .with("index", known_.members()->index)
+        .journal(one.name + what)
+        .info();
+  };
+  for (const auto& one : now) {
+    const auto before = std::ranges::find(journalled_, one.raft_id, &msg::routed_member::raft_id);
+    if (one.votes && !journalled_.empty() && (before == journalled_.end() || !before->votes))
+      tell("member_votes", one, " is a voting member");
+  }
+  for (const auto& one : journalled_) {
+    if (one.consensus_id != known_.state->consensus_id &&
+        std::ranges::count(now, one.raft_id, &msg::routed_member::raft_id) == 0)
+      tell("member_gone", one, " is no member any more");
+  }
+  for (const auto& one : std::exchange(journalled_, now)) { // its record may go before its place does
+    const auto same = std::ranges::find(journalled_, one.raft_id, &msg::routed_member::raft_id);
+    if (same != journalled_.end() && same->name == same->consensus_id)
+      same->name = one.name;
+  }
+}
+
+/// One entry for each term that has an active member.
+void routing::journal_active(const std::string& active_id) {
+  const auto term = known_.role.term.value;
+  if (active_id.empty() || (active_id == active_ && term == active_term_))
+    return;
+  const auto before = std::exchange(active_, active_id);
+  active_term_ = term;
+  const auto from = name_of_member(before, known_, config_);
+  const auto to = name_of_member(active_id, known_, config_);
+  const auto reason = known_.role.handed_over ? from + " handed it over"
+                      : before == known_.state->consensus_id
+                          ? "an election, for " + from + " had lost its majority"
+                          : "an election, for " + from + " was not heard any more";
+  msg::log_line("active_changed")
+      .with("member", active_id)
+      .with("name", to)
+      .with("term", term)
+      .journal(before.empty()        ? to + " is active"
+               : before == active_id ? to + " is active again after an election"
+                                     : "active role moved from " + from + " to " + to + ": " + reason)
+      .info();
 }
 
 /// LOG-01: operators of the system this one replaces look for these words; a line after them says that they

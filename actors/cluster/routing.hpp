@@ -14,9 +14,14 @@ public:
 
 private:
   void note_active(const msg::routing_view& before, const msg::routing_view& now);
+  void journal_members(const std::vector<msg::routed_member>& now);
+  void journal_active(const std::string& active_id);
 
   const member_links& links_;
   net::log_limiter replication_lines_{std::chrono::seconds(1)};
+  std::vector<msg::routed_member> journalled_;
+  std::string active_; ///< ConsensusID of the last one that was active
+  std::uint64_t active_term_ = 0;
 };
 
 } // namespace holdfast::cluster

@@ -10,6 +10,7 @@
 #include "actors/consensus/held_entries.hpp"
 #include "actors/consensus/role_lines.hpp"
 #include "actors/consensus/successor.hpp"
+#include "actors/consensus/write_marker.hpp"
 #include "messages/consensus.hpp"
 #include "messages/fatal.hpp"
 #include "messages/files.hpp"
@@ -71,6 +72,7 @@ private:
   // The output, in the order of its fields.
   void flush();
   void send_messages(const std::vector<raft::message>& messages);
+  void note_hand_over(const raft::message& message);
   void send_message(const raft::message& message);
   void tell_commit_news();
   void persist(raft::output& out);
@@ -150,6 +152,8 @@ private:
   raft::instant rest_from_full_;  ///< until then the role is not handed over for room again
   raft::instant next_role_refresh_;
   role_lines role_lines_;
+  write_marker marker_{*card()};
+  raft::term_t handed_term_;  ///< the last one that began with a hand-over
   bool silence_told_ = false; ///< in the last role_info
   raft::index_t commit_told_; ///< to the log's writer
   raft::instant next_commit_telling_;

@@ -66,6 +66,13 @@ msg::consensus_status consensus_impl::status() const {
   return status;
 }
 
+/// Each voter sees a hand-over by the successor's request for its vote.
+void consensus_impl::note_hand_over(const raft::message& message) {
+  if (const auto* request = std::get_if<raft::vote_request>(&message.body);
+      request != nullptr && request->forced)
+    handed_term_ = request->asked_term;
+}
+
 void consensus_impl::tell_role() {
   if (!core_)
     return;
@@ -78,6 +85,7 @@ void consensus_impl::tell_role() {
   role.active = active_node();
   role.leader_silent = silence_told_ = follows_silence();
   role.disk_full = disk_full_;
+  role.handed_over = handed_term_ == state.term;
   role.slowest_match = state.durable.value;
   const auto silence = config_.limits.election_timeout_max;
   for (const auto& peer : core_->peers()) {

@@ -13,12 +13,20 @@ namespace holdfast::vip {
 
 void vip_impl::report(spdlog::level::level_enum level, const char* line, vip_change what, std::uint64_t epoch,
                       const std::string& detail) {
-  spdlog::log(level, msg::log_line(line)
-                         .with("address", setup_.cidr)
-                         .with("interface", setup_.interface)
-                         .with("epoch", epoch)
-                         .with("detail", detail)
-                         .str());
+  msg::log_line told(line);
+  told.with("address", setup_.cidr)
+      .with("interface", setup_.interface)
+      .with("epoch", epoch)
+      .with("detail", detail);
+  if (setup_.managed)
+    told.journal("address " + setup_.cidr + " on " + setup_.interface + ": " + std::string(to_string(what)) +
+                 (detail.empty() ? "" : " (" + detail + ")"));
+  if (level >= spdlog::level::err)
+    told.error();
+  else if (level == spdlog::level::warn)
+    told.warn();
+  else
+    told.info();
   tell_watchers(what, epoch, detail);
 }
 

@@ -76,6 +76,8 @@ public:
   virtual bool send(std::string text) = 0;
   /// The same for a text that many get: it is held, not copied.
   virtual bool share(std::shared_ptr<const std::string> text) { return send(*text); }
+  /// Bytes of that queue which the kernel has not taken yet.
+  [[nodiscard]] virtual std::size_t unsent() const { return 0; }
   /// The next piece of a message, at most 64 KiB, for code that passes messages on without holding them;
   /// send_part() is the other direction, and the other side must take a part in time. Not together with
   /// receive() and send().

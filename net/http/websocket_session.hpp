@@ -40,6 +40,7 @@ public:
   asio::awaitable<std::optional<std::string>> receive() override;
   bool send(std::string text) override;
   bool share(std::shared_ptr<const std::string> text) override;
+  [[nodiscard]] std::size_t unsent() const override { return bytes(); }
   asio::awaitable<std::optional<websocket_part>> receive_part() override;
   asio::awaitable<bool> send_part(websocket_part part) override;
   void accept_binary(std::size_t longest) override { frames_.accept_binary(longest); }

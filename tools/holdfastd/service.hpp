@@ -5,6 +5,7 @@
 #include "actors/api/actor_clients.hpp"
 #include "actors/api/api_actor.hpp"
 #include "actors/cluster/cluster_actor.hpp"
+#include "actors/node/health/health_actor.hpp"
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
 #include "actors/standby/standby_impl.hpp"
@@ -27,7 +28,8 @@ class service {
 public:
   /// Listens and starts the root supervisor; nothing runs yet. Throws std::runtime_error when it cannot
   /// listen.
-  service(const settings& settings, const prepared& with, vip::guard_handle guard);
+  service(const settings& settings, const prepared& with, vip::guard_handle guard,
+          std::shared_ptr<node::journal> journal);
 
   /// Runs the loop on a thread of its own until SIGTERM, SIGINT or a need to be started again, then ends
   /// everything. Main thread.
@@ -41,6 +43,9 @@ private:
   [[nodiscard]] node::child_group rotation_child();
   [[nodiscard]] node::child_group transfer_child();
   [[nodiscard]] node::child_group standby_child();
+  [[nodiscard]] node::child_group health_child();
+  /// `peer:` actors get the name of their member.
+  [[nodiscard]] std::vector<msg::actor_row> named(std::vector<msg::actor_row> rows) const;
   void begin_standby_life(msg::standby_life plan);
   [[nodiscard]] standby::keep_trust_call keeps_trust() const;
   [[nodiscard]] std::shared_ptr<cluster::cluster> make_member();
@@ -66,6 +71,7 @@ private:
   const settings& settings_;
   const prepared& with_;
   program_watch installed_;
+  std::shared_ptr<node::journal> journal_;
   net::event_loop loop_;
   runtime::actor_host host_;
   runtime::directory_ptr directory_ = std::make_shared<runtime::actor_directory>();
@@ -83,6 +89,7 @@ private:
   runtime::relay<msg::following_files_actor> files_;
   runtime::relay<msg::standby_actor> standby_;
   runtime::relay<msg::notice_sink_actor> watchers_;
+  runtime::relay<msg::health_actor> health_{host_.system()};
   std::shared_ptr<vip::guard_link> guard_;
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing_ =
       std::make_shared<runtime::watched_value<msg::routing_view_ptr>>();

@@ -3,6 +3,7 @@
 #include "service.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace holdfast::daemon {
@@ -15,6 +16,12 @@ boost::asio::awaitable<std::string> keep_trust(std::weak_ptr<cluster::cluster> m
   if (!alive)
     co_return "the node is ending";
   co_return co_await alive->keep_trust(std::move(trust.roots), std::move(trust.token));
+}
+
+boost::asio::awaitable<msg::api_report> report_of(std::shared_ptr<api::api_instance> instance) {
+  if (!instance)
+    co_return msg::api_report{};
+  co_return co_await instance->report();
 }
 
 } // namespace
@@ -170,6 +177,39 @@ node::child_group service::standby_child() {
   };
   child.stopped = [this] { standby_.aim(nullptr); };
   return child;
+}
+
+node::child_group service::health_child() {
+  node::monitor_config config;
+  config.directory = directory_;
+  config.entries = journal_;
+  config.report = [this] { return report_of(listener_->instance()); };
+  config.named = [this](std::vector<msg::actor_row> rows) { return named(std::move(rows)); };
+  config.announce = [this](msg::notice_ptr notice) {
+    caf::anon_send(watchers_.handle(), msg::notice_atom::value, std::move(notice));
+  };
+  node::child_group child;
+  child.name = "health";
+  child.members = {"health"};
+  child.start = [this, monitor = std::make_shared<node::health_monitor>(std::move(config))] {
+    const auto made = node::start_health(host_.system(), directory_->open("health", "node"),
+                                         loop_.context().get_executor(), monitor, instances_);
+    health_.aim(made);
+    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
+  };
+  child.stopped = [this] { health_.aim(nullptr); };
+  return child;
+}
+
+/// A name that two members have would make their actors one.
+std::vector<msg::actor_row> service::named(std::vector<msg::actor_row> rows) const {
+  const auto view = routing_->get();
+  for (const auto& member : view ? view->known : std::vector<msg::routed_member>{}) {
+    const auto row = std::ranges::find(rows, "peer:" + member.raft_id, &msg::actor_row::name);
+    if (row != rows.end() && std::ranges::count(view->known, member.name, &msg::routed_member::name) == 1)
+      row->name = "peer:" + member.name;
+  }
+  return rows;
 }
 
 standby::keep_trust_call service::keeps_trust() const {

@@ -3,6 +3,8 @@
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 
+#include <algorithm>
+
 namespace holdfast::api {
 namespace {
 
@@ -46,6 +48,17 @@ std::string log_ring::text() const {
     out += to_json(entry);
   }
   return out + "]";
+}
+
+std::uint64_t log_ring::newest() const {
+  const std::lock_guard lock(guard_);
+  return next_ - 1;
+}
+
+std::vector<log_entry> log_ring::after(std::uint64_t seq, std::size_t most) const {
+  const std::lock_guard lock(guard_);
+  const auto first = std::ranges::upper_bound(kept_, seq, {}, &log_entry::seq);
+  return {first, first + std::min(kept_.end() - first, static_cast<std::ptrdiff_t>(most))};
 }
 
 void log_ring::notify(std::function<void(const log_entry&)> callback) {

@@ -36,6 +36,10 @@ public:
 
   /// JSON array of what is kept, oldest first. Any thread.
   [[nodiscard]] std::string text() const;
+  /// Number of the last line; 0: there is none. Any thread.
+  [[nodiscard]] std::uint64_t newest() const;
+  /// The first `most` of the lines that are kept and have a higher number. Any thread.
+  [[nodiscard]] std::vector<log_entry> after(std::uint64_t seq, std::size_t most) const;
   /// Called with every new line, on the thread that logs and outside every lock but the sink's own; it must
   /// only hand the line over (and never log). Empty: nobody.
   void notify(std::function<void(const log_entry&)> callback);

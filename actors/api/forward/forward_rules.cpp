@@ -1,5 +1,6 @@
 #include "actors/api/forward/forward_rules.hpp"
 
+#include "actors/api/http/write_book.hpp"
 #include "net/http/http_status.hpp"
 
 #include <algorithm>
@@ -107,6 +108,8 @@ bool answered_here(const net::http_head& head) {
   path = without_end_slashes(path.substr(forwarded_root.size()));
   if (path == "system/consensus/rotate") // the one call to the cluster that the active node alone can answer
     return false;
+  if (path == "system/console")
+    return true;
   if (path == "system/cert" || path == "static/cert") // shown by everybody, changed for all
     return only_reads(head);
   for (const auto what : {"system/consensus", "system/active", "system/passive", "system/actors",
@@ -141,7 +144,8 @@ header_list forwarded_response_headers(const header_list& from, bool head_reques
   const auto named = named_by_connection(from);
   header_list out;
   for (const auto& [name, value] : from) {
-    const bool ours = name == "date" || (name == "content-length" && !head_request);
+    const bool ours =
+        name == "date" || name == written_at_header || (name == "content-length" && !head_request);
     if (!ours && !hop_by_hop(name) && !listed(named, name))
       out.emplace_back(name, value);
   }

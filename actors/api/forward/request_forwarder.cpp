@@ -3,7 +3,6 @@
 #include "actors/api/http/etag.hpp"
 #include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
-#include "net/peer/peer_link.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -19,7 +18,6 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto look_again = 50ms; ///< at least that often while something is awaited
-constexpr auto connect_time = 1s; ///< to a member
 constexpr auto ask_time = 1s;     ///< for the active to vouch for a credential
 constexpr auto learn_time = 1s;   ///< for a credential the active knows to arrive here
 /// A member that is silent for so long is gone. The time is longer than a client may take for a part of an
@@ -321,13 +319,7 @@ std::optional<net::http_url> request_forwarder::prepare(const msg::routing_view&
   url->node = view.active_raft;
   url->target = std::move(target);
   if (credentials_ != view.credentials) {
-    net::http_client_options options;
-    options.verify = net::verify_mode::cluster_roots;
-    options.roots = view.credentials->roots;
-    options.trust = view.credentials->trust;
-    options.own = view.credentials->own;
-    options.bind_ip = view.own_ip;
-    options.connect_time = connect_time;
+    auto options = options_for_members(view);
     options.websocket_idle = websocket_idle;
     options.idle_per_host = 64;
     if (client_)
@@ -369,6 +361,7 @@ net::client_request request_forwarder::make_request(const kept_ptr& exchange, bo
 }
 
 awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchange) {
+  const auto arrived = clock::now();
   const auto state = co_await exchange->preload();
   if (state == repeatable_exchange::body_state::lost)
     co_return attempt{}; // the connection words what was wrong with the body, if anybody is there to hear it
@@ -401,6 +394,7 @@ awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchan
   }
   flying.reset(); // a member that began to answer may finish, even when it is active no more
   std::shared_ptr<net::client_stream> stream = std::move(result.stream);
+  note_forwarded(exchange->head(), stream->head(), arrived, began);
   auto passed = co_await pass_answer(exchange, stream, view->active_id);
   passed.waited = clock::now() - began > config_.grace;
   co_return passed;

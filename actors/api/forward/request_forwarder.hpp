@@ -32,7 +32,11 @@ struct forwarder_config {
   std::chrono::milliseconds grace{1'000};         ///< for the answer of a former active that is heard
   std::chrono::milliseconds answer_time{120'000}; ///< until the head of an answer, beyond a long poll's wait
   std::chrono::milliseconds piece_time{30'000};   ///< for the next piece of an answer's body
+  write_book* writes = nullptr; ///< gets the times of those that were passed on; borrowed, may be null
 };
+
+/// For a client of fellow members' APIs. The view must have credentials.
+[[nodiscard]] net::http_client_options options_for_members(const msg::routing_view& view);
 
 class request_forwarder : public std::enable_shared_from_this<request_forwarder> {
 public:
@@ -79,6 +83,8 @@ private:
   boost::asio::awaitable<bool> tried_here(kept_ptr exchange, clock::time_point deadline);
   boost::asio::awaitable<attempt> try_member(kept_ptr exchange, msg::routing_view_ptr view);
   boost::asio::awaitable<attempt> send_on(kept_ptr exchange);
+  void note_forwarded(const net::http_head& head, const net::client_response& answer, clock::time_point read,
+                      clock::time_point sent) const;
   boost::asio::awaitable<attempt> pass_answer(kept_ptr exchange, std::shared_ptr<net::client_stream> stream,
                                               std::string from_id);
   boost::asio::awaitable<attempt> join_sockets(kept_ptr exchange, msg::routing_view_ptr view);

@@ -2,6 +2,7 @@
 
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/work_pool.hpp"
+#include "actors/api/http/write_book.hpp"
 #include "net/digest.hpp"
 #include "net/http/http_status.hpp"
 
@@ -304,6 +305,7 @@ boost::asio::awaitable<msg::write_result> request_context::write(msg::transactio
     tx.answer.body.insert(0, mark);
   }
   refuse_too_large(*this, tx);
+  const auto proposed_ns = steady_ns();
   auto result = co_await shared->store.write(std::make_shared<const msg::transaction>(std::move(tx)));
   switch (result.status) {
   case msg::write_status::not_done:
@@ -317,6 +319,7 @@ boost::asio::awaitable<msg::write_result> request_context::write(msg::transactio
     throw api_error(outcome_unknown(head().method_name));
   case msg::write_status::applied:
     wrote = true;
+    planned_ns = proposed_ns;
     told_at = written_at = result.index;
     break;
   case msg::write_status::repeated:

@@ -32,6 +32,7 @@ namespace holdfast::api {
 
 class work_pool;
 class file_client;
+class write_book;
 
 /// A request that the API makes itself, for a client that it is serving.
 struct inner_request {
@@ -139,6 +140,7 @@ struct services {
   std::function<msg::standby_place_ptr()> place{};
   /// Has every standby that is in sync hold content before it gets a name. Null: as on a node without a pair.
   std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
+  write_book* writes = nullptr;     ///< null: nobody keeps their times
   std::uint64_t rights_changes = 0; ///< grows whenever somebody's rights may have changed
 };
 
@@ -216,6 +218,7 @@ struct request_context {
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx, msg::view_ptr made_from);
   bool wrote = false; ///< a write of this request was applied: the whole request must not be repeated
   std::uint64_t written_at = 0; ///< log index of the last of these writes
+  std::int64_t planned_ns = 0;  ///< when that one was proposed, by the steady clock
   std::uint64_t told_at = 0;    ///< the same, also of a repeat that changed nothing
   bool content_alone = false;   ///< it names content that no standby holds
   /// Says in X-Holdfast-Copies that what this request wrote is on this disk alone (D-13). The router does it for every

@@ -1,5 +1,6 @@
 #include "actors/api/http/router.hpp"
 
+#include "actors/api/http/write_book.hpp"
 #include "messages/log_line.hpp"
 
 #include <spdlog/spdlog.h>
@@ -23,6 +24,17 @@ std::string_view first_segment(std::string_view path) {
 /// remember the password.
 bool asked_by_script(const net::http_head& head) {
   return !head.header("sec-fetch-mode").empty();
+}
+
+/// A member that passed the request on learns where it was written, so that it can keep its own times.
+void note_if_written(const request_context& ctx, std::int64_t received_ns, net::http_response& answer) {
+  if (!ctx.wrote || ctx.shared->writes == nullptr || received_ns == 0)
+    return;
+  const auto& head = ctx.head();
+  ctx.shared->writes->note({ctx.written_at, received_ns, ctx.planned_ns, steady_ns()}, head.method_name,
+                           ctx.path, ctx.who ? std::string_view(ctx.who->name()) : std::string_view());
+  if (!head.peer_node.empty())
+    answer.headers.emplace_back(written_at_header, std::to_string(ctx.written_at));
 }
 
 } // namespace
@@ -197,6 +209,10 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
   const auto& head = exchange->head();
   net::http_response answer;
   bool answering = false; // a raw handler has the exchange
+  const bool reads = head.method == net::http_method::get || head.method == net::http_method::head;
+  const auto received_ns = reads ? 0 : steady_ns();
+  if (reads && shared_.writes != nullptr)
+    shared_.writes->count_read();
   try {
     request_context ctx;
     ctx.exchange = exchange;
@@ -222,6 +238,7 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     }
     answer = co_await std::get<plain_handler>(hit.found->run)(ctx);
     ctx.tell_copies(answer);
+    note_if_written(ctx, received_ns, answer);
   } catch (const api_error& refusal) {
     answer = to_response(refusal.body());
     if (asked_by_script(head))

@@ -107,12 +107,10 @@ awaitable<net::http_response> post_enroll(request_context& ctx, system_services&
 }
 awaitable<net::http_response> get_health(request_context& ctx, system_services& with) {
   auto answer = co_await ask_cluster(ctx, with, msg::get_health{});
-  add_to(answer, with.default_password ? R"("DefaultPassword":true)" : R"("DefaultPassword":false)");
-  add_to(answer, "\"ApiCertificateEnds\":" + std::to_string(certificate_end(with.node.certificate())));
-  const auto read = co_await with.shared.store.read(msg::consistency::local);
-  if (read.view)
-    add_to(answer, "\"JobLogBytes\":" + std::to_string(job_log_room(*read.view)) +
-                       ",\"JobLogLimitBytes\":" + std::to_string(most_logged_by_all));
+  answer.body = co_await with_health_of_api(std::move(answer.body), with);
+  const msg::health_query nothing;
+  if (const auto seen = co_await with.node.health(nothing))
+    add_to(answer, "\"Trends\":" + seen->trends);
   co_return answer;
 }
 awaitable<net::http_response> post_prove(request_context& ctx, system_services& with) {
@@ -238,6 +236,22 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
 }
 
 } // namespace
+
+awaitable<std::string> with_health_of_api(std::string health, system_services& with) {
+  auto answer = json_response(std::move(health));
+  add_to(answer, with.default_password ? R"("DefaultPassword":true)" : R"("DefaultPassword":false)");
+  // Reading a certificate takes a third of a millisecond, and this is asked every second.
+  if (auto shown = with.node.certificate(); shown.cert != with.certificate_read) {
+    with.certificate_ends_s = certificate_end(shown);
+    with.certificate_read = std::move(shown.cert);
+  }
+  add_to(answer, "\"ApiCertificateEnds\":" + std::to_string(with.certificate_ends_s));
+  const auto read = co_await with.shared.store.read(msg::consistency::local);
+  if (read.view)
+    add_to(answer, "\"JobLogBytes\":" + std::to_string(job_log_room(*read.view)) +
+                       ",\"JobLogLimitBytes\":" + std::to_string(most_logged_by_all));
+  co_return std::move(answer.body);
+}
 
 void add_consensus_routes(router& into, system_services& with) {
   const auto add = [&](net::http_method method, const char* path, const admit& who, system_handler run) {

@@ -280,6 +280,7 @@ std::string metrics_text(const metrics_input& input) {
     write_consensus(out, *input.status);
     write_member_metrics(out, *input.status, labels);
   }
+  write_findings(out, input.findings);
   if (input.vip && input.vip->managed)
     write_vip(out, *input.vip);
   if (input.trust && !input.trust->roots.empty())

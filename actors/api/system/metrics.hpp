@@ -4,6 +4,7 @@
 #include "actors/api/access/auth.hpp"
 #include "actors/api/system/node_metrics.hpp"
 #include "messages/actors.hpp"
+#include "messages/console.hpp"
 #include "messages/files.hpp"
 #include "messages/measured_view.hpp"
 #include "messages/object_view.hpp"
@@ -28,6 +29,7 @@ struct metrics_input {
   msg::member_trust_status member_trust;
   std::int64_t api_certificate_ends_s = 0; ///< since the Unix epoch; 0: not known
   msg::files_status_ptr files;             ///< null: the room of files does not answer
+  std::vector<msg::standing_finding> findings;
   net::http_server_stats http;
   api_auth::counters auth;
   const msg::object_view* view = nullptr;

@@ -4,6 +4,7 @@
 #include "actors/api/system/node_metrics.hpp"
 #include "messages/actors.hpp"
 #include "messages/cluster.hpp"
+#include "messages/console.hpp"
 #include "messages/ha_state.hpp"
 #include "messages/license.hpp"
 #include "messages/log_digest.hpp"
@@ -46,6 +47,8 @@ public:
   virtual boost::asio::awaitable<std::vector<msg::actor_row>> actors() = 0;
   /// The virtual address as this node sees it. Nothing when its actor does not answer.
   virtual boost::asio::awaitable<std::optional<msg::vip_status>> vip() { co_return std::nullopt; }
+  /// Findings, journal and samples. Null when the actor `health` does not answer.
+  virtual boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query) { co_return nullptr; }
   /// An empty string, or why it was refused.
   virtual boost::asio::awaitable<std::string> control(std::string verb, std::string name) = 0;
   /// The actor `cluster`: enrolment, removal, hand-over (messages/cluster.hpp). Without one: 501.

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <utility>
 
 namespace holdfast::api {
@@ -126,6 +127,17 @@ void write_member_metrics(text_writer& out, const msg::consensus_status& status,
   out.head("holdfast_peer_silent_seconds", "gauge", "Time since a member answered; the leader alone tells.");
   for (const auto& row : status.progress)
     out.value("holdfast_peer_silent_seconds", "peer", labels.member(row.id), signed_seconds(row.silent_ms));
+}
+
+/// One rule may hold of several members, and is one sample for each severity.
+void write_findings(text_writer& out, const std::vector<msg::standing_finding>& findings) {
+  std::set<std::pair<std::string_view, std::string_view>> standing;
+  for (const auto& one : findings)
+    standing.emplace(one.rule, one.severity);
+  out.head("holdfast_finding", "gauge",
+           "1 while this member has a finding of that rule; `holdfast status` tells what to do.");
+  for (const auto& [rule, severity] : standing)
+    out.value("holdfast_finding", {{"rule", rule}, {"severity", severity}}, "1");
 }
 
 void write_process_metrics(text_writer& out) {

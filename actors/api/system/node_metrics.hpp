@@ -4,6 +4,7 @@
 
 #include "actors/api/system/metrics_writer.hpp"
 #include "messages/actors.hpp"
+#include "messages/console.hpp"
 #include "messages/installed_program.hpp"
 #include "runtime/latency_buckets.hpp"
 
@@ -48,6 +49,8 @@ private:
 void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests);
 /// Pure.
 void write_member_metrics(text_writer& out, const msg::consensus_status& status, const member_labels& labels);
+/// Pure.
+void write_findings(text_writer& out, const std::vector<msg::standing_finding>& findings);
 /// The process_* of Prometheus's client libraries. Reads /proc/self.
 void write_process_metrics(text_writer& out);
 

@@ -34,6 +34,8 @@ inline constexpr route_name open_routes[] = {
     {net::http_method::get, "system/standby/stream"},
     // Open while the node has no users, for it waits for its first copy. Else the handler asks for the right.
     {net::http_method::get, "system/standby"},
+    // A browser logs in with its first message, within 5 s. The handler asks everybody for the right to list `system`.
+    {net::http_method::get, "system/console"},
 };
 
 /// Every account may ask.

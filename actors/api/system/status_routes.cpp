@@ -81,6 +81,9 @@ awaitable<std::string> collect_metrics(system_services& with) {
   input.api_certificate_ends_s = certificate_end(with.node.certificate());
   if (with.shared.files != nullptr)
     input.files = co_await with.shared.files->status();
+  const msg::health_query nothing;
+  if (const auto seen = co_await with.node.health(nothing))
+    input.findings = seen->standing;
   input.http = with.node.http();
   input.auth = with.auth.stats();
   input.resident_bytes = resident_bytes();

@@ -71,6 +71,7 @@ void write_node(object_writer& out, const msg::ha_state& state, const msg::conse
 void write_row(object_writer& out, const msg::member_row& row) {
   out.raw().StartObject();
   out.text("ConsensusID", row.consensus_id);
+  out.text("Name", row.name);
   out.text("VirtInterface", row.virt_interface);
   out.text("VirtInterfaceScript", row.virt_interface_script);
   out.text("ConsensusAddr", row.consensus_addr);

@@ -1,9 +1,15 @@
+#include "actors/api/http/client_address.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
+#include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
+#include "messages/utf8.hpp"
 #include "net/base64.hpp"
 #include "net/http/http_status.hpp"
+
+#include <algorithm>
+#include <map>
 
 namespace holdfast::api {
 
@@ -28,26 +34,65 @@ awaitable<net::http_response> get_actor(request_context& ctx, system_services& w
   throw api_error(not_found(ctx.head().method_name, "actors", ctx.param("name")));
 }
 
+/// True when this node is the active one, and the others have no majority without it or no candidate.
+bool nobody_could_take_over(const msg::consensus_status& status) {
+  if (status.active_id != status.node_id)
+    return false;
+  const auto answers = [&](const msg::member_row& row) {
+    return row.consensus_id != status.node_id && !row.learner && !row.offline;
+  };
+  const auto could = [&](const msg::member_row& row) { return answers(row) && !row.observer; };
+  return static_cast<std::size_t>(std::ranges::count_if(status.rows, answers)) <= status.voters / 2 ||
+         std::ranges::none_of(status.rows, could);
+}
+
 awaitable<net::http_response> control_actor(request_context& ctx, system_services& with) {
+  constexpr std::size_t longest_reason = 512;
+  static const std::map<std::string, std::string, std::less<>> done_by_verb{
+      {"kill", "killed"}, {"suspend", "suspended"}, {"resume", "resumed"}, {"revive", "revived"}};
   const std::string name(ctx.param("name"));
   const std::string verb(ctx.param("verb"));
-  const auto& method = ctx.head().method_name;
-  if (verb != "kill" && verb != "suspend" && verb != "resume")
-    throw api_error({"actors",
-                     name,
-                     method,
-                     {"No such action " + verb + ": kill, suspend or resume"},
-                     http_status::not_found});
+  const std::string why(ctx.head().query_value("why").value_or(""));
+  const auto refuse = [&](std::string text, unsigned status) {
+    return api_error({"actors", name, ctx.head().method_name, {std::move(text)}, status});
+  };
+  if (!done_by_verb.contains(verb))
+    throw refuse("No such action " + verb + ": kill, suspend, resume or revive", http_status::not_found);
+  if (why.size() > longest_reason || !msg::valid_utf8(why))
+    throw refuse("The reason must be UTF-8 of at most 512 bytes", http_status::bad_request);
+  const auto state = with.node.ha_state();
+  const auto view = with.shared.routing ? with.shared.routing() : nullptr;
+  auto member = with.node.facts().hostname;
+  for (const auto& one : view ? view->known : std::vector<msg::routed_member>{})
+    member = one.consensus_id == state->consensus_id ? one.name : member;
+  const bool stops_writes = (verb == "kill" || verb == "suspend") &&
+                            (name == "consensus" || name == "replay" || name == "log_writer");
+  if (stops_writes && state->consensus_enabled && !ctx.force()) {
+    const auto status = co_await with.node.status();
+    if (status && nobody_could_take_over(*status))
+      throw refuse(member + " is the active member and no other could take over: nothing would be written "
+                            "meanwhile. To do it anyway: --force",
+                   http_status::conflict);
+  }
+  const auto reason = co_await with.node.control(verb, name);
+  if (!reason.empty())
+    throw refuse(reason + " (on " + member + ")", http_status::conflict);
+  const auto done = done_by_verb.at(verb) + " actor " + name + " on " + member;
   msg::log_line("actor_control")
       .with("verb", verb)
       .with("actor", name)
       .with("principal", ctx.who->name())
-      .with("peer", ctx.head().peer)
+      .with("peer", client_of(ctx.head()))
+      .with("why", why)
+      .journal(ctx.who->name() + " " + done + (why.empty() ? "" : ": " + why))
       .warn();
-  const auto reason = co_await with.node.control(verb, name);
-  if (!reason.empty())
-    throw api_error({"actors", name, method, {reason}, http_status::conflict});
-  co_return empty_response();
+  co_return json_response(msg::json_object()
+                              .text("Member", state->consensus_id)
+                              .text("Name", member)
+                              .text("Actor", name)
+                              .text("Verb", verb)
+                              .text("Text", done)
+                              .take());
 }
 
 std::string cert_json(const net::pem_pair& pem) {

@@ -16,6 +16,8 @@ struct system_services {
   actor_rates rates{};
   request_times requests{};
   bool default_password = false; ///< the default password was in use at the last look
+  std::string certificate_read{}; ///< PEM of the certificate that ends at the next one
+  std::int64_t certificate_ends_s = 0;
 };
 
 /// users/<name>/token and /password (contract §1.2).
@@ -37,6 +39,9 @@ void add_system_routes(router& into, system_services& with);
 
 /// The text of /metrics.
 [[nodiscard]] boost::asio::awaitable<std::string> collect_metrics(system_services& with);
+/// Adds what the API alone knows to the health that the actor `cluster` told. Both are JSON.
+[[nodiscard]] boost::asio::awaitable<std::string> with_health_of_api(std::string health,
+                                                                     system_services& with);
 /// How this node's synchronous pair stands. Null on a node that is in none, and when its room does not answer.
 [[nodiscard]] boost::asio::awaitable<msg::standby_status_ptr> pair_status(system_services& with);
 

@@ -75,6 +75,7 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
       .with("force", wish.force)
       .with("principal", wish.principal)
       .with("refused", plan.what == role_answer::step::refuse ? plan.text : std::string())
+      .journal(wish.principal + " asked this node of the pair to be " + (wish.active ? "active" : "passive"))
       .info();
   auto answer = co_await carry_out(plan, wish);
   co_return answer;

@@ -51,6 +51,8 @@ awaitable<bool> role_keeper::keep(msg::role_record record, const char* step) {
       .with("step", step)
       .with("role", to_string(facts_.role.role))
       .with("epoch", facts_.role.own.number)
+      .journal(other_role ? "its role in the pair is " + std::string(to_string(facts_.role.role)) + " now"
+                          : std::string())
       .info();
   if (other_role) {
     if (role != msg::standby_role::active) // that one serves when serve() says so

@@ -328,7 +328,7 @@ TEST_CASE("architecture §9 the actor tree, and the superuser's hand on it") {
   CHECK(world.get("system/actors/replay").body.front() == '{');
   CHECK(world.get("system/actors/replay").body.find(R"("MeanNs":150000000)") != std::string::npos);
   CHECK(world.get("system/actors/none").body == error_text("actors", "none", "GET", {"Not Found"}, 404));
-  CHECK(world.call("POST", "system/actors/replay/kill").status == 204);
+  CHECK(world.call("POST", "system/actors/replay/kill").status == 200);
   CHECK(world.call("POST", "system/actors/none/kill").status == 409);
   CHECK(world.call("POST", "system/actors/replay/hug").status == 404);
   REQUIRE(world.node->controlled.size() == 2);

@@ -231,7 +231,7 @@ asio::awaitable<std::string> nemesis::hand_over(milliseconds patience) {
 }
 
 asio::awaitable<std::string> nemesis::control_actor(const action& what, member& one) {
-  const auto path = "/api/v3/system/actors/" + what.name + "/" + what.word;
+  const auto path = "/api/v3/system/actors/" + what.name + "/" + what.word + "?force=true&why=chaos";
   const auto got = co_await cluster_.ask(one, "POST", path, "", 5s);
   co_return got.ok() ? "" : got.text();
 }

@@ -1,7 +1,7 @@
 // system ha doctor: asks every member how it is and says what is wrong and what to do.
+#include "actors/node/health/findings.hpp"
 #include "messages/wall_clock.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/doctor/doctor.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <algorithm>
@@ -13,6 +13,8 @@ namespace holdfast::cli {
 namespace {
 
 using namespace std::chrono_literals;
+using findings::examined_member;
+using findings::finding;
 
 constexpr auto member_limit = 3s;
 
@@ -29,6 +31,7 @@ document standby_of(session& member) {
 examined_member visit(context& c, const value& peer) {
   examined_member out;
   out.id = text(peer, "ConsensusID");
+  out.name = text(peer, "Name");
   out.address = text(peer, "ApiUrl");
   out.observer = flag(peer, "Observer");
   out.error = c.server().silence_of(out.address);
@@ -80,8 +83,10 @@ document report(const std::vector<examined_member>& members, const std::vector<f
     const auto put = [&](const char* name, const std::string& content) {
       row.AddMember(value{name, alloc}, value{content.c_str(), alloc}, alloc);
     };
+    put("Rule", std::string(found.rule->id));
     put("Severity", to_string(found.how));
     put("ConsensusID", found.member);
+    put("Name", name_of(members, found.member));
     put("What", found.what);
     put("Remedy", found.remedy);
     rows.PushBack(row, alloc);
@@ -124,8 +129,9 @@ void add_doctor_command(CLI::App& ha, context& c) {
     const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
     const auto findings = examine(members, now_s);
     print_report(c, report(members, findings, now_s));
-    const auto errors = std::count_if(findings.begin(), findings.end(),
-                                      [](const finding& found) { return found.how == severity::error; });
+    const auto errors = std::count_if(findings.begin(), findings.end(), [](const finding& found) {
+      return found.how == findings::severity::error;
+    });
     if (errors > 0)
       throw failure{std::to_string(errors) + " finding(s) need somebody's attention"};
   });

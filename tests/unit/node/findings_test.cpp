@@ -1,17 +1,35 @@
 // The judgement of `system ha doctor` over made-up healths: each finding and its remedy, and silence about a
 // cluster that is well.
 // Requirements: C-23.
-#include "tools/holdfast/doctor/doctor.hpp"
+#include "actors/node/health/findings.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 
-using namespace holdfast::cli;
+using namespace holdfast::findings;
 
 namespace {
 
 constexpr std::uint64_t now_s = 1'800'000'000;
+
+rapidjson::Document parse_json(const std::string& text) {
+  rapidjson::Document out;
+  REQUIRE_FALSE(out.Parse(text.c_str()).HasParseError());
+  return out;
+}
+
+void merge(rapidjson::Value& into, const rapidjson::Value& change,
+           rapidjson::Document::AllocatorType& alloc) {
+  for (const auto& [name, value] : change.GetObject()) {
+    if (!into.HasMember(name))
+      into.AddMember(rapidjson::Value{name, alloc}, rapidjson::Value{value, alloc}, alloc);
+    else if (value.IsObject())
+      merge(into[name], value, alloc);
+    else
+      into[name].CopyFrom(value, alloc);
+  }
+}
 
 examined_member member(const std::string& id, const std::string& more = "") {
   examined_member out;
@@ -20,11 +38,10 @@ examined_member member(const std::string& id, const std::string& more = "") {
   const std::string role = id == "a" ? "leader" : "follower";
   out.health = parse_json(
       R"({"Voters":3,"Term":4,"Leader":"a","Active":"a","Version":"1","LogAnswers":true,"Role":")" + role +
-          R"(","CertificateEnds":)" + std::to_string(now_s + 80'000) + R"(,"NewestRootEnds":)" +
-          std::to_string(now_s + 7'000'000) + "}",
-      "test");
+      R"(","CertificateEnds":)" + std::to_string(now_s + 80'000) + R"(,"NewestRootEnds":)" +
+      std::to_string(now_s + 7'000'000) + "}");
   if (!more.empty()) {
-    const auto change = parse_json(more, "test");
+    const auto change = parse_json(more);
     merge(out.health, change, out.health.GetAllocator());
   }
   return out;
@@ -73,8 +90,8 @@ TEST_CASE("VER-05 doctor: an upgrade that nobody finished is called to mind afte
   const auto upgraded = [](std::uint64_t days) {
     return cluster("", R"({"UpgradedAt":)" + std::to_string(now_s - days * 24 * 60 * 60) + "}");
   };
-  CHECK(severity_of(upgraded(6), "gate-open") == "none");
-  CHECK(severity_of(upgraded(8), "gate-open") == "warning");
+  CHECK(severity_of(upgraded(6), "the new version") == "none");
+  CHECK(severity_of(upgraded(8), "the new version") == "warning");
 }
 
 TEST_CASE("TLS-08 doctor: a member that lost its key") {
@@ -164,7 +181,7 @@ TEST_CASE("SYN-16 doctor: a pair whose writes rest on one disk, and a standby wi
   const auto told = [](const std::string& standby, const std::string& words) {
     std::vector<examined_member> members;
     members.push_back(member("a", R"({"Voters":1})"));
-    members.back().standby = parse_json(standby, "test");
+    members.back().standby = parse_json(standby);
     return severity_of(members, words);
   };
   const std::string good = R"({"Paired":true,"Role":"active","Alone":false,"Streams":[]})";
@@ -240,7 +257,7 @@ TEST_CASE("doctor: the virtual address, its guard, link, lease and conflicts") {
   const auto passive = [&](const std::string& change) {
     auto members =
         cluster(with("{" + well + "}"), with("{" + well + R"(,"Holding":true,"LeaseLeftMs":300})"));
-    const auto more = parse_json(with(change), "test");
+    const auto more = parse_json(with(change));
     merge(members[2].health, more, members[2].health.GetAllocator());
     return members;
   };
@@ -315,4 +332,63 @@ TEST_CASE("doctor: what was set aside, and how to delete it") {
 
 TEST_CASE("PRE-18 doctor: two members on one directory are one copy") {
   CHECK(severity_of(cluster(R"({"Files":{"SharesTreeWith":"b"}})"), "same directory as b") == "warning");
+}
+
+TEST_CASE("a member judges the whole by its own health: one dead member is one finding, two are no quorum") {
+  const auto found = [](bool b_up, bool c_up) {
+    const auto link = [](const char* id, bool up) {
+      return std::string(R"({"ConsensusID":")") + id + R"(","Trouble":"refused","Up":)" +
+             (up ? "true}" : "false}");
+    };
+    auto own = member(
+        "a",
+        R"({"ConsensusID":"a","Name":"one","Progress":[{"ConsensusID":"c","Behind":)" +
+            std::string(c_up ? "0" : "20000") +
+            R"(}],"Members":[{"ConsensusID":"a"},{"ConsensusID":"b","Name":"two","Votes":true},{"ConsensusID":"c","Name":"three","Votes":true}],"Links":[)" +
+            link("b", b_up) + "," + link("c", c_up) + "]}");
+    std::string out;
+    for (const auto& one : examine(seen_from(std::move(own.health), {}), now_s))
+      out +=
+          std::string(one.rule->id) + (one.remedy.find("ha remove") != std::string::npos ? "(remove) " : " ");
+    return out;
+  };
+  CHECK(found(true, true).empty());
+  CHECK(found(true, false) == "member-away(remove) ");
+  CHECK(found(false, false) == "no-quorum member-away member-away ");
+}
+
+TEST_CASE("a wrong clock is a finding of the member that has it, and of no other") {
+  const auto skew = [](int of_b_s, int of_c_s) {
+    const auto row = [](const char* id, int seconds) {
+      return std::string(R"({"ClockErrorUs":50,"ConsensusID":")") + id + R"(","ClockOffsetUs":)" +
+             std::to_string(seconds * 1'000'000) + "}";
+    };
+    auto own =
+        member("a", R"({"ConsensusID":"a","Members":[)" + row("b", of_b_s) + "," + row("c", of_c_s) + "]}");
+    return severity_of(seen_from(std::move(own.health), {}), "60.0 s behind the other members'");
+  };
+  CHECK(skew(0, 60) == "none");
+  CHECK(skew(60, 60) == "warning");
+}
+
+TEST_CASE("findings of what a member measures: syncs, loop, room, restarts, mailboxes, moves of the role") {
+  const auto rules = [](const std::string& health) {
+    std::string out;
+    for (const auto& one : examine(cluster(health), now_s))
+      out += one.rule->id;
+    return out;
+  };
+  CHECK(rules(R"({"SyncP99Us":150000})") == "slow-disk");
+  CHECK(rules(R"({"SyncP99Us":900,"LongestSyncUs":900000})").empty()); // that is over
+  CHECK(rules(R"({"LoopLateUs":300000})") == "loop-late");
+  CHECK(rules(R"({"DiskSize":1000,"DiskFree":30})") == "disk-full");
+  CHECK(severity_of(cluster(R"({"DiskSize":1000,"DiskFree":300,"Trends":{"DiskFullInS":18000}})"),
+                    "70 % full, full in about 5 h") == "warning");
+  CHECK(rules(R"({"Crashes":3,"Trends":{"Actors":[{"Name":"vip","Restarts":3}]}})") == "restart-loop");
+  CHECK(rules(R"({"Trends":{"Actors":[{"Name":"vip","Growing":true}]}})") == "mailbox-growing");
+  CHECK(rules(R"({"Trends":{"Actors":[{"Name":"vip","StuckS":4,"Growing":true}]}})") == "actor-stuck");
+  CHECK(rules(R"({"LogAnswers":false,"Trends":{"Actors":[{"Name":"log_writer","StuckS":4}]}})") ==
+        "slow-disk");
+  CHECK(rules(R"({"RoleMovesOften":true})") == "role-moves-often");
+  CHECK(rules(R"({"StateDiffers":7})") == "state-differs");
 }

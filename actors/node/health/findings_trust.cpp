@@ -1,12 +1,10 @@
-#include "tools/holdfast/doctor/doctor_trust.hpp"
-
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "actors/node/health/findings_parts.hpp"
 
 #include <fmt/format.h>
 
 #include <set>
 
-namespace holdfast::cli {
+namespace holdfast::findings {
 
 namespace {
 
@@ -19,7 +17,7 @@ public:
                     std::vector<finding>& out)
       : now_s_{now_s}, out_{out} {
     for (const auto& member : members) {
-      if (!member.error.empty())
+      if (!member.error.empty() || member.second_hand)
         continue;
       answering_.push_back(&member);
       if (newest_ == nullptr || number(member.health, "NewestRoot") > number(newest_->health, "NewestRoot"))
@@ -41,8 +39,8 @@ public:
   }
 
 private:
-  void add(severity how, const std::string& member, std::string what, std::string remedy) {
-    out_.push_back({how, member, std::move(what), std::move(remedy)});
+  void add(rule_ref rule, severity how, const std::string& member, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member, std::move(what), std::move(remedy)});
   }
 
   /// A working rotation replaces the newest root long before any of this.
@@ -58,12 +56,12 @@ private:
         "clock and at its log (trust_clock, trust_root_late). Members of version 0.1.0 rotate nothing: "
         "upgrade them";
     if (ends <= now_s_)
-      add(severity::error, "", "the cluster's newest root has expired", remedy);
+      add("trust-late", severity::error, "", "the cluster's newest root has expired", remedy);
     else if (ends - now_s_ < life / 3)
-      add(severity::error, "",
+      add("trust-late", severity::error, "",
           fmt::format("the cluster's newest root expires in {} days", (ends - now_s_) / day_s), remedy);
     else if (made != 0 && rotation != 0 && now_s_ > made + rotation + rotation / 3)
-      add(severity::warning, "",
+      add("trust-late", severity::warning, "",
           fmt::format("the rotation of roots is late: the newest one is {} days old",
                       (now_s_ - made) / day_s),
           remedy);
@@ -73,7 +71,8 @@ private:
     if (!flag(member.health, "KeyUnknown"))
       return;
     told_.insert(member.id); // so it is no other that uses its name
-    add(severity::error, member.id, "the other members know it by another key, and refuse it",
+    add("member-distrusted", severity::error, member.id,
+        "the other members know it by another key, and refuse it",
         "its raft/member.key was lost, or comes from an old backup: enrol it once more "
         "(holdfast system ha enroll URL USER PASSWORD); it keeps its data");
   }
@@ -84,7 +83,7 @@ private:
     const auto newest = number(newest_->health, "NewestRoot");
     const auto since = number(newest_->health, "NewestRootMade");
     if (own != 0 && own < newest && now_s_ > since + hour_s)
-      add(severity::warning, member.id,
+      add("trust-late", severity::warning, member.id,
           fmt::format(
               "has not taken the cluster's newest root for {} hours: it knows root {}, others root {}",
               (now_s_ - since) / hour_s, own, newest),
@@ -96,13 +95,13 @@ private:
     const auto made = number(member.health, "CertificateMade");
     const auto life = made != 0 && ends > made ? ends - made : day_s;
     if (ends != 0 && ends < now_s_ + life / 4)
-      add(ends < now_s_ ? severity::error : severity::warning, member.id,
+      add("certificate-ends", ends < now_s_ ? severity::error : severity::warning, member.id,
           ends < now_s_ ? "its node certificate has expired"
                         : "its node certificate is near its end and was not renewed",
           "it renews by itself while the daemon runs: check its clock, then restart the daemon");
     const auto api_ends = number(member.health, "ApiCertificateEnds");
     if (api_ends != 0 && api_ends < now_s_ + 30 * day_s)
-      add(api_ends < now_s_ ? severity::error : severity::warning, member.id,
+      add("certificate-ends", api_ends < now_s_ ? severity::error : severity::warning, member.id,
           api_ends < now_s_
               ? "the certificate of its API has expired"
               : fmt::format("the certificate of its API expires in {} days", (api_ends - now_s_) / day_s),
@@ -117,11 +116,13 @@ private:
       if (!told_.insert(used.empty() ? why : used).second)
         return;
       if (used.empty())
-        add(severity::warning, "", "a node that is no member showed a certificate of this cluster: " + why,
+        add("stranger-refused", severity::warning, "",
+            "a node that is no member showed a certificate of this cluster: " + why,
             "most likely a removed node that still runs: stop it. If you know of none, somebody has a key "
             "of the cluster: holdfast system ha rotate --now");
       else
-        add(severity::error, used, "somebody without its key uses the name of this member: " + why,
+        add("member-distrusted", severity::error, used,
+            "somebody without its key uses the name of this member: " + why,
             "when its host was set up anew or restored, enroll it once more. If not, somebody has a key "
             "of the cluster: holdfast system ha rotate --now, and ha remove --hostile for a member that "
             "was broken into");
@@ -142,4 +143,4 @@ void examine_trust(const std::vector<examined_member>& members, std::uint64_t no
   trust_examination{members, now_s, out}.run();
 }
 
-} // namespace holdfast::cli
+} // namespace holdfast::findings

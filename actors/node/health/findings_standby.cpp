@@ -1,12 +1,10 @@
-#include "tools/holdfast/doctor/doctor_standby.hpp"
-
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "actors/node/health/findings_parts.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-namespace holdfast::cli {
+namespace holdfast::findings {
 
 namespace {
 
@@ -21,17 +19,17 @@ public:
     else
       look_at_follower();
     if (const auto files = number(pair_, "Diverged"); files > 0)
-      add(severity::warning,
+      add("log-diverged", severity::warning,
           fmt::format("put writes aside in {} file(s) that the active node never had", files),
           "look at them and write back what is still wanted: holdfast ha diverged");
     if (const auto trouble = text(pair_, "Trouble"); !trouble.empty())
-      add(severity::warning, trouble,
+      add("standby-trouble", severity::warning, trouble,
           "as the text says; holdfast system standby shows what each node knows of the pair");
   }
 
 private:
-  void add(severity how, std::string what, std::string remedy) {
-    out_.push_back({how, member_.id, std::move(what), std::move(remedy)});
+  void add(rule_ref rule, severity how, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
   }
 
   void look_at_copies() {
@@ -44,7 +42,8 @@ private:
       look_at_stream(row);
     });
     if (flag(pair_, "Alone"))
-      add(severity::error, "no standby is in sync: what is written now is on this disk alone",
+      add("standby-alone", severity::error,
+          "no standby is in sync: what is written now is on this disk alone",
           standbys ? "look at the findings about the standbys; they come into sync by themselves"
                    : "start the second node with --ha-enabled --ha-passive and this node's address");
   }
@@ -53,7 +52,7 @@ private:
     const auto name = fmt::format("{} {} ({})", text(row, "Purpose"), text(row, "Id"), text(row, "Name"));
     const auto state = text(row, "State");
     if (state == "Connecting")
-      add(severity::warning,
+      add("standby-away", severity::warning,
           number(row, "SilentMs") == 0
               ? fmt::format("{} has had no stream since this node serves", name)
               : fmt::format("{} has no stream since {} s", name, number(row, "SilentMs") / 1000),
@@ -61,7 +60,8 @@ private:
           "If it is gone for good: holdfast system ha remove " +
               text(row, "Id"));
     else if (state == "Syncing")
-      add(severity::note, fmt::format("{} still lacks {} bytes of the log", name, number(row, "LagBytes")),
+      add("standby-behind", severity::note,
+          fmt::format("{} still lacks {} bytes of the log", name, number(row, "LagBytes")),
           "wait; if it does not end, look at the link between the nodes and at the standby's disk");
   }
 
@@ -69,13 +69,14 @@ private:
     const auto role = text(pair_, "Role");
     const auto active = text(pair_, "ActiveUrl");
     if (role == "waiting")
-      add(severity::warning, "has no copy of the active node's data yet, and cannot be promoted",
+      add("standby-behind", severity::warning,
+          "has no copy of the active node's data yet, and cannot be promoted",
           "start the active node; look in this node's log whether it refuses the token or the HaID");
     else if (role == "promoting" || role == "diverged")
-      add(severity::warning, "is on its way to another role: " + role,
+      add("standby-trouble", severity::warning, "is on its way to another role: " + role,
           "wait some seconds; if it stays so, look at its log for the last standby_step");
     else if (text(pair_, "State") == "Connecting")
-      add(severity::error,
+      add("standby-no-active", severity::error,
           active.empty() ? "finds no active node" : "does not reach the active node at " + active,
           "bring the active node back. If it is gone for good, and only then: holdfast system active, here");
   }
@@ -99,4 +100,4 @@ void examine_standby(const std::vector<examined_member>& members, std::vector<fi
   }
 }
 
-} // namespace holdfast::cli
+} // namespace holdfast::findings

@@ -1,12 +1,10 @@
-#include "tools/holdfast/doctor/doctor_files.hpp"
-
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "actors/node/health/findings_parts.hpp"
 
 #include <fmt/format.h>
 
 #include <set>
 
-namespace holdfast::cli {
+namespace holdfast::findings {
 
 namespace {
 
@@ -21,7 +19,7 @@ public:
 
   void look_at(const examined_member& member) {
     if (const auto why = text(member.health, "VoteWaits"); !why.empty())
-      add(severity::note, "", "a new member gets its vote later: " + why,
+      add("vote-waits", severity::note, "", "a new member gets its vote later: " + why,
           "wait until the others have all files: holdfast files status");
     const auto* files = object_in(member.health, "Files");
     if (files == nullptr)
@@ -31,21 +29,22 @@ public:
   }
 
 private:
-  void add(severity how, const std::string& member, std::string what, std::string remedy) {
-    out_.push_back({how, member, std::move(what), std::move(remedy)});
+  void add(rule_ref rule, severity how, const std::string& member, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member, std::move(what), std::move(remedy)});
   }
 
   void look_at_copies(const std::string& member, const value& files) {
     look_at_lost(files);
     if (flag(files, "Full"))
-      add(severity::error, member,
+      add("files-full", severity::error, member,
           fmt::format("has no room for files: {} are free, {} files are missing",
                       mib(number(files, "FreeBytes")), number(files, "Missing")),
           "free space on the disk of --file-root, or raise --files-limit; it goes on by itself");
     else if (!alone_) // else what is missing is lost
       look_at_missing(member, files);
     if (const auto bad = number(files, "Bad"); bad > 0)
-      add(severity::warning, member, fmt::format("found {} damaged files since its start", bad),
+      add("file-damaged", severity::warning, member,
+          fmt::format("found {} damaged files since its start", bad),
           std::string(alone_ ? "upload again what is lost" : "they were copied anew from other members") +
               "; look at the health of its disk");
   }
@@ -55,7 +54,7 @@ private:
       if (!name.IsString() || !lost_.insert(name.GetString()).second)
         return;
       const std::string file = name.GetString();
-      add(severity::error, "",
+      add("file-lost", severity::error, "",
           alone_ ? "the content of " + file + " is damaged or missing, and there is no other copy"
                  : "no member has the content of " + file + " any more",
           "upload it again, or delete it");
@@ -66,28 +65,30 @@ private:
     const auto missing = number(files, "Missing");
     const auto trouble = text(files, "Trouble");
     if (missing > 0 && !trouble.empty())
-      add(severity::warning, member, fmt::format("lacks {} files, and none arrive: {}", missing, trouble),
+      add("file-missing", severity::warning, member,
+          fmt::format("lacks {} files, and none arrive: {}", missing, trouble),
           "look at its links and its disk; holdfast files status shows how it goes on");
     else if (missing > 0)
-      add(severity::note, member,
+      add("file-missing", severity::note, member,
           fmt::format("lacks {} files ({}) and copies them", missing, mib(number(files, "MissingBytes"))),
           "wait: holdfast files wait --all");
   }
 
   void look_at_tree(const std::string& member, const value& files) {
     if (const auto other = text(files, "SharesTreeWith"); !other.empty())
-      add(severity::warning, member,
+      add("tree-shared", severity::warning, member,
           fmt::format("has its files in the same directory as {}: they are one copy", other),
           "give each a --file-root of its own, unless the directory itself is kept safe");
     if (const auto why = text(files, "NamesClash"); !why.empty())
-      add(severity::warning, member, "its file system takes different names for one: " + why,
+      add("tree-names-clash", severity::warning, member,
+          "its file system takes different names for one: " + why,
           "the API is right; for TFTP and HTTP servers put --file-root on a file system such as ext4 or xfs");
     if (const auto strangers = number(files, "Strangers"); strangers > 0)
-      add(severity::note, member,
+      add("tree-strangers", severity::note, member,
           fmt::format("its tree has {} files that are not the cluster's, and no other member has", strangers),
           "upload them, give them names (holdfast files adopt PATH), or delete them");
     if (const auto aside = number(files, "Aside"); aside > 0)
-      add(severity::note, member,
+      add("files-aside", severity::note, member,
           fmt::format("set {} files aside that stood in the way of the cluster's", aside),
           "look whether you need them; each is deleted after 90 days, all of them now by: rm -r '" +
               text(files, "AsideDirectory") + "'");
@@ -108,4 +109,4 @@ void examine_files(const std::vector<examined_member>& members, std::vector<find
   }
 }
 
-} // namespace holdfast::cli
+} // namespace holdfast::findings

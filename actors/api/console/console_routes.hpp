@@ -1,0 +1,31 @@
+// The console's stream, GET system/console (docs/console-stream.md), and controls that are meant for another member. Event loop only.
+// Requirements: LOG-05.
+#pragma once
+
+#include "actors/api/console/member_dialler.hpp"
+#include "actors/api/events/log_ring.hpp"
+#include "actors/api/http/write_book.hpp"
+#include "actors/api/system/system_services.hpp"
+
+namespace holdfast::api {
+
+/// What all streams of one life of the API share. The references outlive the router.
+struct console_services {
+  system_services& system;
+  write_book& writes;
+  runtime::directory_ptr directory;
+  std::shared_ptr<log_ring> ring; ///< may be null
+  member_dialler members{};
+  std::size_t open = 0; ///< streams, those that other members relay included
+};
+
+/// system/console and system/console/probe.
+void add_console_routes(router& into, console_services& with);
+
+/// True for a control with `?member=`: of an actor, drain or restart.
+[[nodiscard]] bool names_a_member(const net::http_head& head);
+/// Has that member answer, which judges the client's credential by itself. False, with nothing answered, when it is this one.
+[[nodiscard]] boost::asio::awaitable<bool> answered_by_member(console_services& with,
+                                                              net::http_exchange& exchange);
+
+} // namespace holdfast::api

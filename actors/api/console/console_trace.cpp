@@ -1,0 +1,141 @@
+// The part of a console's session that looks inside: the steps of a write, the slowest writes, and the messages of an actor.
+#include "actors/api/console/console_session.hpp"
+
+#include "messages/json_text.hpp"
+#include "runtime/message_recorder.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::api {
+
+using boost::asio::awaitable;
+
+namespace {
+
+constexpr auto trace_step = std::chrono::milliseconds(100);
+constexpr std::size_t most_traces = 4;
+
+/// Turns times of the steady clock into microseconds of the wall clock, all by one reading, so that their differences stay exact.
+class wall_times {
+public:
+  [[nodiscard]] std::string us(std::int64_t steady_time_ns) const {
+    return std::to_string((steady_time_ns + ahead_ns_) / 1000);
+  }
+
+private:
+  std::int64_t ahead_ns_ =
+      std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count() - steady_ns();
+};
+
+std::string noted_write_json(std::uint64_t id, const noted_write& write, const wall_times& wall) {
+  return msg::json_object()
+      .number("Id", id)
+      .number("Index", write.times.index)
+      .text("Method", write.method)
+      .text("Path", write.path)
+      .text("Principal", write.principal)
+      .raw("AtUs", wall.us(write.times.received_ns))
+      .raw("TookUs", std::to_string(write.times.took_ns() / 1000))
+      .flag("Forwarded", write.times.forwarded)
+      .take();
+}
+
+std::string marked_peer(const std::vector<msg::routed_member>& members, std::uint32_t peer) {
+  const auto digits = fmt::format("{:08x}", peer);
+  const auto found =
+      std::ranges::find_if(members, [&](const auto& one) { return one.raft_id.ends_with(digits); });
+  return peer == 0 ? std::string() : found != members.end() ? found->consensus_id : digits;
+}
+
+} // namespace
+
+awaitable<void> console_session::trace_write(const console_command& command) {
+  const msg::health_query nothing;
+  const auto clock = co_await with_.system.node.health(nothing);
+  const wall_times wall;
+  if (const auto* write = with_.writes.find(command.write))
+    out_.send("write", noted_write_json(command.id, *write, wall));
+  for (const auto& mark : with_.writes.marks_of(command.write))
+    out_.send("mark", msg::json_object()
+                          .number("Id", command.id)
+                          .number("Index", command.write)
+                          .text("Step", to_string(mark.step))
+                          .text("Peer", marked_peer(members_, mark.peer))
+                          .raw("AtUs", wall.us(mark.at_ns))
+                          .raw("ClockOffsetUs", std::to_string(clock ? clock->clock_offset_us : 0))
+                          .raw("ClockErrorUs", std::to_string(clock ? clock->clock_error_us : -1))
+                          .take());
+}
+
+void console_session::trace_slowest(const console_command& command) {
+  const wall_times wall;
+  for (const auto* write : with_.writes.slowest(steady_ns()))
+    out_.send("write", noted_write_json(command.id, *write, wall));
+}
+
+/// Empty, or why not.
+awaitable<std::string> console_session::begin_trace(const console_command& command) {
+  const auto rows = co_await with_.system.node.actors();
+  std::map<std::uint64_t, std::string> names;
+  for (const auto& row : rows)
+    names[row.id] = row.name;
+  const auto cards = with_.directory->cards();
+  const auto card = std::ranges::find_if(cards, [&](const runtime::card_ptr& one) {
+    const auto named = names.find(one->row().id);
+    return one->name() == command.actor || (named != names.end() && named->second == command.actor);
+  });
+  if (card == cards.end())
+    co_return "there is no actor " + command.actor;
+  if (traces_.size() >= most_traces || !traces_.emplace(command.id, true).second)
+    co_return "a stream has four traces at most, each with an Id of its own: stop one";
+  start(trace_actor(command, *card, std::move(names)));
+  co_return std::string();
+}
+
+/// It reads what the actor records anyway, so a trace costs the actor nothing.
+awaitable<void> console_session::trace_actor(console_command command, runtime::card_ptr card,
+                                             std::map<std::uint64_t, std::string> names) {
+  const auto& recorder = card->recorder();
+  const auto began = steady::now();
+  const auto kept = std::min<std::uint64_t>(recorder.count(), runtime::message_recorder::kept);
+  const auto first = recorder.count() - kept;
+  std::uint64_t seen = first;
+  std::uint64_t shown = 0;
+  while (!ended_ && traces_[command.id] && who_->superuser()) {
+    const auto lasted = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now() - began);
+    const auto allowed = std::min(
+        command.count, kept + command.per_second * static_cast<std::uint64_t>(lasted.count()) / 1000);
+    const wall_times wall;
+    for (const auto& message : recorder.last(seen)) {
+      seen = message.number;
+      if (shown >= allowed || out_.congested())
+        continue;
+      ++shown;
+      const auto sender = message.sender == 0 ? names.end() : names.find(message.sender);
+      out_.send("message",
+                msg::json_object()
+                    .number("Id", command.id)
+                    .text("Actor", command.actor)
+                    .text("Word", runtime::word_text(message.word))
+                    .text("From", sender != names.end() ? sender->second : std::string())
+                    .raw("AtUs", wall.us(message.began_ns))
+                    .raw("WaitedUs", std::to_string(message.waited_ns < 0 ? -1 : message.waited_ns / 1000))
+                    .raw("TookUs", std::to_string(message.took_ns / 1000))
+                    .take());
+    }
+    if (shown >= command.count || lasted >= command.span)
+      break;
+    co_await rest(trace_step);
+  }
+  traces_.erase(command.id);
+  out_.send("traced", msg::json_object()
+                          .number("Id", command.id)
+                          .text("Actor", command.actor)
+                          .number("Shown", shown)
+                          .number("LeftOut", seen - first - shown)
+                          .take());
+}
+
+} // namespace holdfast::api

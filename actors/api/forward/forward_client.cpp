@@ -1,0 +1,34 @@
+// How a member's API is called, and what is noted of a write that went there.
+#include "actors/api/forward/request_forwarder.hpp"
+
+#include "actors/api/http/write_book.hpp"
+#include "net/peer/peer_link.hpp"
+
+#include <charconv>
+
+namespace holdfast::api {
+
+net::http_client_options options_for_members(const msg::routing_view& view) {
+  net::http_client_options options;
+  options.verify = net::verify_mode::cluster_roots;
+  options.roots = view.credentials->roots;
+  options.trust = view.credentials->trust;
+  options.own = view.credentials->own;
+  options.bind_ip = view.own_ip;
+  options.connect_time = std::chrono::seconds(1);
+  return options;
+}
+
+void request_forwarder::note_forwarded(const net::http_head& head, const net::client_response& answer,
+                                       clock::time_point read, clock::time_point sent) const {
+  constexpr std::string_view root = "/api/v3/";
+  const auto text = answer.header(written_at_header);
+  std::uint64_t index = 0;
+  std::from_chars(text.data(), text.data() + text.size(), index);
+  if (index != 0 && config_.writes != nullptr)
+    config_.writes->note(
+        {index, read.time_since_epoch().count(), sent.time_since_epoch().count(), steady_ns(), true},
+        head.method_name, std::string_view(head.path).substr(root.size()), {});
+}
+
+} // namespace holdfast::api
