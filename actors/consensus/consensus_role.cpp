@@ -90,9 +90,11 @@ void consensus_impl::tell_role() {
   const auto silence = config_.limits.election_timeout_max;
   for (const auto& peer : core_->peers()) {
     role.has_followers = true;
+    // A snapshot is offered to a dead member for as long as it is away, and no cut may wait for that.
+    if (now() - peer.last_heard >= silence)
+      continue;
     role.snapshot_being_sent = role.snapshot_being_sent || peer.state == raft::progress_state::snapshot;
-    if (now() - peer.last_heard < silence)
-      role.slowest_match = std::min(role.slowest_match, peer.match.value);
+    role.slowest_match = std::min(role.slowest_match, peer.match.value);
   }
   send(replay_, msg::role_atom::value, role);
   if (observer_of_role_)

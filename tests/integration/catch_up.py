@@ -92,12 +92,18 @@ def test_late_joiner(cluster, load):
     cluster.nodes.remove(late)
 
 
+def offers_snapshot(active):
+    return any(row["Snapshot"] for row in active.client().call("GET", "system/consensus/health")["Progress"])
+
+
 def test_long_absence(cluster, load):
     """CON-06: a member that was away while the log it needs was cut comes back by snapshot; the others serve on."""
     away = next(node for node in cluster.nodes if node is not cluster.active())
     away.terminate()
     marked = len(away.log_text())
     load.until_cut(times=2)
+    wait_for(lambda: offers_snapshot(cluster.active()), 20, "a snapshot to be offered to the absent member")
+    load.until_cut(times=2)  # WAL-05: no cut waits for it
     ended, gaps = threading.Event(), []
 
     def write_on():
