@@ -158,7 +158,7 @@ def expect_stream_alone(node, active, token):
     consumer = wait_for(lambda: (one := Consumer(node, authorization=f"Bearer {token}")).status == 101 and one, 20,
                         "PRE-03: the stream to open for the token", step=0.1)
     consumer.until(LIVE)
-    expect(written(active, "streamed"), "a write beside a consumer that acknowledges nothing")
+    expect(written(active, "streamed"), "a write beside a consumer that does not acknowledge it")
     wait_for(lambda: b"streamed" in consumer.until(ENTRIES)[0], 20, "the write to come in the stream")
     holder = node.client(authorization=f"Bearer {token}")
     expect(holder.call("GET", "profiles") == [], "PRE-03: it lists profiles")

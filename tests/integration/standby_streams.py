@@ -41,6 +41,18 @@ def epoch():
     return struct.pack("<Q", 0) + text("")
 
 
+def last_entry(message):
+    """The index of the last entry in a message of entries."""
+    at = 10 + message[9]  # behind the type and the epoch
+    count, shift = 0, 0
+    for byte in message[at + 8:]:
+        count |= (byte & 0x7F) << shift
+        shift += 7
+        if byte < 0x80:
+            break
+    return struct.unpack_from("<Q", message, at)[0] + count - 1
+
+
 class Consumer(WebSocket):
     """A backup program of a few lines."""
 
@@ -72,12 +84,14 @@ class Consumer(WebSocket):
                 return whole
 
     def until(self, kind, seconds=20):
-        """Reads on to the next message of that kind, and gives the kinds seen with it."""
+        """Reads on to the next message of that kind, and gives the kinds seen with it. Acknowledges entries."""
         seen, deadline = [], time.monotonic() + seconds
         while time.monotonic() < deadline:
             message = self.message()
             assert message is not None, f"the stream ended instead of a message {kind}, after {seen[-5:]}"
             seen.append(message[0])
+            if message[0] == ENTRIES:
+                self.ack(last_entry(message))
             if message[0] == kind:
                 return message, seen
         raise AssertionError(f"no message {kind} came, but {seen[-5:]}")

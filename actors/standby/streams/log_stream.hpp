@@ -71,6 +71,8 @@ private:
   boost::asio::awaitable<void> keep_pace();
   /// Of a stream that nobody waits for: it sends no entries before then.
   void wait_for_turn();
+  /// Of such a stream: nothing is read for it before its next ack.
+  [[nodiscard]] bool waits_for_ack() const { return !counted_ && !window_.has_credit(); }
   [[nodiscard]] bool far_behind() const;
   boost::asio::awaitable<void> say_goodbye();
   [[nodiscard]] std::uint64_t last_allowed() const;

@@ -23,6 +23,8 @@ constexpr auto between_stream_turns = std::chrono::milliseconds(2);
 constexpr auto stream_read_limit = std::chrono::seconds(10);
 /// Payload read at once. One entry may be longer, up to 8 MiB: both fit into a message.
 constexpr std::uint64_t stream_bytes_at_once = std::uint64_t{256} << 10;
+/// Payload read for a stream that nobody waits for, until its first ack: writes wait behind a read of the log.
+constexpr std::uint64_t first_stream_bytes = std::uint64_t{16} << 10;
 /// Further behind than that it is fed as bulk, and users go first.
 constexpr std::uint64_t near_stream_entries = 1000;
 constexpr int most_stream_bases = 5; ///< that may be dropped, one after another, while they are sent
@@ -42,9 +44,9 @@ awaitable<void> log_stream::serve() {
     bool went = false;
     if (next_ == 0)
       went = co_await send_base();
-    else if (next_ <= last_allowed() && (!live_ || clock::now() >= rests_until_))
+    else if (next_ <= last_allowed() && !waits_for_ack() && (!live_ || clock::now() >= rests_until_))
       went = co_await send_entries();
-    else if (!live_)
+    else if (next_ > last_allowed() && !live_)
       went = co_await send_live();
     else
       went = co_await pause();
@@ -78,9 +80,10 @@ awaitable<bool> log_stream::pause() {
   refresh_row();
   if (!std::exchange(woken_, false)) {
     const auto beat = spoke_at_ + stream_beat_interval;
-    if (!counted_ && clock::now() >= rests_until_)
+    const bool takes_turns = !counted_ && !waits_for_ack();
+    if (takes_turns && clock::now() >= rests_until_)
       wait_for_turn();
-    news_.expires_at(counted_ ? beat : std::min(beat, rests_until_));
+    news_.expires_at(takes_turns ? std::min(beat, rests_until_) : beat);
     boost::system::error_code woken;
     co_await news_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     woken_ = false;
@@ -144,8 +147,9 @@ awaitable<msg::log_piece_ptr> log_stream::next_entries() {
     co_return std::make_shared<const msg::log_piece>(std::move(out));
   }
   co_await keep_pace();
-  const auto asked = co_await config_.ask->ask(config_.log_writer, stream_read_limit, msg::stream_atom::value,
-                                               next_, stream_bytes_at_once);
+  const auto most = counted_ || window_.has_answered() ? stream_bytes_at_once : first_stream_bytes;
+  const auto asked =
+      co_await config_.ask->ask(config_.log_writer, stream_read_limit, msg::stream_atom::value, next_, most);
   co_return asked ? *asked.value : nullptr;
 }
 

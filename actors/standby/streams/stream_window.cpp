@@ -2,6 +2,8 @@
 
 #include "messages/stream_frame.hpp"
 
+#include <algorithm>
+
 namespace holdfast::standby {
 
 namespace {
@@ -31,6 +33,7 @@ void stream_window::acked(std::uint64_t last) {
   while (!sent_.empty() && sent_.front().last <= last) {
     bytes_ -= sent_.front().bytes;
     sent_.pop_front();
+    credit_ = std::min(credit_ + 1, most_frames);
   }
   while (!marks_.empty() && marks_.front().last <= last)
     marks_.pop_front();

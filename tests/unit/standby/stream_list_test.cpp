@@ -1,4 +1,5 @@
 // Consumers of the log: who gets what, and what a slow one costs. Requirements: PRE-03, SYN-15.
+#include "actors/standby/streams/stream_window.hpp"
 #include "stream_fakes.hpp"
 
 #include <doctest/doctest.h>
@@ -46,6 +47,7 @@ TEST_CASE("PRE-03 a backup gets what it lacks, hears of the end, and then gets e
   CHECK(*rest.what.front().payload == "two");
   CHECK(rest.chain == 2);
   CHECK(from.expect<msg::stream::live>(to).index == 2);
+  from.say(to, msg::stream::ack{{}, 2, 2, 2});
   from.write({"three"});
   CHECK(from.expect<msg::stream::entries>(to).first == 3);
 }
@@ -91,10 +93,11 @@ TEST_CASE("SYN-05 a passive node hands its log to no standby, which may have mor
   from.expect<msg::stream::welcome>(from.connect(standby_hello("passive"), "key"));
 }
 
-TEST_CASE("SYN-15 at most 8 MiB are on their way to a consumer that acknowledges nothing") {
-  source from(false);
+TEST_CASE("SYN-15 at most 8 MiB are on their way to a standby that acknowledges nothing") {
+  source from(true);
   from.write(std::vector<std::string>(20, std::string(1 << 20, 'x')));
-  const auto to = from.connect(backup_at(0));
+  from.enlist("passive", "key");
+  const auto to = from.connect(standby_hello("passive"), "key");
   from.expect<msg::stream::welcome>(to);
   std::uint64_t bytes = 0;
   std::uint64_t last = 0;
@@ -112,6 +115,38 @@ TEST_CASE("SYN-15 at most 8 MiB are on their way to a consumer that acknowledges
   from.say(to, msg::stream::ack{{}, last, last, last});
   take_all();
   CHECK(bytes == 2 * msg::most_unacked_bytes);
+}
+
+TEST_CASE("PRE-03 a backup that acknowledges nothing costs one short read of the log; each ack allows more") {
+  source from(false);
+  from.write(std::vector<std::string>(2000, std::string(1000, 'x')));
+  const auto to = from.connect(backup_at(0));
+  from.expect<msg::stream::welcome>(to);
+  const auto first = from.expect<msg::stream::entries>(to);
+  CHECK(sent_bytes(first) < 20'000);
+  REQUIRE_FALSE(from.loop.run(to->next()).has_value());
+  CHECK(from.reads == 1);
+  const std::uint64_t last = first.what.size();
+  from.say(to, msg::stream::ack{{}, last, last, last});
+  CHECK(sent_bytes(from.expect<msg::stream::entries>(to)) > 200'000);
+  from.expect<msg::stream::entries>(to);
+  CHECK(from.reads == 3);
+}
+
+TEST_CASE(
+    "PRE-03 a consumer that stops acknowledging gets a bounded number of frames, however small they are") {
+  stream_window window;
+  std::uint64_t last = 0;
+  const auto fill = [&] {
+    std::size_t frames = 0;
+    for (; window.has_credit(); ++frames)
+      window.sent(++last, 1);
+    return frames;
+  };
+  for (const std::size_t expected : {1U, 2U, 4U, 8U, 16U, 32U, 32U}) {
+    CHECK(fill() == expected);
+    window.acked(last);
+  }
 }
 
 TEST_CASE("a standby is in sync once it has acknowledged the end, and content is asked of it") {
