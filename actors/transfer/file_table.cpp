@@ -29,7 +29,8 @@ struct reference_place {
 
   reference_place(std::string_view of, std::uint32_t number, std::uint8_t in)
       : key(of), part(number), prefix(in) {}
-  reference_place(const reference& one) : key(one.key), part(one.part), prefix(one.prefix) {}
+  /// Without noexcept the set would keep a hash beside each reference.
+  reference_place(const reference& one) noexcept : key(one.key), part(one.part), prefix(one.prefix) {}
   bool operator==(const reference_place&) const = default;
 };
 struct reference_hash {
@@ -46,8 +47,8 @@ using reference_set = std::unordered_set<reference, reference_hash, reference_eq
 
 /// Nearly all content has one name, so that one costs no list.
 struct content_entry {
-  std::uint64_t size = 0;
-  bool held = false;
+  std::uint64_t size : 63 = 0; ///< shares its word, so that a row fits an allocation of 64 bytes
+  bool held : 1 = false;
   const reference* only = nullptr;
   std::unique_ptr<std::set<std::pair<msg::revision, const reference*>>> several; ///< lowest revision first
 
@@ -105,7 +106,7 @@ struct file_table::state {
       content.held = nameless.erase(what.id) > 0;
     else
       leave_sums(*row);
-    content.size = what.size;
+    content.size = what.size & (~std::uint64_t{0} >> 1U);
     content.add(&*references.emplace(reference{std::string(key), part, prefix, rev, &*row}).first);
     enter_sums(*row);
   }

@@ -1,5 +1,5 @@
 // Which names refer to which content, and what of it is here. Made from the store's view alone, so a restart finds the
-// same. Pure; one thread. Each call is O(log n) unless it says otherwise; about 210 bytes a name.
+// same. Pure; one thread. Each call is O(log n) unless it says otherwise; about 150 bytes a name.
 // Requirements: PRE-06, PRE-07, STA-08.
 #pragma once
 

@@ -56,10 +56,7 @@ wal::result<std::unique_ptr<blob_reader>> blob_files::open(const msg::blob_id& i
   // Another program can write into it under its name in the tree: then it is hashed before its end is given out.
   const auto there = disk_.look(path);
   one->suspect = one->suspect || !there || there->size != one->size || !is_marked(*there, id);
-  std::shared_ptr<void> mark = one->readers.lock();
-  if (!mark)
-    one->readers = mark = std::make_shared<int>();
-  auto out = std::make_unique<stored_reader>(shared_from_this(), msg::blob{id, one->size}, std::move(mark),
+  auto out = std::make_unique<stored_reader>(shared_from_this(), msg::blob{id, one->size}, mark_reader(id),
                                              std::move(*file));
   return std::unique_ptr<blob_reader>(std::move(out));
 }

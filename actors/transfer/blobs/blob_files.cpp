@@ -91,9 +91,7 @@ blob_files::entry& blob_files::add(const msg::blob& what, std::uint64_t inode) {
   if (one.inode != 0)
     inodes_.erase(one.inode);
   bytes_ = bytes_ - one.size + what.size;
-  auto readers = std::move(one.readers);
-  one = {};
-  one.readers = std::move(readers);
+  one = {.pinned_until = one.pinned_until};
   one.size = what.size;
   one.inode = inode;
   inodes_.insert(inode);
@@ -109,8 +107,16 @@ void blob_files::forget(const msg::blob_id& id) {
   blobs_.erase(found);
 }
 
-void blob_files::pin(const msg::blob_id& id) {
-  pins_[id] = now() + blob_store::pinned_ms;
+std::shared_ptr<void> blob_files::mark_reader(const msg::blob_id& id) {
+  if (readers_.size() > 2 * readers_kept_) {
+    std::erase_if(readers_, [](const auto& one) { return one.second.expired(); });
+    readers_kept_ = readers_.size();
+  }
+  auto& shared = readers_[id];
+  std::shared_ptr<void> mark = shared.lock();
+  if (!mark)
+    shared = mark = std::make_shared<int>();
+  return mark;
 }
 
 std::vector<msg::blob> blob_files::all() {
@@ -137,7 +143,7 @@ std::vector<msg::blob_id> blob_files::hold(const std::vector<msg::blob_id>& ids)
     one->suspect = one->suspect || !there || there->size != one->size || !is_marked(*there, id);
     if (one->suspect)
       continue;
-    pin(id);
+    pin(*one);
     out.push_back(id);
   }
   return out;
@@ -198,8 +204,9 @@ wal::result<msg::blob> blob_files::keep(const std::string& from, const msg::blob
     const auto took = take_name(from, what);
     if (!took)
       return took.failure();
-    pin(what.id);
-    is_young = blobs_.at(what.id).young;
+    auto& kept = blobs_.at(what.id);
+    pin(kept);
+    is_young = kept.young;
     if (!*took)
       (void)disk_.unlink(from);
   }
@@ -265,19 +272,16 @@ bool blob_files::sweep(const msg::blob_id& id) {
   const auto away = area_path("tmp/swept-" + to_string(id));
   {
     const std::lock_guard lock(mutex_);
-    const auto pinned = pins_.find(id);
-    if (pinned != pins_.end() && is_pinned(pinned->second, now()))
-      return false;
     const auto* one = find(id);
     if (!one)
       return true;
-    if (!one->readers.expired())
+    const auto read = readers_.find(id);
+    if (is_pinned(one->pinned_until, now()) || (read != readers_.end() && !read->second.expired()))
       return false;
     const auto renamed = disk_.rename(one->young ? young_path(id) : blob_path(id), away);
     if (!renamed && renamed.failure().kind != wal::error_kind::not_found)
       return false;
     forget(id);
-    pins_.erase(id);
   }
   discard(away);
   return true;
@@ -295,7 +299,6 @@ void blob_files::set_aside(const msg::blob_id& id) {
       return;
     }
     forget(id);
-    pins_.erase(id);
     (void)disk_.set_time(bad_path(id), now() * 1'000'000); // the order in which they came
   }
   trim_bad();

@@ -81,8 +81,7 @@ private:
     std::uint64_t size = 0;
     std::uint64_t inode = 0;
     std::int64_t checked_ms = 0; ///< when it was last hashed and right; 0: not since the start
-    /// What the readers of open() share. They end on the event loop, which must not wait for the lock.
-    std::weak_ptr<void> readers;
+    std::int64_t pinned_until = 0; ///< ms since the Unix epoch
     bool young = false;
     bool synced = false;  ///< its final name too
     bool suspect = false; ///< its mtime is not the one it was given
@@ -92,7 +91,9 @@ private:
   entry* find(const msg::blob_id& id);
   entry& add(const msg::blob& what, std::uint64_t inode);
   void forget(const msg::blob_id& id);
-  void pin(const msg::blob_id& id);
+  void pin(entry& one) const { one.pinned_until = now() + blob_store::pinned_ms; }
+  /// While it lives, that content is not swept.
+  std::shared_ptr<void> mark_reader(const msg::blob_id& id);
   wal::result<bool> take_name(const std::string& from, const msg::blob& what);
   [[nodiscard]] bool is_marked(const disk_entry& file, const msg::blob_id& id) const;
 
@@ -103,7 +104,10 @@ private:
   std::mutex mutex_;
   std::unordered_map<msg::blob_id, entry> blobs_;
   std::unordered_set<std::uint64_t> inodes_;
-  std::unordered_map<msg::blob_id, std::int64_t> pins_; ///< until when, ms since the Unix epoch
+  /// What the readers of open() share. They end on the event loop, which must not wait for the lock: marks that have
+  /// expired go when the table has doubled.
+  std::unordered_map<msg::blob_id, std::weak_ptr<void>> readers_;
+  std::size_t readers_kept_ = 0;                        ///< when that was last done
   std::uint64_t bytes_ = 0;                             ///< of all blobs
   bool keeps_marks_ = false;                            ///< the file system keeps mtimes to the microsecond
 };
