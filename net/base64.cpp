@@ -2,6 +2,8 @@
 
 #include <openssl/evp.h>
 
+#include <array>
+
 namespace holdfast::net {
 
 namespace {
@@ -10,9 +12,13 @@ const unsigned char* octets_of(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-bool in_base64(char c) {
-  return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/';
-}
+/// A table, since comparisons would take a branch that nobody can predict for each character.
+constexpr auto in_base64 = [] {
+  std::array<bool, 256> out{};
+  for (const char c : std::string_view("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"))
+    out[static_cast<unsigned char>(c)] = true;
+  return out;
+}();
 
 } // namespace
 
@@ -32,7 +38,7 @@ std::optional<std::string> from_base64(std::string_view text) {
     ++padding;
   // OpenSSL forgives blanks at the ends, which would give one secret several spellings.
   for (const char c : text.substr(0, text.size() - padding)) {
-    if (!in_base64(c))
+    if (!in_base64[static_cast<unsigned char>(c)])
       return std::nullopt;
   }
   std::string out(text.size() / 4 * 3, '\0');
@@ -40,7 +46,7 @@ std::optional<std::string> from_base64(std::string_view text) {
                       static_cast<int>(text.size())) < 0)
     return std::nullopt;
   out.erase(out.size() - padding);
-  if (to_base64(out) != text)
+  if (padding > 0 && !text.ends_with(to_base64(std::string_view(out).substr(out.size() - (3 - padding)))))
     return std::nullopt; // stray bits under the padding
   return out;
 }

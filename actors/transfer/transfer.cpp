@@ -86,7 +86,8 @@ awaitable<bool> transfer::has_disk() {
 
 void transfer::on_changes(const msg::changes_ptr& batch) {
   const auto follows = [](const msg::change& one) {
-    return std::ranges::find(msg::naming_prefixes, one.prefix) != msg::naming_prefixes.end();
+    return std::ranges::find(msg::naming_prefixes, one.prefix) != msg::naming_prefixes.end() &&
+           msg::may_name_blobs(one.prefix, one.key);
   };
   if (!batch)
     anew_ = true;

@@ -106,7 +106,6 @@ private:
   std::optional<std::uint64_t> start_;  ///< what was known to be committed when the active was first heard of
   std::chrono::steady_clock::time_point open_again_;
   std::chrono::steady_clock::time_point cared_;
-  std::chrono::steady_clock::time_point compare_again_;
   std::unique_ptr<parts> parts_; ///< null until the disk is open
 };
 

@@ -26,8 +26,6 @@ constexpr auto care_interval = std::chrono::seconds(1);
 /// Names noted, and small bodies written, before others get their turn.
 constexpr std::size_t names_a_turn = 500;
 constexpr std::size_t bodies_a_turn = 64;
-/// Comparing the names takes at most one part in so many of a worker's time.
-constexpr int compare_share = 5;
 
 /// Which of them have their bytes in the log.
 std::vector<msg::blob_id> in_the_log(const msg::object_view& view,
@@ -197,14 +195,8 @@ awaitable<void> transfer::read_names(msg::view_ptr view) {
 }
 
 awaitable<void> transfer::take_changes(msg::view_ptr view) {
-  if (const auto rest = compare_again_ - steady::now(); rest > steady::duration{}) {
-    boost::asio::steady_timer timer(config_.executor, rest);
-    co_await timer.async_wait(boost::asio::use_awaitable);
-  }
-  const auto began = steady::now();
   auto compare = [before = facts_.view, view] { return compare_names(before.get(), *view); };
   auto found = co_await config_.worker->run(work_lane::urgent, std::move(compare));
-  compare_again_ = steady::now() + (compare_share - 1) * (steady::now() - began);
   std::vector<file_table::name> changed;
   for (auto& one : found.names) {
     changed.push_back(one.what);

@@ -1,6 +1,6 @@
 #include "actors/transfer/transfer_names.hpp"
 
-#include "messages/json_text.hpp"
+#include "messages/comparable_view.hpp"
 #include "net/base64.hpp"
 #include "net/digest.hpp"
 
@@ -13,43 +13,6 @@ namespace {
 
 constexpr std::size_t most_shown = 16;
 constexpr std::size_t most_looked_at = 1000;
-
-/// Both live as long as their view, which never changes.
-using row = std::pair<std::string_view, const msg::object_record*>;
-
-std::vector<row> rows_of(const msg::object_view* view, std::string_view prefix) {
-  std::vector<row> out;
-  if (view == nullptr)
-    return out;
-  out.reserve(view->count(prefix));
-  view->scan(prefix, "", [&](std::string_view key, const msg::object_ref& object) {
-    if (msg::may_name_blobs(prefix, key))
-      out.emplace_back(key, object.get());
-    return true;
-  });
-  return out;
-}
-
-/// Calls `changed(key, before, now)` for each key whose object is another one; null: there is none.
-template <class Visit>
-void compare_rows(const std::vector<row>& before, const std::vector<row>& now, Visit changed) {
-  auto old = before.begin();
-  auto fresh = now.begin();
-  while (old != before.end() || fresh != now.end()) {
-    if (fresh == now.end() || (old != before.end() && old->first < fresh->first)) {
-      changed(old->first, old->second, nullptr);
-      ++old;
-    } else if (old == before.end() || fresh->first < old->first) {
-      changed(fresh->first, nullptr, fresh->second);
-      ++fresh;
-    } else {
-      if (old->second->rev != fresh->second->rev)
-        changed(fresh->first, old->second, fresh->second);
-      ++old;
-      ++fresh;
-    }
-  }
-}
 
 bool prefix_moved(const msg::object_view* before, const msg::object_view& now, std::string_view prefix) {
   return before == nullptr || before->last_change(prefix) != now.last_change(prefix);
@@ -69,6 +32,8 @@ names_between compare_names(const msg::object_view* before, const msg::object_vi
       continue;
     const auto note = [&](std::string_view key, const msg::object_record* old,
                           const msg::object_record* fresh) {
+      if (!msg::may_name_blobs(prefix, key))
+        return;
       name_change one;
       one.gone = fresh == nullptr;
       one.what = {std::string(prefix), std::string(key), fresh != nullptr ? fresh->rev : old->rev};
@@ -80,7 +45,7 @@ names_between compare_names(const msg::object_view* before, const msg::object_vi
       }
       out.names.push_back(std::move(one));
     };
-    compare_rows(rows_of(before, prefix), rows_of(&now, prefix), note);
+    dynamic_cast<const msg::comparable_view&>(now).scan_changes(before, prefix, note);
   }
   return out;
 }
@@ -104,10 +69,10 @@ std::vector<std::string> names_without_content(const file_table& table, const ms
 
 std::optional<small_content> small_body_of(const msg::object_view& view, const msg::blob_id& id) {
   const auto object = view.get(msg::bodies_prefix, to_string(id));
-  rapidjson::Document doc;
-  if (!object || !msg::parse_value(object->json, doc, 1) || !doc.IsString())
+  const std::string_view text = object ? std::string_view(object->json) : std::string_view();
+  if (text.size() < 2 || !text.starts_with('"') || !text.ends_with('"'))
     return std::nullopt;
-  auto bytes = net::from_base64({doc.GetString(), doc.GetStringLength()});
+  auto bytes = net::from_base64(text.substr(1, text.size() - 2)); // JSON escapes nothing of base64
   if (!bytes || net::sha256(*bytes) != id.sha256)
     return std::nullopt;
   return small_content{id, std::move(*bytes)};

@@ -1,5 +1,5 @@
-// What changed among the names of the store between two of its views. Pure; any thread: a view of 100,000 names is
-// compared in some 10 ms, on a file worker.
+// What changed among the names of the store between two of its views. Pure; any thread. The work grows with the changes,
+// not with the names; an archive brings 20,000 at once, so it is done on a file worker.
 #pragma once
 
 #include "actors/transfer/file_table.hpp"
@@ -30,7 +30,7 @@ struct names_between {
 
 /// True when an object that this room follows was written or deleted after `before` was taken.
 [[nodiscard]] bool names_moved(const msg::object_view* before, const msg::object_view& now);
-/// `before` null: everything is new.
+/// `before` null: everything is new. `now` is a msg::comparable_view, else std::bad_cast.
 [[nodiscard]] names_between compare_names(const msg::object_view* before, const msg::object_view& now);
 /// Adds the names of that content as people know them, such as "files/a", as long as there are fewer than 16.
 void add_shown_names(const file_table& table, const msg::blob_id& id, std::vector<std::string>& out);

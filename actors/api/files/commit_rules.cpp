@@ -167,7 +167,7 @@ write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit, con
   // Written without a look at what is there: every member then has the content again, also one that lost its file.
   if (commit.body)
     out.tx.mutations.push_back({std::string(msg::bodies_prefix), to_string(commit.names.front().content.id),
-                                msg::json_string(net::to_base64(*commit.body))});
+                                '"' + net::to_base64(*commit.body) + '"'});
   out.status = http_status::created;
   out.body = answer_text(commit.prefix, commit.names.front().path, size);
   return out;

@@ -98,8 +98,6 @@ std::string encode_commit(const file_commit& commit) {
   for (const auto& holder : commit.holders)
     raw.String(holder.data(), static_cast<rapidjson::SizeType>(holder.size()));
   raw.EndArray();
-  if (commit.body)
-    out.text("Body", net::to_base64(*commit.body));
   for (const auto& [name, value] :
        {std::pair{"IfMatch", &commit.if_match}, std::pair{"IfNoneMatch", &commit.if_none_match},
         std::pair{"From", &commit.from}}) {
@@ -109,7 +107,10 @@ std::string encode_commit(const file_commit& commit) {
   if (commit.move)
     out.flag("Move", true);
   raw.EndObject();
-  return out.take();
+  auto text = out.take();
+  if (commit.body) // base64 needs no escapes, and the writer would look for them in each byte
+    text.insert(text.size() - 1, ",\"Body\":\"" + net::to_base64(*commit.body) + '"');
+  return text;
 }
 
 file_commit decode_commit(std::string_view text) {

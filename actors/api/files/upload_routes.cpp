@@ -26,9 +26,10 @@ void check_rights(const request_context& ctx, const file_commit& commit) {
 }
 
 /// Two commits are the same request when they name the same content, whoever holds it: an upload that is finished a
-/// second time may have other holders.
+/// second time may have other holders. The digest in its name stands for a small body.
 std::string digest_of_commit(file_commit commit) {
   commit.holders.clear();
+  commit.body.reset();
   return net::sha256_hex(encode_commit(commit));
 }
 

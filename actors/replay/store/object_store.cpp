@@ -80,6 +80,22 @@ void state_snapshot::scan(
   });
 }
 
+void state_snapshot::scan_changes(const msg::object_view* before, std::string_view prefix,
+                                  const change_visitor& visit) const {
+  const auto objects_of = [prefix](const state_snapshot& view) {
+    const prefix_table* table = view.state_.find_prefix(prefix);
+    return table == nullptr ? object_map{} : table->objects;
+  };
+  const auto earlier =
+      before == nullptr ? object_map{} : objects_of(dynamic_cast<const state_snapshot&>(*before));
+  const auto tell = [&visit](const pmap::shared_string& key, const msg::object_ref* from,
+                             const msg::object_ref* to) {
+    if (from == nullptr || to == nullptr || (*from)->rev != (*to)->rev)
+      visit(key.view(), from == nullptr ? nullptr : from->get(), to == nullptr ? nullptr : to->get());
+  };
+  objects_of(*this).visit_changes(earlier, tell);
+}
+
 std::size_t state_snapshot::count(std::string_view prefix) const {
   const prefix_table* table = state_.find_prefix(prefix);
   return table == nullptr ? 0 : table->objects.size();

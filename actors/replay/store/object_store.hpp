@@ -13,6 +13,7 @@
 #include "actors/replay/store/deferred_free.hpp"
 #include "actors/replay/store/digest_history.hpp"
 #include "actors/replay/store/store_state.hpp"
+#include "messages/comparable_view.hpp"
 #include "messages/digested_view.hpp"
 #include "messages/measured_view.hpp"
 #include "messages/object_view.hpp"
@@ -28,7 +29,10 @@
 namespace holdfast::replay {
 
 /// The immutable root of one moment, and the msg::object_view on it. Holding one delays no writer.
-class state_snapshot final : public msg::object_view, public msg::digested_view, public msg::measured_view {
+class state_snapshot final : public msg::object_view,
+                             public msg::digested_view,
+                             public msg::measured_view,
+                             public msg::comparable_view {
 public:
   state_snapshot(store_state state, std::shared_ptr<deferred_free> freed);
   ~state_snapshot() override;
@@ -43,6 +47,8 @@ public:
   [[nodiscard]] std::uint64_t applied_index() const override;
   [[nodiscard]] msg::state_digest digest() const override { return state_.digest; }
   [[nodiscard]] msg::store_usage usage() const override;
+  void scan_changes(const msg::object_view* before, std::string_view prefix,
+                    const change_visitor& visit) const override;
 
   /// For the snapshot encoder.
   [[nodiscard]] const store_state& state() const { return state_; }

@@ -85,6 +85,8 @@ wal::status tree_drawer::put_link(const std::string& path, const msg::blob_id& c
     const auto from = blobs_.path_of(content);
     if (from.empty()) // it went since the plan was made: then the path must not show anything old
       return unless(disk_.unlink(path), wal::error_kind::not_found);
+    if (disk_.link(from, path)) // a new name needs no rename
+      return {};
     linked = disk_.link(from, temporary_);
     if (!linked && linked.failure().kind == wal::error_kind::not_found) // a small body was settled meanwhile
       linked = disk_.link(blobs_.path_of(content), temporary_);

@@ -12,6 +12,7 @@
 #include <exception>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -34,6 +35,13 @@ template <class T>
 std::vector<T> part_of(const std::vector<T>& all, std::size_t at, std::size_t most) {
   const auto from = all.begin() + static_cast<std::ptrdiff_t>(at);
   return {from, from + static_cast<std::ptrdiff_t>(std::min(most, all.size() - at))};
+}
+
+/// Leaves the first of each. A new name is told twice: when it is written, and when its content comes.
+void drop_repeated_names(std::vector<file_table::name>& names) {
+  std::set<std::pair<std::string, std::string>> seen;
+  std::erase_if(names,
+                [&seen](const file_table::name& one) { return !seen.emplace(one.prefix, one.key).second; });
 }
 
 /// Paths of names whose content is not here, where an ordinary file stands that is none of ours.
@@ -73,6 +81,7 @@ awaitable<void> tree_keeper::draw(std::vector<file_table::name> changed) {
   const auto view = facts_.view;
   if (!view || facts_.closed)
     co_return;
+  drop_repeated_names(changed);
   const bool here = draws_here();
   left_to_others_ = left_to_others_ || !here;
   if (here)

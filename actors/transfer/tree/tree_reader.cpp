@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -74,6 +75,10 @@ tree_reader::tree_reader(file_disk& disk, blob_store& blobs, const msg::object_v
 
 tree_reading tree_reader::read_all() {
   tree_reading out;
+  // Growing step by step would take twice the memory of all names. Some paths are directories without an object.
+  const auto names = view_.count(msg::files_prefix) + view_.count(msg::isos_prefix);
+  out.wanted.reserve(names + names / 8);
+  out.present.reserve(names + names / 8);
   for (const auto prefix : {msg::files_prefix, msg::isos_prefix}) {
     add_names(prefix, out.wanted);
     add_present(tree_path(prefix, ""), out.present);
@@ -87,16 +92,23 @@ tree_reading tree_reader::read_all() {
 
 tree_reading tree_reader::read(const std::vector<file_table::name>& names) {
   tree_reading out;
+  std::set<std::string> directories; // that were looked at
   for (const auto& name : names) {
     const auto path = tree_path(name.prefix, name.key);
     const auto defect =
         name.key.ends_with('/') ? msg::directory_defect(name.key) : msg::path_defect(name.key);
     if (path.empty() || !defect.empty())
       continue;
+    auto above = msg::directories_above(name.key);
+    above.emplace_back(); // the top of the prefix
+    for (const auto& key : above) {
+      if (!directories.insert(tree_path(name.prefix, key)).second)
+        continue;
+      if (key.empty() || has_directory(name.prefix, key))
+        out.wanted.push_back(wanted_directory(name.prefix, key));
+      add_present(tree_path(name.prefix, key), out.present);
+    }
     add_name(name, out.wanted);
-    for (const auto& above : msg::directories_above(name.key))
-      add_present(tree_path(name.prefix, above), out.present);
-    add_present(tree_path(name.prefix, ""), out.present);
     add_present(path, out.present);
     const auto& here = out.present.empty() ? present_path() : out.present.back();
     if (!name.key.ends_with('/') && here.path == path && here.entry.what == disk_entry::kind::directory)
@@ -136,11 +148,6 @@ void tree_reader::add_names(std::string_view prefix, std::vector<wanted_path>& o
 }
 
 void tree_reader::add_name(const file_table::name& name, std::vector<wanted_path>& out) {
-  out.push_back(wanted_directory(name.prefix, ""));
-  for (const auto& above : msg::directories_above(name.key)) {
-    if (has_directory(name.prefix, above))
-      out.push_back(wanted_directory(name.prefix, above));
-  }
   if (name.key.ends_with('/')) {
     if (has_directory(name.prefix, name.key))
       out.push_back(wanted_directory(name.prefix, name.key));

@@ -266,3 +266,33 @@ TEST_CASE("readers may be shown another table than the stored one, until somethi
   store.apply(4, put("a", "x", "newer"));
   CHECK(store.view()->get("a", "x")->json == "newer");
 }
+
+TEST_CASE("PRE-06 a view tells what changed under a prefix since another one, also after the state was "
+          "loaded anew") {
+  object_store store;
+  std::uint64_t index = 0;
+  for (const char* key : {"gone", "other", "same"})
+    store.apply(++index, put("_files", key, "1"));
+  const auto before = store.snapshot();
+  store.apply(++index, remove("_files", "gone"));
+  store.apply(++index, put("_files", "other", "2"));
+  store.apply(++index, put("_files", "new", "3"));
+  store.apply(++index, put("_isos", "apart", "4"));
+  const auto told = [&store](const msg::object_view* since, std::string_view prefix) {
+    std::string out;
+    const auto note = [&out](std::string_view key, const msg::object_record* from,
+                             const msg::object_record* to) {
+      out.append(key).append(":").append(from ? from->json : "-").append(to ? to->json : "-").append(" ");
+    };
+    store.snapshot()->scan_changes(since, prefix, note);
+    return out;
+  };
+  CHECK(told(before.get(), "_files") == "gone:1- new:-3 other:12 ");
+  CHECK(told(before.get(), "_isos") == "apart:-4 ");
+  CHECK(told(before.get(), "nothing").empty());
+  CHECK(told(nullptr, "_files") == "new:-3 other:-2 same:-1 ");
+  auto loaded = read_back(snapshot_bytes(store.state()));
+  REQUIRE(loaded);
+  store.load(std::move(*loaded));
+  CHECK(told(before.get(), "_files") == "gone:1- new:-3 other:12 ");
+}

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/transfer/blobs/blob_store.hpp"
+#include "messages/comparable_view.hpp"
 #include "messages/object_view.hpp"
 #include "net/digest.hpp"
 
@@ -18,7 +19,7 @@ inline msg::blob blob_of(std::string_view bytes) {
 }
 
 /// Nothing here touches it.
-class no_disk final : public file_disk {
+class no_disk : public file_disk {
 public:
   wal::result<std::unique_ptr<wal::file>> open(const std::string&, wal::open_mode) override { return none(); }
   wal::status rename(const std::string&, const std::string&) override { return none(); }
@@ -179,7 +180,7 @@ private:
 };
 
 /// A view of the store that a test fills by hand.
-class written_view final : public msg::object_view {
+class written_view final : public msg::object_view, public msg::comparable_view {
 public:
   void put(std::string_view prefix, std::string_view key, std::string json, std::uint64_t index) {
     rows_[{std::string(prefix), std::string(key)}] =
@@ -214,6 +215,24 @@ public:
     return at == changed_.end() ? msg::revision{} : at->second;
   }
   [[nodiscard]] std::uint64_t applied_index() const override { return applied_; }
+  void scan_changes(const msg::object_view* before, std::string_view prefix,
+                    const change_visitor& visit) const override {
+    std::map<std::string_view, std::pair<const msg::object_record*, const msg::object_record*>> both;
+    if (before != nullptr) {
+      before->scan(prefix, "", [&](std::string_view key, const msg::object_ref& object) {
+        both[key].first = object.get();
+        return true;
+      });
+    }
+    scan(prefix, "", [&](std::string_view key, const msg::object_ref& object) {
+      both[key].second = object.get();
+      return true;
+    });
+    for (const auto& [key, objects] : both) {
+      if (objects.first != objects.second)
+        visit(key, objects.first, objects.second);
+    }
+  }
 
 private:
   std::map<std::pair<std::string, std::string>, msg::object_ref> rows_;

@@ -7,6 +7,54 @@
 using namespace holdfast;
 using namespace holdfast::transfer;
 
+namespace {
+
+/// Counts what drawing asks of the disk below it.
+class counted_disk final : public no_disk {
+public:
+  explicit counted_disk(file_disk& below) : below_(below) {}
+  wal::result<disk_entry> look(const std::string& path) override { return counted().look(path); }
+  wal::status link(const std::string& from, const std::string& to) override {
+    return counted().link(from, to);
+  }
+  wal::status rename(const std::string& from, const std::string& to) override {
+    return counted().rename(from, to);
+  }
+  wal::status unlink(const std::string& path) override { return counted().unlink(path); }
+  wal::status make_directory(const std::string& path, unsigned mode) override {
+    return counted().make_directory(path, mode);
+  }
+  std::size_t calls = 0;
+
+private:
+  file_disk& counted() {
+    ++calls;
+    return below_;
+  }
+  file_disk& below_;
+};
+
+} // namespace
+
+TEST_CASE("PRE-06 a new name costs the disk two looks and a link, however deep it lies and however often it "
+          "is told") {
+  constexpr std::size_t count = 50;
+  tree_world world;
+  counted_disk disk(*world.disk);
+  tree_keeper keeper({world.config, world.facts, world.table, world.worker, *world.blobs, disk, [] {}, {}});
+  std::vector<file_table::name> told;
+  for (std::size_t number = 0; number < count; ++number) {
+    const auto text = std::to_string(number);
+    world.keep(text);
+    world.name("a/b/" + text, text);
+    told.insert(told.end(), 2, {std::string(msg::files_prefix), "a/b/" + text, {}});
+  }
+  world.facts.view = world.store->now();
+  world.loop.run(keeper.draw(told));
+  CHECK(world.read("files/a/b/49") == "49");
+  CHECK(disk.calls <= 3 * count + 10);
+}
+
 TEST_CASE("programs read files and ISOs under their names") {
   tree_world world;
   world.keep("one");

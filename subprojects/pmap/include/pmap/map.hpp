@@ -112,6 +112,12 @@ public:
     return root_ == nullptr || visit_node(root_, nullptr, visit);
   }
 
+  /// Calls visit(key, value before, value now) in key order for each key whose values differ by operator==; null: that
+  /// map lacks the key. Nodes that both maps share are skipped, so two versions of one map cost O(changes × log n), and
+  /// other maps O(n). The visitor must change neither map.
+  template <class Visitor>
+  void visit_changes(const map& before, Visitor&& visit) const;
+
   /// Checks the tree's own rules, for tests: order, separators, equal depth, counts. O(n).
   [[nodiscard]] bool well_formed() const;
 
@@ -127,6 +133,8 @@ private:
     inner* parent;
     std::size_t child;
   };
+
+  class cursor;
 
   static leaf* as_leaf(node* n) noexcept { return static_cast<leaf*>(n); }
   static const leaf* as_leaf(const node* n) noexcept { return static_cast<const leaf*>(n); }

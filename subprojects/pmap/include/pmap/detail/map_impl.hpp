@@ -190,6 +190,70 @@ bool map<Key, Value>::visit_node(const node* n, const probe* from, Visitor& visi
   return true;
 }
 
+/// What is left of a tree in key order: the rest of one leaf, then whole subtrees.
+template <class Key, class Value>
+class map<Key, Value>::cursor {
+public:
+  explicit cursor(const node* root) {
+    if (root != nullptr)
+      subtrees_.push_back(root);
+  }
+  [[nodiscard]] bool at_entry() const noexcept { return leaf_ != nullptr && at_ < leaf_->count; }
+  [[nodiscard]] const Key& key() const noexcept { return leaf_->keys[at_]; }
+  const Value* take() noexcept { return &leaf_->values[at_++]; }
+
+  /// The subtree that comes next; null at an entry and at the end.
+  [[nodiscard]] const node* subtree() const noexcept {
+    return at_entry() || subtrees_.empty() ? nullptr : subtrees_.back();
+  }
+  void skip() noexcept { subtrees_.pop_back(); }
+  void enter() {
+    const node* n = subtrees_.back();
+    subtrees_.pop_back();
+    if (n->level == 0) {
+      leaf_ = as_leaf(n);
+      at_ = 0;
+      return;
+    }
+    for (std::size_t i = n->count; i > 0; --i)
+      subtrees_.push_back(as_inner(n)->children[i - 1]);
+  }
+
+private:
+  std::vector<const node*> subtrees_; ///< the next one last
+  const leaf* leaf_ = nullptr;
+  std::size_t at_ = 0;
+};
+
+template <class Key, class Value>
+template <class Visitor>
+void map<Key, Value>::visit_changes(const map& before, Visitor&& visit) const {
+  cursor old(before.root_);
+  cursor fresh(root_);
+  for (;;) {
+    const node* left = old.subtree();
+    const node* right = fresh.subtree();
+    if (left != nullptr && left == right) {
+      old.skip();
+      fresh.skip();
+    } else if (left != nullptr && (right == nullptr || left->level >= right->level)) {
+      old.enter(); // the higher one first: the other may be one of its children
+    } else if (right != nullptr) {
+      fresh.enter();
+    } else if (!old.at_entry() && !fresh.at_entry()) {
+      return;
+    } else {
+      const bool was = !fresh.at_entry() || (old.at_entry() && !(fresh.key() < old.key()));
+      const bool is = !old.at_entry() || (fresh.at_entry() && !(old.key() < fresh.key()));
+      const Key& key = was ? old.key() : fresh.key();
+      const Value* from = was ? old.take() : nullptr;
+      const Value* to = is ? fresh.take() : nullptr;
+      if (from == nullptr || to == nullptr || !(*from == *to))
+        visit(key, from, to);
+    }
+  }
+}
+
 template <class Key, class Value>
 bool map<Key, Value>::check_node(const node* n, std::uint16_t level, const Key* low, const Key* high,
                                  std::size_t& seen) {
