@@ -68,6 +68,7 @@ def parse():
     parser.add_argument("--rounds", type=int, help="A/B pairs of each throughput row (3)")
     parser.add_argument("--seconds", type=int, help="length of one load run (3)")
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
+    parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for the section console")
     parser.add_argument("--json", help="write the rows to this file")
     options = parser.parse_args()
     options.rounds = options.rounds or (1 if options.quick else 3)

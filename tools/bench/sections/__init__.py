@@ -1,5 +1,6 @@
 """The sections of the bench, in the order they run."""
 from sections.catch_up import catch_up
+from sections.console import console
 from sections.failover import failover
 from sections.files import files, files_large
 from sections.files_copies import files_join, files_standby
@@ -16,4 +17,4 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
-            "files-standby": files_standby, "standby": standby}
+            "files-standby": files_standby, "standby": standby, "console": console}
