@@ -182,9 +182,9 @@ farewell() {
 
 Try next (holdfast is $bin):
   export RS_ENDPOINT=https://${addresses[$(active)]}:8092
-  holdfast system ha peers -F table          holdfast system ha doctor
-  holdfast system ha transfer                holdfast system ha failOverSafe 3s
-  holdfast machines create '{"Name": "m1"}'  holdfast actors -F table
+  holdfast status                            holdfast console
+  holdfast journal                           holdfast trace probe
+  holdfast ha transfer                       holdfast machines create m1
 TXT
   if [ "$keep" = yes ]; then
     trap - EXIT

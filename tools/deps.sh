@@ -8,7 +8,7 @@ build_packages=(g++ meson ninja-build pkg-config ccache lld
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libsystemd-dev libxxhash-dev libjemalloc-dev libarchive-dev doctest-dev libbenchmark-dev python3
   curl)
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
-  openssl e2fsprogs attr procps libfuse3-dev)
+  openssl e2fsprogs attr procps libfuse3-dev tmux)
 bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql)
 
 case "${1:-all}" in

@@ -13,7 +13,7 @@ from cluster_harness import Cluster
 from cluster_tools import expect, url_of, wait_member
 from harness import Workplace
 
-LEADING = ["ha", "vip"]
+LEADING = ["status", "console", "ha", "journal", "vip"]
 
 
 def page(binary, *words):
@@ -37,7 +37,7 @@ def main():
     named, objects = commands(first_page)
     expect(named[:len(LEADING)] == LEADING, f"the first page begins with {named}")
     expect({"machines", "profiles", "users"} <= set(objects) and not set(objects) & set(named), f"objects: {objects}")
-    expect(examples(page(binary, "ha", "transfer")) == ["holdfast ha transfer"], "the page of a verb has its own")
+    expect(examples(page(binary, "ha", "transfer")) == ["holdfast ha transfer server-2"], "the page of a verb has its own")
     lines = examples(first_page)
     for command in named + objects:
         of_page = examples(page(binary, command))
@@ -54,7 +54,10 @@ def main():
         for line in dict.fromkeys(lines):
             done = subprocess.run(["sh", "-c", line], env=variables, cwd=home, capture_output=True, text=True, timeout=60,
                                   stdin=subprocess.DEVNULL)
-            expect(done.returncode == 0, f"{line}: {done.returncode}: {done.stdout[-2000:]}{done.stderr}")
+            warns = line == "holdfast status" and done.returncode == 1 and "3/3 answer" in done.stdout  # of the password
+            expect(done.returncode == 0 or warns, f"{line}: {done.returncode}: {done.stdout[-2000:]}{done.stderr}")
+            if "transfer" in line:
+                expect(cluster.active() is cluster.nodes[1], "the member of that name has the role")
     print(f"{len(set(lines))} examples work")
 
 

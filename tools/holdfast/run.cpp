@@ -41,6 +41,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     c.config.person = std::move(who);
     c.make_transport = std::move(make_transport);
     c.out = &out;
+    c.env = env;
     app.require_subcommand(1);
     app.set_version_flag("--version", std::string{"holdfast "} + HOLDFAST_VERSION);
     arrange_help(app);
@@ -52,12 +53,13 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     add_info_commands(app, c);
     add_system_commands(app, c);
     add_actor_commands(app, c);
+    add_console_commands(app, c);
     add_local_commands(app, c);
     add_backup_commands(app, c);
     add_completion_command(app, c);
     app.parse(prepared(arguments));
     out.flush();
-    return 0;
+    return c.exit_code;
   } catch (const CLI::Success& asked) {
     app.exit(asked, out, err);
     return 0;

@@ -11,7 +11,8 @@
 
 namespace holdfast::cli {
 
-/// Runs one command line (without the program's name). Returns the exit code: 0 on success, 1 on any error.
+/// Runs one command line (without the program's name). Returns the exit code: 0 on success, 1 on any error;
+/// `status` has codes of its own.
 /// Errors go to `err` as `Error: …`; usage follows only for errors in the arguments. `who` is asked for a
 /// password only when somebody is at the terminal.
 int run(const std::vector<std::string>& arguments, const environment& env, std::ostream& out,

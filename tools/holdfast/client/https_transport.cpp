@@ -6,12 +6,17 @@
 #include "net/http/stream_socket.hpp"
 #include "net/tls/tls_context.hpp"
 #include "tools/holdfast/client/known_node.hpp"
+#include "tools/holdfast/client/socket_set.hpp"
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include <deque>
+#include <map>
 #include <optional>
 #include <thread>
 
@@ -42,23 +47,113 @@ net::http_url locate(const std::string& endpoint, const request& what) {
   return *url;
 }
 
+void judge_servers(net::http_client& client, const std::string& ca_file, transport::judge says) {
+  net::http_client_options options;
+  options.verify = net::verify_mode::judged;
+  options.judge = [says = std::move(says)](const net::shown_certificate& shown) {
+    return says(shown.fingerprint, shown.authority);
+  };
+  options.ca_file = ca_file;
+  options.connect_time = connect_time;
+  try {
+    client.reconfigure(std::move(options));
+  } catch (const net::tls_error& error) {
+    throw failure{error.what()};
+  }
+}
+
+/// Each socket has a client of its own, because each server has its own judge.
+class https_sockets final : public socket_set {
+public:
+  int open(const socket_target& target) override {
+    const auto one = std::make_shared<connection>(io_.get_executor());
+    const int number = ++last_;
+    try {
+      judge_servers(one->client, target.ca_file, target.says);
+      asio::co_spawn(io_, read(number, one, locate(target.endpoint, target.what), target.what.headers),
+                     asio::detached);
+      open_[number] = one;
+    } catch (const failure& error) {
+      events_.push_back({number, true, error.what(), 0});
+    }
+    return number;
+  }
+
+  void send(int socket, const std::string& message) override {
+    const auto found = open_.find(socket);
+    if (found != open_.end() && found->second->socket)
+      found->second->socket->send(message);
+    else if (found != open_.end())
+      found->second->unsent.push_back(message);
+  }
+
+  void close(int socket) override {
+    if (const auto found = open_.find(socket); found != open_.end() && found->second->socket)
+      found->second->socket->close("done");
+    open_.erase(socket);
+    std::erase_if(events_, [socket](const socket_event& one) { return one.socket == socket; });
+  }
+
+  std::optional<socket_event> next(std::chrono::milliseconds limit) override {
+    const auto end = std::chrono::steady_clock::now() + limit;
+    while (events_.empty() && (io_.poll_one() > 0 || io_.run_one_until(end) > 0)) {
+    }
+    if (events_.empty())
+      return std::nullopt;
+    auto out = std::move(events_.front());
+    events_.pop_front();
+    return out;
+  }
+
+  std::chrono::milliseconds now() const override {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(
+        std::chrono::steady_clock::now().time_since_epoch());
+  }
+
+private:
+  struct connection {
+    explicit connection(asio::any_io_executor executor) : client{std::move(executor)} {}
+    net::http_client client;
+    std::shared_ptr<net::websocket> socket;
+    std::vector<std::string> unsent;
+  };
+
+  asio::awaitable<void> read(int number, std::shared_ptr<connection> one, net::http_url url,
+                             header_list headers) {
+    const auto opened = co_await one->client.connect_websocket(url, std::move(headers), connect_time);
+    one->socket = opened.socket;
+    std::string why = opened.socket ? "the server closed the stream" : opened.failure.message;
+    if (http_status::is_error(opened.status))
+      why = error_text({opened.status, {}, opened.body});
+    for (const auto& message : std::exchange(one->unsent, {}))
+      send(number, message);
+    while (opened.socket && open_.contains(number)) {
+      auto message = co_await opened.socket->receive();
+      if (!message)
+        break;
+      if (open_.contains(number))
+        events_.push_back({number, false, std::move(*message), 0});
+    }
+    if (opened.socket)
+      opened.socket->close("done");
+    if (open_.erase(number) != 0)
+      events_.push_back({number, true, why, opened.status});
+  }
+
+  asio::io_context io_;
+  asio::executor_work_guard<asio::io_context::executor_type> waits_{io_.get_executor()};
+  std::map<int, std::shared_ptr<connection>> open_;
+  std::deque<socket_event> events_;
+  int last_ = 0;
+};
+
 class https_transport final : public transport {
 public:
   void check_servers(const std::string& ca_file, judge says) override {
-    net::http_client_options options;
-    options.verify = net::verify_mode::judged;
-    options.judge = [says = std::move(says)](const net::shown_certificate& shown) {
-      return says(shown.fingerprint, shown.authority);
-    };
-    options.ca_file = ca_file;
-    options.connect_time = connect_time;
-    try {
-      client_.reconfigure(std::move(options));
-    } catch (const net::tls_error& error) {
-      throw failure{error.what()};
-    }
+    judge_servers(client_, ca_file, std::move(says));
   }
 
+  std::shared_ptr<socket_set> make_sockets() override { return std::make_shared<https_sockets>(); }
   void be_brief(std::chrono::milliseconds limit) override { limit_ = limit; }
   void pause(std::chrono::milliseconds span) override { std::this_thread::sleep_for(span); }
 

@@ -146,6 +146,19 @@ void session::fetch_token() {
   memory_.save(home_, known_);
 }
 
+bool session::log_in_again() {
+  if (!settings_.token.empty() || settings_.no_token)
+    return false;
+  silent_.clear();
+  token_.clear();
+  try {
+    fetch_token();
+    return true;
+  } catch (const failure&) {
+    return false;
+  }
+}
+
 bool session::try_endpoint(const std::string& endpoint, bool last) {
   try {
     patient_ = last;

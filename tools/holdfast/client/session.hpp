@@ -6,6 +6,7 @@
 
 #include "tools/holdfast/client/node_memory.hpp"
 #include "tools/holdfast/client/settings.hpp"
+#include "tools/holdfast/client/socket_set.hpp"
 #include "tools/holdfast/client/transport.hpp"
 
 #include <functional>
@@ -40,7 +41,10 @@ public:
   /// Servers that may take a request in place of the one that answered last.
   [[nodiscard]] std::vector<std::string> other_members();
   /// From now on that server is asked first.
-  void turn_to(const std::string& endpoint) { endpoint_ = endpoint; }
+  void turn_to(const std::string& endpoint) {
+    endpoint_ = endpoint;
+    silent_.clear();
+  }
   void pause(std::chrono::milliseconds span) { how_->pause(span); }
   void watch(const std::string& path, const std::string& first,
              const std::function<bool(const std::string&)>& each);
@@ -59,6 +63,17 @@ public:
 
   /// Why that server did not answer a session that looks (settings::looks); empty: it did, or was not asked.
   [[nodiscard]] std::string silence_of(const std::string& endpoint) const;
+
+  /// Some server was asked, and none has answered.
+  [[nodiscard]] bool all_were_silent() const { return !silent_.empty() && !answered_; }
+
+  /// A websocket to a server of this cluster, as this user. The certificates that this session believes there are believed,
+  /// and `told`: the one that the cluster has told of that member, if any.
+  [[nodiscard]] socket_target socket_to(const std::string& endpoint, const std::string& told, request what);
+  /// Gets a new token. False when the user has given the token, or no member gives one.
+  [[nodiscard]] bool log_in_again();
+  /// From now on nothing is told or asked at the terminal.
+  void leave_person_alone() { settings_.person = {}; }
 
   /// Call this when the CLI itself has added a member: the next command asks for them all.
   void expect_new_members();
@@ -100,6 +115,7 @@ private:
   bool refused_ = false;      ///< the connection failed because of that certificate
   bool patient_ = true;       ///< there is no other endpoint to try
   bool honours_keys_ = false; ///< the server knows a repeated write by its Idempotency-Key
+  bool answered_ = false;
   std::string token_;
   std::string last_error_;
   std::map<std::string, std::string> silent_; ///< silence_of(), by place_of()

@@ -18,33 +18,51 @@ std::int64_t unix_s() {
   return msg::wall_ms() / 1000;
 }
 
+/// Why the server at `asked` gets nothing from us, or an empty string. `named`: the user has given that address.
+std::string refusal_of(const settings& config, const known_node& known, bool named, const std::string& asked,
+                       const std::string& shown, const std::string& authority) {
+  if (config.insecure)
+    return {};
+  if (named && config.fingerprints.count(shown) != 0)
+    return {};
+  if (named && !config.fingerprints.empty() && !(config.two_servers && known.met()))
+    return "the server at " + asked + " shows a certificate with the SHA-256 " + shown +
+           ", which is not the one expected there; nothing was sent to it";
+  if (named && !config.ca_file.empty())
+    return authority.empty() ? std::string{}
+                             : "the authorities in " + config.ca_file + " do not vouch for " + asked + " (" +
+                                   authority + "); nothing was sent to it";
+  if (known.believes(shown) || (named && !known.met()))
+    return {};
+  return changed_certificate(asked, shown);
+}
+
 } // namespace
 
-/// Why the server that is being connected to gets nothing from us, or an empty string.
 std::string session::judge(const std::string& shown, const std::string& authority) {
   shown_ = shown;
-  const bool named = asked_ == home_;
-  const auto refuse = [this](std::string why) {
-    refused_ = true;
-    return why;
+  auto why = refusal_of(settings_, known_, asked_ == home_, asked_, shown, authority);
+  refused_ = refused_ || !why.empty();
+  return why;
+}
+
+socket_target session::socket_to(const std::string& endpoint, const std::string& told, request what) {
+  connect();
+  decorate(what);
+  // The rule for a first sight does not hold here: a server that did not answer the session was never seen.
+  const bool named = place_of(endpoint) == place_of(home_) &&
+                     (!settings_.fingerprints.empty() || !settings_.ca_file.empty());
+  auto says = [config = settings_, known = known_, named, endpoint, told](const std::string& shown,
+                                                                          const std::string& authority) {
+    return !named && !told.empty() && shown == told
+               ? std::string{}
+               : refusal_of(config, known, named, endpoint, shown, authority);
   };
-  if (settings_.insecure)
-    return {};
-  if (named && settings_.fingerprints.count(shown) != 0)
-    return {};
-  if (named && !settings_.fingerprints.empty() && !(settings_.two_servers && known_.met()))
-    return refuse("the server at " + asked_ + " shows a certificate with the SHA-256 " + shown +
-                  ", which is not the one expected there; nothing was sent to it");
-  if (named && !settings_.ca_file.empty())
-    return authority.empty() ? std::string{}
-                             : refuse("the authorities in " + settings_.ca_file + " do not vouch for " +
-                                      asked_ + " (" + authority + "); nothing was sent to it");
-  if (known_.believes(shown) || (named && !known_.met()))
-    return {};
-  return refuse(changed_certificate(asked_, shown));
+  return {endpoint, std::move(what), settings_.insecure ? "" : settings_.ca_file, std::move(says)};
 }
 
 void session::after_answer(const std::string& address, const reply& answer) {
+  answered_ = true;
   honours_keys_ = answer.header("server").rfind("holdfast", 0) == 0;
   if (std::exchange(endpoint_, address) != address && address != home_)
     settings_.person.tell(home_ + " does not answer; " + address + " does in its place");

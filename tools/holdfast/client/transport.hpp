@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -87,6 +88,8 @@ struct answer_sink {
 using frame_taker =
     std::function<bool(const msg::stream_frame& frame, std::vector<msg::stream_frame>& answers)>;
 
+class socket_set;
+
 class transport {
 public:
   /// Gets the SHA-256 of the certificate that a server shows and, with a file of authorities, why they do not
@@ -116,6 +119,8 @@ public:
                       const msg::stream::hello& /*hello*/, const frame_taker& /*take*/) {
     throw failure{endpoint + " cannot be followed from here"};
   }
+  /// Sockets that are independent of this transport (socket_set.hpp).
+  virtual std::shared_ptr<socket_set> make_sockets() { throw failure{"no stream can be opened from here"}; }
 };
 
 } // namespace holdfast::cli

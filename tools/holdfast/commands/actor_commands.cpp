@@ -1,4 +1,5 @@
 // actors: the live tree of a member, and the verbs that act on one actor of any member.
+#include "tools/holdfast/client/actor_control.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 namespace holdfast::cli {
@@ -36,20 +37,6 @@ void add_actor_verb(CLI::App& actors, const std::string& verb, const std::string
 }
 
 } // namespace
-
-request actor_control(const std::string& actor, const std::string& verb, const std::string& member,
-                      const std::string& why) {
-  request what;
-  what.method = "POST";
-  what.path = join("system/actors", join(actor, verb));
-  what.body = "{}";
-  if (!member.empty())
-    what.parameters.emplace_back("member", member);
-  if (!why.empty())
-    what.parameters.emplace_back("why", why);
-  what.one_node = member.empty();
-  return what;
-}
 
 void add_actor_commands(CLI::App& app, context& c) {
   auto* actors = app.add_subcommand("actors", "the actors of a member; kill, suspend, resume or revive one");

@@ -20,6 +20,8 @@ struct context {
   std::function<std::shared_ptr<transport>()> make_transport;
   std::ostream* out = nullptr;
   std::unique_ptr<session> remote;
+  environment env;
+  int exit_code = 0; ///< of a command that has not failed
 
   session& server() {
     if (!remote)
@@ -56,6 +58,8 @@ void add_event_commands(CLI::App& app, context& c);
 void add_info_commands(CLI::App& app, context& c);
 void add_system_commands(CLI::App& app, context& c);
 void add_actor_commands(CLI::App& app, context& c);
+/// status, console, journal and trace.
+void add_console_commands(CLI::App& app, context& c);
 /// Call it before any command is added: each takes the form of its page from its parent.
 void arrange_help(CLI::App& app);
 /// `certs get|set` for the certificate that the API has at `path`.
@@ -82,10 +86,6 @@ void add_completion_command(CLI::App& app, context& c);
 [[nodiscard]] std::string id_of_name(const value& peers, const std::string& name);
 /// The same for a word that is a ConsensusID or a name. A word that is neither comes back, and the server refuses it.
 [[nodiscard]] std::string member_id(context& c, const std::string& word);
-
-/// The request that kills, suspends, resumes or revives an actor. An empty `member` is the server named.
-[[nodiscard]] request actor_control(const std::string& actor, const std::string& verb,
-                                    const std::string& member, const std::string& why);
 
 /// `a/b` with one slash between the parts.
 [[nodiscard]] std::string join(std::string_view a, std::string_view b);

@@ -16,6 +16,11 @@ void collect(const CLI::App& app, const std::string& path, std::string& cases) {
   for (const auto* option : app.get_options()) {
     for (const auto& name : option->get_lnames())
       words += "--" + name + " ";
+    const auto type = option->get_type_name(); // CLI11 writes the choices as {a,b}
+    if (option->get_positional() && type.ends_with('}')) {
+      for (const auto& choice : split_words(type.substr(type.find('{')), "{,}"))
+        words += choice + " ";
+    }
   }
   cases += "    '" + path + "') words='" + words + "' ;;\n";
 }

@@ -18,17 +18,28 @@ struct help_section {
 };
 
 constexpr help_section help_sections[] = {
-    {"The cluster", "ha vip actors"},
+    {"The cluster", "status console ha journal vip trace actors"},
     {"What it keeps", "files isos contents backup restore prefs"},
     {"One server", "info logs events system objects wal completion"},
 };
 
 /// A page shows those that begin with its words, in this order.
 constexpr const char* help_examples[] = {
+    "status",
+    "console",
+    "console actors --once",
+    "console --until 'node.Applied == cluster.Commit' --for 30s",
+    "console cluster --json --once",
+    "console --record incident.jsonl --for 1s",
+    "console --replay incident.jsonl",
+    "journal",
+    "journal --since 2h --json",
+    "trace probe",
+    "trace slow",
     "ha peers -F table",
     "ha doctor -F table",
     "ha failOverSafe 3s",
-    "ha transfer",
+    "ha transfer server-2",
     "ha verify",
     "ha roots -F table",
     "vip status",
@@ -68,7 +79,8 @@ constexpr const char* help_examples[] = {
     "users token rocketskates ttl 1h",
 };
 
-constexpr const char* first_examples[] = {"ha doctor -F table", "ha transfer", "profiles list -F table"};
+constexpr const char* first_examples[] = {"status", "console", "journal --since 2h",
+                                          "profiles list -F table"};
 
 /// The words that lead to a page, each followed by a blank.
 std::string words_of_page(const CLI::App* page) {

@@ -1,0 +1,218 @@
+// status, and console in each of its forms.
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/console/condition.hpp"
+#include "tools/holdfast/console/display.hpp"
+#include "tools/holdfast/console/keys.hpp"
+#include "tools/holdfast/console/live.hpp"
+#include "tools/holdfast/console/runs.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <iostream>
+#include <unistd.h>
+
+namespace holdfast::cli::console {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds usual_pace{1000};
+constexpr milliseconds fastest_pace{250};
+/// With what came before, one screen is there within `looking_limit`.
+constexpr milliseconds one_screen_patience{1500};
+
+/// 0: it is not set, or no size.
+int size_from(const environment& env, const char* name) {
+  constexpr int largest = 1000;
+  const auto word = env(name);
+  int out = 0;
+  std::from_chars(word.data(), word.data() + word.size(), out);
+  return std::clamp(out, 0, largest);
+}
+
+/// Actors are most of the stream, so they are asked for only where they are wanted.
+std::vector<std::string> kinds_for(const console_wish& wished, const std::optional<condition>& until,
+                                   bool interactive) {
+  static const std::map<std::string, std::vector<std::string>> of_view{
+      {"cluster", {"node", "link"}}, {"actors", {"actor"}},    {"writes", {"node"}},     {"address", {"vip"}},
+      {"files", {"file"}},           {"journal", {"journal"}}, {"findings", {"finding"}}};
+  if (wished.json && !wished.view.empty() && !until && wished.record.empty())
+    return of_view.at(wished.view);
+  std::vector<std::string> out{"node", "link", "vip", "file", "finding", "journal"};
+  if (interactive || wished.json || !wished.record.empty() || wished.view == "actors" ||
+      (until && until->asks_of_actors()))
+    out.emplace_back("actor");
+  return out;
+}
+
+/// Everything but the console at a terminal: lines come, and are printed, recorded or judged.
+class plain_run {
+public:
+  plain_run(const surroundings& around, const console_wish& wished, console_state state)
+      : around_{around}, wished_{wished}, state_{std::move(state)} {
+    if (wished.until)
+      until_.emplace(*wished.until);
+  }
+
+  void replay() {
+    read_recording(wished_.replay, [this](const received& one) {
+      const auto& kind = one.told->kind();
+      const bool may_move_clock = kind == "node" || kind == "sampled" || kind == "hello" || kind == "relay";
+      if (wished_.lasts && may_move_clock) {
+        model after = seen_;
+        after.apply(one.told);
+        if (after.elapsed_ms() > wished_.lasts->count())
+          return false;
+      }
+      take(one);
+      return !met_;
+    });
+    finish();
+  }
+
+  void follow() {
+    const auto began = std::chrono::steady_clock::now();
+    const auto is_over = [&] {
+      return wished_.lasts && std::chrono::steady_clock::now() - began >= *wished_.lasts;
+    };
+    record_.emplace(wished_.record);
+    const auto cluster = connect(is_over);
+    const auto taker = [this](const received& one) { take(one); };
+    const bool goes_on =
+        !wished_.once && (wished_.json || until_ || wished_.lasts || !wished_.record.empty());
+    if (!goes_on)
+      cluster->gather(seen_, taker, one_screen_patience);
+    while (goes_on && !met_ && around_.out && !is_over()) {
+      if (const auto one = cluster->lines().next(fastest_pace / 5))
+        take(*one);
+    }
+    if (state_.shown == at_writes && seen_.hello().flag("MayControl") && !until_) {
+      cluster->lines().ask(trace_of_slow_writes);
+      cluster->gather(seen_, taker, one_screen_patience);
+    }
+    finish();
+  }
+
+private:
+  /// Who waits for a fact also waits for a daemon that is being started.
+  std::unique_ptr<cluster_connection> connect(const std::function<bool()>& is_over) const {
+    constexpr int entries = 200;
+    const auto every = wished_.every.value_or(until_ ? fastest_pace : usual_pace);
+    std::vector standing{watch_of(kinds_for(wished_, until_, false), every)};
+    if (!wished_.record.empty() || wished_.view == "journal" || (!wished_.json && !until_))
+      standing.push_back(history_of(!wished_.json || !wished_.record.empty(), entries));
+    for (;;) {
+      const auto how = around_.make_transport();
+      try {
+        return std::make_unique<cluster_connection>(around_.config, how, standing, every);
+      } catch (const unreachable&) {
+        if (!until_ || wished_.once || is_over())
+          throw;
+        how->pause(fastest_pace);
+      }
+    }
+  }
+
+  void take(const received& one) {
+    seen_.apply(one.told);
+    if (record_)
+      record_->add(one);
+    if (wished_.json)
+      around_.out << one.json << std::endl;
+    const auto& kind = one.told->kind();
+    if (until_ && (kind == "sampled" || kind == "done" || kind == "direct"))
+      met_ = met_ || until_->unmet(seen_).empty();
+  }
+
+  void finish() const {
+    if (until_ && !met_)
+      throw failure{"'" + *wished_.until + "' does not hold: " + until_->unmet(seen_)};
+    if (until_ || wished_.json)
+      return;
+    const int lines = size_from(around_.env, "LINES");
+    around_.out << plain_text(lines > 0 ? draw(seen_, state_, around_.width(), lines)
+                                        : draw_whole(seen_, state_, around_.width()),
+                              around_.ascii());
+  }
+
+  const surroundings& around_;
+  const console_wish& wished_;
+  console_state state_;
+  std::optional<condition> until_;
+  std::optional<recorder> record_;
+  model seen_;
+  bool met_ = false;
+};
+
+} // namespace
+
+bool surroundings::at_terminal() const {
+  return &out == &std::cout && terminal_size().has_value();
+}
+
+int surroundings::width() const {
+  constexpr int for_pipes = 120;
+  const int columns = size_from(env, "COLUMNS");
+  return columns > 0 ? columns : at_terminal() ? terminal_size()->first : for_pipes;
+}
+
+bool surroundings::ascii() const {
+  return !locale_has_utf8();
+}
+
+std::vector<std::string> view_names() {
+  std::vector<std::string> out;
+  for (const view* one : views)
+    out.emplace_back(one->name);
+  return out;
+}
+
+int run_status(const surroundings& around) {
+  constexpr int entries = 5;
+  std::optional<cluster_connection> cluster;
+  try {
+    cluster.emplace(
+        around.config, around.make_transport(),
+        std::vector{watch_of({"node", "link", "vip", "finding"}, usual_pace), history_of(false, entries)},
+        usual_pace);
+  } catch (const unreachable& error) {
+    around.out << "NO MEMBER ANSWERS: " << printable(error.what()) << "\n";
+    return 2;
+  }
+  model seen;
+  cluster->gather(
+      seen, [&seen](const received& one) { seen.apply(one.told); }, one_screen_patience);
+  seen.stop_waiting();
+  around.out << plain_text(draw_status(seen, around.width()), around.ascii());
+  return judge(seen).exit_code();
+}
+
+void run_console(const surroundings& around, const console_wish& wished) {
+  if (wished.every && *wished.every < fastest_pace)
+    throw failure{"--every must be 250ms or more"};
+  live_options options;
+  for (std::size_t i = 0; i < views.size(); ++i)
+    options.state.shown = wished.view == views[i]->name ? i : options.state.shown;
+  options.state.read_only = wished.read_only;
+  options.state.replays = !wished.replay.empty();
+  options.colours = !around.config.output.no_color && around.env("NO_COLOR").empty();
+  options.lasts = wished.lasts;
+  if (wished.once || wished.json || wished.until || !around.at_terminal() || ::isatty(STDIN_FILENO) != 1) {
+    plain_run run{around, wished, options.state};
+    return wished.replay.empty() ? run.follow() : run.replay();
+  }
+  if (!wished.replay.empty())
+    return show_replay(wished.replay, std::move(options));
+  constexpr int entries = 200;
+  const auto every = wished.every.value_or(usual_pace);
+  recorder record{wished.record};
+  cluster_connection cluster{
+      around.config,
+      around.make_transport(),
+      {watch_of(kinds_for(wished, std::nullopt, true), every), history_of(true, entries)},
+      every};
+  show_live(cluster, record, std::move(options));
+}
+
+} // namespace holdfast::cli::console

@@ -1,0 +1,87 @@
+#include "tools/holdfast/console/screens/view.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace holdfast::cli::console {
+
+namespace {
+
+constexpr int label_width = 10;
+
+/// The highest amount of each slot.
+std::map<std::int64_t, double> past_of(const model& seen, const member* of, std::size_t which) {
+  std::map<std::int64_t, double> out;
+  for (const auto& one : seen.members()) {
+    if (of != nullptr && of != &one)
+      continue;
+    for (const auto& [slot, amounts] : one.past) {
+      if (slot > seen.now_ms() / slot_ms - slots_kept)
+        out[slot] = std::max<double>(out[slot], amounts[which]);
+    }
+  }
+  return out;
+}
+
+} // namespace
+
+row member_row(const scene& now, const member& one) {
+  row out{one.id, one.id, one.node, {{one.name}}};
+  if (now.seen.answers(one))
+    return out;
+  const auto why = now.seen.silence(one);
+  const auto since = one.away ? " for " + as_span(now.seen.now_ms() - one.away->whole("SinceMs")) : "";
+  out.cells.push_back(why.empty() ? cell{"no answer yet", 0, tone::faint}
+                                  : cell{"!! away" + since + ": " + why, 0, tone::bad});
+  return out;
+}
+
+cell number_cell(double amount, std::string (*form)(double), tone look) {
+  return {form(amount), amount, look};
+}
+
+cell measured_cell(double amount, std::string (*form)(double)) {
+  return amount > 0 ? number_cell(amount, form) : cell{"-", 0, tone::faint};
+}
+
+screen labelled(const scene& now, std::string_view label, std::string_view words, tone look) {
+  return wrapped(text_line{" " + padded(label, label_width) + " ", tone::faint}, words, now.width, look);
+}
+
+text_line chart_line(const scene& now, const member* of, std::string_view label, std::string_view key,
+                     std::string (*form)(double)) {
+  constexpr std::array<const char*, 8> bars{"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
+  constexpr int beside = 28;
+  const auto which =
+      static_cast<std::size_t>(std::find(charted.begin(), charted.end(), key) - charted.begin());
+  const auto past = past_of(now.seen, of, which);
+  text_line out{" " + padded(label, label_width) + " ", tone::faint};
+  if (past.empty())
+    return out;
+  const std::int64_t room = std::max(now.width - out.cells() - beside, 8);
+  const auto last = std::max(now.seen.now_ms() / slot_ms, past.begin()->first);
+  const auto slots_a_cell = (last - past.begin()->first) / room + 1;
+  std::vector<double> heights(static_cast<std::size_t>(room), -1);
+  auto peak = past.begin();
+  for (auto at = past.begin(); at != past.end(); ++at) {
+    // Cells have fixed times, so that the chart moves to the left and keeps its shape.
+    const auto back = std::clamp<std::int64_t>(last / slots_a_cell - at->first / slots_a_cell, 0, room - 1);
+    auto& height = heights[static_cast<std::size_t>(room - 1 - back)];
+    height = std::max(height, at->second);
+    peak = at->second >= peak->second ? at : peak;
+  }
+  std::string chart;
+  for (const double height : heights)
+    chart += height < 0
+                 ? " "
+                 : bars[height == 0 ? 0 : static_cast<std::size_t>(std::round(height / peak->second * 7))];
+  out.add(chart, tone::good);
+  if (peak->second > 0)
+    out.add(fmt::format("  peak {} at {}", form(peak->second), as_time(peak->first * slot_ms, "%H:%M")),
+            tone::faint);
+  return out;
+}
+
+} // namespace holdfast::cli::console

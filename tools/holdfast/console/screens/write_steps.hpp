@@ -1,0 +1,11 @@
+// One write, step by step over all members: what `holdfast trace` prints, and Enter shows in the view of writes. Pure.
+#pragma once
+
+#include "tools/holdfast/console/model.hpp"
+#include "tools/holdfast/console/screens/text.hpp"
+
+namespace holdfast::cli::console {
+
+[[nodiscard]] screen write_steps(const model& seen, std::int64_t index, int width);
+
+} // namespace holdfast::cli::console

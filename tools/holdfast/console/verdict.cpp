@@ -1,0 +1,94 @@
+#include "tools/holdfast/console/verdict.hpp"
+
+#include <algorithm>
+
+namespace holdfast::cli::console {
+
+namespace {
+
+std::vector<line_ptr> standing_findings(const model& seen) {
+  std::map<std::string, line_ptr> once;
+  for (const auto& one : seen.members()) {
+    if (!seen.answers(one))
+      continue;
+    for (const auto& [key, told] : one.findings) {
+      auto& known = once[key];
+      if (!known || std::pair{-gravity(*told), told->whole("Since")} <
+                        std::pair{-gravity(*known), known->whole("Since")})
+        known = told;
+    }
+  }
+  std::vector<line_ptr> out;
+  for (const auto& [key, told] : once)
+    out.push_back(told);
+  std::stable_sort(out.begin(), out.end(), [](const line_ptr& a, const line_ptr& b) {
+    return gravity(*a) != gravity(*b) ? gravity(*a) > gravity(*b)
+                                      : a->text("MemberName") < b->text("MemberName");
+  });
+  return out;
+}
+
+/// The active member's links count, where it tells of them: a member whose API is away may still vote.
+bool votes_now(const model& seen, const member& one, const member* active) {
+  const auto& role = or_empty(one.node).text("Role");
+  if (role == "learner" || role == "removed")
+    return false;
+  if (active != nullptr) {
+    for (const auto& link : active->links) {
+      if (link->text("Peer") == one.id)
+        return link->flag("Up") && (seen.answers(one) || link->whole("SilentMs") < 1000);
+    }
+  }
+  return seen.answers(one);
+}
+
+} // namespace
+
+int gravity(const line& finding) {
+  const auto& severity = finding.text("Severity");
+  return severity == "note" ? 0 : severity == "error" ? 2 : 1;
+}
+
+verdict judge(const model& seen) {
+  verdict out;
+  out.members = std::ssize(seen.members());
+  std::int64_t voters = 1;
+  std::int64_t term = 0;
+  for (const auto& one : seen.members()) {
+    if (!seen.answers(one) || !one.node)
+      continue;
+    ++out.answering;
+    if (one.node->whole("Term") >= std::exchange(term, std::max(term, one.node->whole("Term"))))
+      voters = std::max<std::int64_t>(1, one.node->whole("Voters"));
+    if (one.node->flag("Active") &&
+        (out.active == nullptr || one.node->whole("Term") > out.active->node->whole("Term")))
+      out.active = &one;
+  }
+  const auto voting = std::count_if(seen.members().begin(), seen.members().end(),
+                                    [&](const member& one) { return votes_now(seen, one, out.active); });
+  const auto spare = std::min<std::int64_t>(voting, voters) - (voters / 2 + 1);
+  out.may_fail = std::max<std::int64_t>(0, spare);
+  if (out.answering == 0)
+    out.stands = "no member answers";
+  else if (spare < 0)
+    out.stands = "no majority";
+  else if (out.active == nullptr)
+    out.stands = "no member is active";
+  out.findings = standing_findings(seen);
+  out.needing_attention = std::count_if(out.findings.begin(), out.findings.end(),
+                                        [](const line_ptr& one) { return gravity(*one) > 0; });
+  return out;
+}
+
+std::vector<const member*> successors(const model& seen) {
+  std::vector<const member*> out;
+  for (const auto& one : seen.members()) {
+    const auto& node = or_empty(one.node);
+    if (seen.answers(one) && !one.observer && node.text("Role") == "follower" && !node.flag("Active") &&
+        !node.flag("Draining") && node.text("Illness").empty())
+      out.push_back(&one);
+  }
+  return out;
+}
+
+} // namespace holdfast::cli::console

@@ -1,0 +1,32 @@
+// How the cluster stands as a whole: what the head of each screen says, and the exit code of `holdfast status`. Pure.
+#pragma once
+
+#include "tools/holdfast/console/model.hpp"
+
+namespace holdfast::cli::console {
+
+struct verdict {
+  std::int64_t members = 0;
+  std::int64_t answering = 0;
+  std::int64_t may_fail = 0;      ///< voters that can be lost before writes stop
+  const member* active = nullptr; ///< points into the model; null: none that answers says that it is
+  std::string stands;             ///< why nothing is written; empty: writes go on
+  /// Those that stand, each once, the gravest first.
+  std::vector<line_ptr> findings;
+  std::int64_t needing_attention = 0; ///< findings that are more than notes
+
+  /// 0 well, 1 something needs attention, 2 nothing is written.
+  [[nodiscard]] int exit_code() const {
+    return !stands.empty() ? 2 : needing_attention > 0 || answering < members ? 1 : 0;
+  }
+};
+
+[[nodiscard]] verdict judge(const model& seen);
+
+/// 0 note, 1 warning, 2 error. A severity of a later version counts as a warning.
+[[nodiscard]] int gravity(const line& finding);
+
+/// Members that could take the active role now, as far as the stream tells.
+[[nodiscard]] std::vector<const member*> successors(const model& seen);
+
+} // namespace holdfast::cli::console
