@@ -49,11 +49,7 @@ class Load:
 
 
 def expect_equal(cluster, what):
-    cluster.wait_at_rest(30)
-    def equal():
-        digests = cluster.wal_digests()
-        return all(digest == digests[0] for digest in digests)
-    wait_for(equal, 20, f"WAL-03 {what}: equal files: {[sorted(d) for d in cluster.wal_digests()]}")
+    cluster.wait_equal_files(30, f"WAL-03 {what}")
 
 
 def test_cuts(cluster, load):

@@ -112,9 +112,7 @@ def test_replication(cluster):
 
 
 def test_equal_files(cluster):
-    cluster.wait_at_rest()
-    digests = cluster.wal_digests()
-    expect(all(digest == digests[0] for digest in digests), f"WAL-03: {digests}")
+    cluster.wait_equal_files(20, "WAL-03")
 
 
 def test_kill_active(cluster):

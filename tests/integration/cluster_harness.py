@@ -3,7 +3,8 @@ import hashlib
 import http.client
 import itertools
 import json
-import time
+import pathlib
+import subprocess
 
 from harness import PLACE, Client, Workplace, free_port, wait_for
 
@@ -119,15 +120,27 @@ class Cluster:
             out.append({file.name: hashlib.sha256(file.read_bytes()).hexdigest() for file in files})
         return out
 
+    def until(self, condition, seconds):
+        """Waits with `holdfast console --until`, which is built beside the daemon, until that holds on all members."""
+        cli = pathlib.Path(self.workplace.daemon).resolve().parents[1] / "holdfast" / "holdfast"
+        endpoints = " ".join(f"https://{node.address}:{node.api_port}" for node in self.alive())
+        done = subprocess.run([cli, "--insecure", "console", "--until", condition, "--for", f"{seconds}s"],
+                              env={"RS_ENDPOINTS": endpoints}, capture_output=True, text=True, timeout=seconds + 30)
+        assert done.returncode == 0, done.stderr
+
     def wait_at_rest(self, seconds=20):
-        """Until all members hold the same index and it stands still for a moment."""
-        def still():
-            first = self.commit_indices()
-            if len(set(first)) != 1:
-                return False
-            time.sleep(0.3)
-            return self.commit_indices() == first
-        wait_for(still, seconds, "all members at the same index")
+        """Until each living member has applied all that any of them has in its log."""
+        known = max(self.commit_indices())  # a sample may be older than the last write
+        self.until(f"cluster.Answering == {len(self.alive())} && cluster.Last >= {known} && "
+                   "(node.Away || node.Applied == cluster.Last)", seconds)
+
+    def wait_equal_files(self, seconds, what):
+        """WAL-03. The cluster may write by itself between the reading of two members' files."""
+        self.wait_at_rest(seconds)
+        def equal():
+            digests = self.wal_digests()
+            return all(digest == digests[0] for digest in digests)
+        wait_for(equal, 20, f"{what}: equal files: {self.wal_digests()}")
 
 
 def serve(*nodes):

@@ -48,9 +48,7 @@ def whole_again(cluster, node, name, what):
     wait_for(lambda: quietly(lambda: cluster.local(node, name) is not None), 60, what + ": the data")
     wait_for(lambda: quietly(lambda: role_of(node)) in ("follower", "leader"), 60, what + ": a vote")
     expect("machine_rolled_back" not in node.log_text(), what + ": taken for an older copy")
-    cluster.wait_at_rest(60)
-    digests = cluster.wal_digests()
-    expect(all(digest == digests[0] for digest in digests), f"{what}: the files differ: {digests}")
+    cluster.wait_equal_files(60, what)
 
 
 def rot(offset_of):

@@ -91,7 +91,7 @@ awaitable<std::string> console_session::dial(relay_ptr one) {
   co_return std::string();
 }
 
-/// It never waits for the client: the member's silence must mean that the member is gone. Returns why it ended.
+/// It waits for the client a moment at most: the member's silence must mean that the member is gone. Returns why it ended.
 awaitable<std::string> console_session::pass_lines(relay_ptr one) {
   for (;;) {
     auto line = co_await one->socket->receive();
@@ -108,8 +108,10 @@ awaitable<std::string> console_session::pass_lines(relay_ptr one) {
       continue;
     }
     const bool sample = belongs_to_sample(kind);
-    if (sample && !one->passing)
+    if (sample && !one->passing) {
+      co_await let_last_sample_leave();
       one->passing = out_.takes_sample();
+    }
     const bool passed = !sample || *one->passing;
     if (kind == "sampled")
       one->passing.reset();

@@ -108,6 +108,13 @@ awaitable<void> console_session::rest(steady::duration span) {
     co_await changed_.changed(changed_.version(), until);
 }
 
+/// The samples of all members are due at the same moment, and one alone fills the outlet. A client that reads must get them all.
+awaitable<void> console_session::let_last_sample_leave() {
+  const auto until = steady::now() + std::chrono::milliseconds(50);
+  while (!ended_ && out_.congested() && steady::now() < until)
+    co_await rest(std::chrono::milliseconds(5));
+}
+
 void console_session::end(std::uint16_t code, std::string_view why) {
   ended_ = true;
   socket_->close_with(code, why);
@@ -291,6 +298,8 @@ awaitable<void> console_session::tell_news() {
     co_return;
   for (const auto& line : news->lines)
     out_.send(line.kind, line.json);
+  if (query.sample)
+    co_await let_last_sample_leave();
   if (!watch_ || watches != watches_)
     co_return;
   if (query.findings_after)

@@ -44,6 +44,7 @@ private:
   // console_session.cpp
   void start(boost::asio::awaitable<void> task);
   boost::asio::awaitable<void> rest(steady::duration span);
+  boost::asio::awaitable<void> let_last_sample_leave();
   void end(std::uint16_t code, std::string_view why);
   boost::asio::awaitable<void> obey(std::string text);
   [[nodiscard]] std::string objection(const console_command& command) const;

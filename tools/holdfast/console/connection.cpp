@@ -15,6 +15,9 @@ namespace {
 constexpr std::chrono::seconds change_limit{15};
 /// Between the lines of one answer.
 constexpr std::chrono::milliseconds quiet_enough{250};
+constexpr std::chrono::milliseconds hasty_patience{1500};
+/// The relay needs `looking_limit` to find that a member hangs, and answers commands in turn.
+constexpr std::chrono::milliseconds full_patience{4000};
 
 settings for_looking(settings config) {
   config.looks = true;
@@ -82,20 +85,21 @@ cluster_connection::cluster_connection(settings config, std::shared_ptr<transpor
 }
 
 void cluster_connection::gather(const model& seen, const std::function<void(const received&)>& take,
-                                std::chrono::milliseconds patience) {
+                                bool in_haste) {
   std::optional<std::chrono::milliseconds> heard; // something else than a sample
   const auto began = feed_->now();
-  while (!feed_->settled()) {
+  while (!feed_->settled() || !seen.complete()) { // a first sample may have been dropped
     if (const auto one = feed_->next(quiet_enough / 5)) {
       take(*one);
       const auto& kind = one->told->kind();
-      if (kind == "hello" || kind == "journal" || kind == "history" || kind == "mark" || kind == "write")
+      if (kind == "hello" || kind == "journal" || kind == "history" || kind == "mark" || kind == "write" ||
+          (kind == "done" && !in_haste))
         heard = feed_->now();
     }
     // The relay waits for a member that hangs. Here that may be known already.
     const bool rest_is_silent = seen.complete() && judge(seen).answering < std::ssize(seen.members());
-    if (!seen.members().empty() &&
-        feed_->now() - heard.value_or(began) > (rest_is_silent ? quiet_enough : patience))
+    const auto allowed = !in_haste ? full_patience : rest_is_silent ? quiet_enough : hasty_patience;
+    if (!seen.members().empty() && feed_->now() - heard.value_or(began) > allowed)
       return;
   }
 }

@@ -28,10 +28,9 @@ public:
                      std::chrono::milliseconds every);
 
   [[nodiscard]] feed& lines() { return *feed_; }
-  /// Hands lines to `take` until all commands are answered. A member that says nothing has `patience`; one that `seen`
-  /// knows to be silent is not waited for.
-  void gather(const model& seen, const std::function<void(const received&)>& take,
-              std::chrono::milliseconds patience);
+  /// Hands lines to `take` until all commands are answered, or nothing but samples has come for a while. `in_haste`: that
+  /// while keeps a screen within `looking_limit`, and a member that `seen` knows to be silent is not waited for.
+  void gather(const model& seen, const std::function<void(const received&)>& take, bool in_haste);
 
   /// Sends a request that changes something to the member that relays. Any status comes back. Throws failure.
   reply change(request what);

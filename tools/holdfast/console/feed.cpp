@@ -16,6 +16,8 @@ namespace holdfast::cli::console {
 namespace {
 
 constexpr std::chrono::milliseconds between_tries{1000};
+/// A member counts each try as a wrong password, and then throttles this address.
+constexpr std::chrono::milliseconds after_refusal{30'000};
 constexpr std::chrono::milliseconds between_checks{100};
 
 bool answers_command(const line& told) {
@@ -76,7 +78,7 @@ std::optional<received> feed::next(std::chrono::milliseconds limit) {
 
 void feed::keep_time() {
   if (relay_.socket != 0 && now() >= relay_.due)
-    lose_relay("it sends nothing", 0);
+    lose_relay("it sends nothing", false);
   if (relay_.socket == 0 && now() >= relay_.due) {
     relay_.to = options_.addresses[turn_++ % options_.addresses.size()];
     dial(relay_, false);
@@ -95,8 +97,18 @@ void feed::take(const socket_event& event) {
     from = event.socket == one.socket ? &one : from;
   if (from == nullptr)
     return;
-  if (event.ended)
-    return from == &relay_ ? lose_relay(event.text, event.status) : lose_direct(*from, event.text);
+  if (event.ended) {
+    const std::string why = event.status == http_status::not_found
+                                ? "its version has no console; `holdfast ha doctor` works with it"
+                                : event.text;
+    const bool refuses_user =
+        event.status == http_status::unauthorized || event.status == http_status::forbidden;
+    if (from == &relay_)
+      return lose_relay(why, refuses_user);
+    lose_direct(*from, why);
+    from->due += refuses_user ? after_refusal : std::chrono::milliseconds{0};
+    return;
+  }
   received one{printable(event.text), nullptr};
   one.told = line::parse(one.json);
   if (!one.told)
@@ -112,8 +124,6 @@ void feed::take(const socket_event& event) {
 
 void feed::take_relayed(const received& one) {
   const line& told = *one.told;
-  if (told.kind() == "refused" && told.whole("Id") <= std::ssize(options_.standing))
-    throw failure{relay_.to.url + " refuses: " + told.text("Why")};
   if (told.kind() == "away")
     follow_away(told);
   ready_.push_back(one);
@@ -184,14 +194,10 @@ void feed::follow_away(const line& told) {
   } else if (!told.flag("Away") && dialled != direct_.end()) {
     lose_direct(dialled->second, "");
     direct_.erase(dialled);
-    for (const auto& what : options_.standing) { // what happened there meanwhile
-      if (what.verb == "history")
-        ask({what.verb, what.fields + R"(,"Members":[)" + msg::json_string(id) + "]"});
-    }
   }
 }
 
-void feed::lose_relay(const std::string& why, unsigned status) {
+void feed::lose_relay(const std::string& why, bool refuses_user) {
   sockets_.close(std::exchange(relay_.socket, 0));
   for (const auto& [id, one] : std::exchange(direct_, {}))
     sockets_.close(one.socket);
@@ -200,11 +206,8 @@ void feed::lose_relay(const std::string& why, unsigned status) {
   relay_.awaited.clear();
   relay_.greeted = false;
   relay_.due = now();
-  failures_.push_back(relay_.to.url + ": " +
-                      (status == http_status::not_found
-                           ? "its version has no console; `holdfast ha doctor` works with it"
-                           : why));
-  user_refused_ = user_refused_ || status == http_status::unauthorized || status == http_status::forbidden;
+  failures_.push_back(relay_.to.url + ": " + why);
+  user_refused_ = user_refused_ || refuses_user;
   if (ever_greeted_)
     tell("relay", relay_.to, false, failures_.back());
   if (failures_.size() < options_.addresses.size())

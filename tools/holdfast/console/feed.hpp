@@ -1,9 +1,7 @@
 // The lines of the whole cluster, whatever becomes of single members. One member relays; when it goes or falls silent, the
 // next one does. A member that the relay calls away is dialled directly. One thread.
 //
-// The feed adds two kinds of lines of its own, so that a recording has them too. They have Seq 0 and the client's clock:
-//   {"Kind":"relay","Why":"…"}                the stream of that Node has ended or did not begin; a hello tells of the next
-//   {"Kind":"direct","Direct":true,"Why":""}  the client has a socket of its own to that Node; false: it has none, and why
+// The feed adds lines of its own, `relay` and `direct` of docs/console.schema.json, so that a recording has them too.
 #pragma once
 
 #include "tools/holdfast/client/socket_set.hpp"
@@ -43,8 +41,8 @@ public:
   /// `sockets` outlives the feed.
   feed(socket_set& sockets, feed_options options);
 
-  /// Nothing when `limit` has passed. Throws failure when no member gives a first stream, when they refuse the user, or
-  /// when they refuse a standing command. Later it tries for ever.
+  /// Nothing when `limit` has passed. Throws failure when no member gives a first stream, or when they refuse the
+  /// user. Later it tries for ever.
   std::optional<received> next(std::chrono::milliseconds limit);
   /// Sends a command to all members, and returns its Id.
   std::int64_t ask(const command& what);
@@ -70,7 +68,7 @@ private:
   void take_direct(connection& from, const received& one);
   void learn_addresses(const line& hello);
   void follow_away(const line& told);
-  void lose_relay(const std::string& why, unsigned status);
+  void lose_relay(const std::string& why, bool refuses_user);
   void lose_direct(connection& one, const std::string& why);
   void tell(const char* kind, const member_address& of, bool direct, const std::string& why);
 

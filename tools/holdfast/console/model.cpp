@@ -69,7 +69,7 @@ void model::apply(const line_ptr& told) {
   keep_time(*told);
   if (kind == "relay")
     return lose_relay(*told);
-  if (kind == "done")
+  if (kind == "done" || kind == "refused") // one member may have refused, and the others answered
     watching_ = watching_ || told->whole("Id") == watch_id;
   if (kind == "gap")
     dropped_ = std::min(dropped_ + told->whole("Dropped"), std::int64_t{1} << 53);

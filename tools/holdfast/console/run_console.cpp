@@ -19,8 +19,6 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds usual_pace{1000};
 constexpr milliseconds fastest_pace{250};
-/// With what came before, one screen is there within `looking_limit`.
-constexpr milliseconds one_screen_patience{1500};
 
 /// 0: it is not set, or no size.
 int size_from(const environment& env, const char* name) {
@@ -31,17 +29,22 @@ int size_from(const environment& env, const char* name) {
   return std::clamp(out, 0, largest);
 }
 
+/// With --json: the line is one of that view. An empty view has all.
+bool belongs_to_view(const std::string& kind, const std::string& view_name) {
+  static const std::multimap<std::string, std::string> kinds{
+      {"cluster", "node"}, {"cluster", "link"}, {"actors", "actor"},    {"writes", "write"},
+      {"address", "vip"},  {"files", "file"},   {"journal", "journal"}, {"findings", "finding"}};
+  const auto [first, last] = kinds.equal_range(view_name);
+  return view_name.empty() ||
+         std::any_of(first, last, [&kind](const auto& one) { return one.second == kind; });
+}
+
 /// Actors are most of the stream, so they are asked for only where they are wanted.
 std::vector<std::string> kinds_for(const console_wish& wished, const std::optional<condition>& until,
                                    bool interactive) {
-  static const std::map<std::string, std::vector<std::string>> of_view{
-      {"cluster", {"node", "link"}}, {"actors", {"actor"}},    {"writes", {"node"}},     {"address", {"vip"}},
-      {"files", {"file"}},           {"journal", {"journal"}}, {"findings", {"finding"}}};
-  if (wished.json && !wished.view.empty() && !until && wished.record.empty())
-    return of_view.at(wished.view);
   std::vector<std::string> out{"node", "link", "vip", "file", "finding", "journal"};
-  if (interactive || wished.json || !wished.record.empty() || wished.view == "actors" ||
-      (until && until->asks_of_actors()))
+  if (interactive || (wished.json && wished.view.empty()) || !wished.record.empty() ||
+      wished.view == "actors" || (until && until->asks_of_actors()))
     out.emplace_back("actor");
   return out;
 }
@@ -82,15 +85,17 @@ public:
     const bool goes_on =
         !wished_.once && (wished_.json || until_ || wished_.lasts || !wished_.record.empty());
     if (!goes_on)
-      cluster->gather(seen_, taker, one_screen_patience);
+      cluster->gather(seen_, taker, wished_.view != "journal");
     while (goes_on && !met_ && around_.out && !is_over()) {
       if (const auto one = cluster->lines().next(fastest_pace / 5))
         take(*one);
     }
     if (state_.shown == at_writes && seen_.hello().flag("MayControl") && !until_) {
       cluster->lines().ask(trace_of_slow_writes);
-      cluster->gather(seen_, taker, one_screen_patience);
+      cluster->gather(seen_, taker, false);
     }
+    if (!goes_on && !until_)
+      seen_.stop_waiting();
     finish();
   }
 
@@ -118,7 +123,7 @@ private:
     seen_.apply(one.told);
     if (record_)
       record_->add(one);
-    if (wished_.json)
+    if (wished_.json && belongs_to_view(one.told->kind(), wished_.view))
       around_.out << one.json << std::endl;
     const auto& kind = one.told->kind();
     if (until_ && (kind == "sampled" || kind == "done" || kind == "direct"))
@@ -182,7 +187,7 @@ int run_status(const surroundings& around) {
   }
   model seen;
   cluster->gather(
-      seen, [&seen](const received& one) { seen.apply(one.told); }, one_screen_patience);
+      seen, [&seen](const received& one) { seen.apply(one.told); }, true);
   seen.stop_waiting();
   around.out << plain_text(draw_status(seen, around.width()), around.ascii());
   return judge(seen).exit_code();

@@ -28,6 +28,8 @@ public:
   void take(const received& one) {
     seen.apply(one.told);
     const line& told = *one.told;
+    if (told.kind() == "refused")
+      around_.config.person.tell("entries may be missing: " + told.text("Why"));
     if (told.kind() == "journal" && known_[told.text("Node")].insert(told.whole("Entry")).second)
       waiting_.emplace(merged_journal::place{told.whole("AtMs"), told.text("Node"), told.whole("Entry")},
                        one);
@@ -88,7 +90,7 @@ void run_journal(const surroundings& around, const journal_wish& wished) {
                              journal_pace};
   journal_printer printer{around, wished};
   cluster.gather(
-      printer.seen, [&printer](const received& one) { printer.take(one); }, looking_limit);
+      printer.seen, [&printer](const received& one) { printer.take(one); }, false);
   printer.tell_what_lacks();
   wished.since ? printer.print() : printer.print(usual_entries);
   while (wished.follow && around.out) {

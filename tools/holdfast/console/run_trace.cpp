@@ -70,7 +70,7 @@ private:
         throw failure{"the trace was refused: " + got.told->text("Why")};
       seen_.apply(got.told);
     };
-    cluster_.gather(seen_, take, looking_limit);
+    cluster_.gather(seen_, take, false);
   }
 
   void ask(const command& what) {

@@ -215,8 +215,10 @@ screen draw_status(const model& seen, int width) {
     append(out, finding_lines(now, *finding));
   if (now.judged.findings.empty())
     out.emplace_back(" none", tone::faint);
-  append(out, {{}, rule("Journal", width)});
-  append(out, journal_tail(now, entries));
+  if (!seen.journal().entries().empty()) { // it comes late while a member hangs, and is not waited for
+    append(out, {{}, rule("Journal", width)});
+    append(out, journal_tail(now, entries));
+  }
   return fitted(std::move(out), width);
 }
 

@@ -12,7 +12,7 @@ namespace {
 table entries_from(const scene& now, std::ptrdiff_t most) {
   table out{{{"WHEN"}, {"MEMBER", holds::word}, {"EVENT", holds::word, 1}, {"WHAT", holds::sentence}},
             {},
-            "the journal is empty"};
+            "no entry has come"};
   const auto& all = now.seen.journal().entries();
   for (auto at = std::prev(all.end(), std::min(most, std::ssize(all))); at != all.end(); ++at) {
     const line& entry = *at->second;

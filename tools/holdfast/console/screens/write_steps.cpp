@@ -45,8 +45,9 @@ table step_table(const model& seen, const write_path& path, const write_step* sl
   };
   for (const auto& one : path.steps) {
     const tone look = &one == slowest ? tone::warning : one.awaited ? tone::plain : tone::faint;
-    const auto peer =
-        one.peer.empty() ? "" : (one.step == "heard" ? " from " : " to ") + seen.name_of(one.peer);
+    const auto peer = one.peer.empty() || one.step == "told"
+                          ? ""
+                          : (one.step == "heard" ? " from " : " to ") + seen.name_of(one.peer);
     const auto from = column_of(one.at_us - one.took_us);
     const auto bar = repeated(" ", from) + repeated(one.awaited ? "█" : "─",
                                                     std::max<std::int64_t>(1, column_of(one.at_us) - from));
@@ -79,12 +80,14 @@ screen write_steps(const model& seen, std::int64_t index, int width) {
   const auto path = join_marks(seen.marks_of(index));
   if (path.steps.empty())
     return {text_line{fmt::format(" no member has told the steps of write {}", index), tone::faint}};
+  // A follower learns of a commit with the next message, whenever that is due: nothing is slow meanwhile.
   const auto longest = [&path](bool awaited_alone) {
-    return &*std::max_element(path.steps.begin(), path.steps.end(),
-                              [=](const write_step& a, const write_step& b) {
-                                return std::pair{a.awaited && awaited_alone, a.took_us} <
-                                       std::pair{b.awaited && awaited_alone, b.took_us};
-                              });
+    const auto weight = [awaited_alone](const write_step& one) {
+      return std::pair{one.awaited || (!awaited_alone && one.step != "committed"), one.took_us};
+    };
+    return &*std::max_element(
+        path.steps.begin(), path.steps.end(),
+        [&weight](const write_step& a, const write_step& b) { return weight(a) < weight(b); });
   };
   const write_step* slowest = longest(false);
   screen out{write_title(seen, index, path)};
