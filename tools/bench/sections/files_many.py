@@ -32,7 +32,7 @@ def settle(ours, count):
         row = own_files(node)
         return row["Names"] == count and not row["Missing"] and not any((node.root / "tftpboot/.holdfast/young").iterdir())
     wait_for(lambda: all(settled(node) for node in ours.nodes), 300, "all members to have synced all files", step=0.5)
-    ours.cluster.wait_at_rest(60)
+    wait_for(lambda: len(set(ours.cluster.commit_indices())) == 1, 60, "all members at the same index", step=0.3)
     rest(ours, f"many/{(count - 1) // 1000}/{count - 1}")
 
 

@@ -223,6 +223,8 @@ reply session::reach_once(const request& what, const sender& send) {
       refused_ = false;
       try {
         reply answer = send(address);
+        if (settings_.looks && only_reads(what) && answer.status == http_status::service_unavailable)
+          throw no_answer{error_text(answer), false}; // it is starting: another member can tell more
         after_answer(address, answer);
         return answer;
       } catch (const no_answer& lost) {
