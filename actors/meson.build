@@ -11,7 +11,7 @@ else
   vip_sources += vip_faulty_sources
   transfer_sources += transfer_faulty_sources
 endif
-log_actors = static_library('holdfast_log_actors', runtime_sources, consensus_sources, replay_sources, peer_sources,
+log_actors = static_library('holdfast_log_actors', runtime_sources, consensus_sources, replay_sources, peer_sources, checkup_sources,
   objects: actors_apart, include_directories: root_inc, dependencies: actor_deps)
 log_actors_dep = declare_dependency(link_with: log_actors, include_directories: root_inc, dependencies: actor_deps)
 runtime_dep = log_actors_dep

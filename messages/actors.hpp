@@ -10,6 +10,7 @@
 #include <caf/all.hpp>
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -71,13 +72,16 @@ struct consensus_status {
   member_digest own;
   std::vector<heard_digest> digests; ///< of the others, none older than two seconds
   bool role_moves_often = false;     ///< the rules have moved the active role so often that it stays now
+  std::string own_figures;           ///< what was measured for own.illness, for people
+  std::string last_move_cause; ///< of the last change of the active member: one of move_causes, or cause_lost
+  std::map<std::string, std::uint64_t> active_changes; ///< that this daemon saw, by cause
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).
 struct actor_row {
   std::string name;
   std::string parent;
-  std::string state; ///< running, suspended, restarting, failed
+  std::string state; ///< running, suspended, restarting, failed, stopped, away
   std::uint64_t id = 0;
   std::uint64_t messages = 0;
   std::uint64_t earlier_messages = 0; ///< of them in the lives before this one
@@ -112,9 +116,9 @@ using replay_actor = caf::typed_actor<caf::replies_to<write_atom, transaction_pt
                                       caf::reacts_to<changes_atom, caf::actor>,
                                       caf::replies_to<status_atom>::with<consensus_status>>;
 
-/// node: the root supervisor. `control` takes a verb (kill, suspend, resume, renew) and an actor's name and
+/// node: the root supervisor. `control` takes a verb (kill, suspend, resume, revive, renew) and an actor's name and
 /// answers with an empty string or the reason for refusing. `renew` ends the actor's group and starts it anew
-/// at once, which counts as no failure.
+/// at once, which counts as no failure. `revive` starts a group that had failed for good.
 using node_actor =
     caf::typed_actor<caf::replies_to<actors_atom>::with<std::vector<actor_row>>,
                      caf::replies_to<control_atom, std::string, std::string>::with<std::string>>;

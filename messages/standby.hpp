@@ -8,6 +8,7 @@
 #include "messages/files.hpp"
 #include "messages/standby_records.hpp"
 #include "messages/stream_frame.hpp"
+#include "messages/supervision.hpp"
 #include "messages/vip.hpp"
 
 #include <caf/all.hpp>
@@ -245,9 +246,9 @@ using standby_actor = caf::typed_actor<
     caf::reacts_to<sink_atom, sink_news_ptr>>;
 
 /// What stands in the place of consensus in its group: consensus itself, or the sink of a node that follows.
-using group_head_actor = lease_source_actor::extend<caf::reacts_to<files_atom, files_fitness>,
-                                                    /// The ceiling of the apply_gate rose.
-                                                    caf::reacts_to<ceiling_atom>>;
+using group_head_actor = supervised_actor::extend<caf::reacts_to<files_atom, files_fitness>,
+                                                  /// The ceiling of the apply_gate rose.
+                                                  caf::reacts_to<ceiling_atom>>;
 
 /// The sink as the room `standby` sees it. What consensus takes as a member's message (frame_atom) is here an encoded frame for
 /// the source; it is lost while there is none.

@@ -54,6 +54,8 @@ struct vip_fitness {
   /// A hand-over waits that long. 0: the address is off, or held.
   std::int64_t off_at_us = 0;
   std::vector<raft::node_id> fit;
+  bool fit_here = false; ///< what this node's digest says: another member may hand the address over to it
+  bool holding = false;
   bool operator==(const vip_fitness&) const = default;
 };
 
@@ -132,7 +134,6 @@ using lease_source_actor = consensus_actor::extend<
 
 /// links as vip sees it: these bytes go to every member whose link is up.
 using digest_links_actor =
-    links_actor::extend<caf::reacts_to<digest_atom, std::string>, caf::reacts_to<notice_atom, std::string>,
-                        caf::reacts_to<ticket_atom, std::string>>;
+    links_actor::extend<caf::reacts_to<notice_atom, std::string>, caf::reacts_to<ticket_atom, std::string>>;
 
 } // namespace holdfast::msg

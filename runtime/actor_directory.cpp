@@ -32,6 +32,8 @@ std::string_view to_string(life_state state) {
     return "failed";
   case life_state::stopped:
     return "stopped";
+  case life_state::away:
+    return "away";
   }
   return "unknown";
 }
@@ -50,14 +52,30 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
   recorder_->forget_mailbox();
   suspend(false);
   set_state(life_state::running);
+  const std::lock_guard lock(error_mutex_);
+  ++lives_.born;
 }
 
 void actor_card::died(std::string_view reason) {
   mailbox_.store(0, std::memory_order_relaxed);
-  if (state() != life_state::failed)
+  if (state() != life_state::failed && state() != life_state::away)
     set_state(life_state::stopped);
   if (!reason.empty())
     set_last_error(reason);
+  const std::lock_guard lock(error_mutex_);
+  ++lives_.ended;
+  lives_.last_end = reason;
+}
+
+life_count actor_card::lives() const {
+  const std::lock_guard lock(error_mutex_);
+  return lives_;
+}
+
+void actor_card::set_watches(std::vector<std::string> watches, std::vector<std::string> watched_by) {
+  const std::lock_guard lock(error_mutex_);
+  watches_ = std::move(watches);
+  watched_by_ = std::move(watched_by);
 }
 
 void actor_card::arrived(const void* message) {
@@ -109,6 +127,8 @@ msg::actor_row actor_card::row() const {
   row.started_ms = started_ms_.load(std::memory_order_relaxed);
   const std::lock_guard lock(error_mutex_);
   row.last_error = last_error_;
+  row.watches = watches_;
+  row.watched_by = watched_by_;
   return row;
 }
 

@@ -16,7 +16,15 @@
 
 namespace holdfast::runtime {
 
-enum class life_state : std::uint8_t { starting, running, suspended, restarting, failed, stopped };
+/// `away`: the face of a member whose link is down.
+enum class life_state : std::uint8_t { starting, running, suspended, restarting, failed, stopped, away };
+
+/// How many lives an actor has had in this process.
+struct life_count {
+  std::uint64_t born = 0;
+  std::uint64_t ended = 0;
+  std::string last_end; ///< its reason; empty: it was orderly
+};
 
 [[nodiscard]] std::string_view to_string(life_state state);
 
@@ -62,6 +70,9 @@ public:
   [[nodiscard]] bool suspended() const { return suspended_.load(std::memory_order_relaxed); }
 
   void set_last_error(std::string_view text);
+  [[nodiscard]] life_count lives() const;
+  /// For row(); see msg::actor_row.
+  void set_watches(std::vector<std::string> watches, std::vector<std::string> watched_by);
   [[nodiscard]] msg::actor_row row() const;
 
 private:
@@ -81,7 +92,10 @@ private:
   std::atomic<life_state> state_{life_state::starting};
   std::atomic<bool> suspended_{false};
   mutable std::mutex error_mutex_;
-  std::string last_error_;
+  std::string last_error_; ///< this and what follows are guarded by error_mutex_
+  life_count lives_;
+  std::vector<std::string> watches_;
+  std::vector<std::string> watched_by_;
 };
 using card_ptr = std::shared_ptr<actor_card>;
 

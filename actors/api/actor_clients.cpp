@@ -170,6 +170,13 @@ awaitable<std::string> actor_node_client::control(std::string verb, std::string 
   co_return "the supervisor does not answer: " + asked.error;
 }
 
+awaitable<std::string> actor_node_client::drain(std::uint32_t seconds) {
+  auto asked = co_await ask_.ask(parts_.consensus, read_limit, msg::drain_atom::value, seconds);
+  if (asked)
+    co_return std::move(asked.value->reason);
+  co_return "the actor consensus does not answer: " + asked.error;
+}
+
 net::http_server_stats actor_node_client::http() const {
   return listener_.stats();
 }

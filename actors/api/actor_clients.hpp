@@ -6,6 +6,7 @@
 #include "messages/actors.hpp"
 #include "messages/consensus.hpp"
 #include "messages/console_actor.hpp"
+#include "messages/supervision.hpp"
 #include "messages/view_slot.hpp"
 #include "runtime/asker.hpp"
 
@@ -44,6 +45,7 @@ public:
     node_facts facts;
     msg::replay_actor replay;
     msg::node_actor node;
+    msg::supervised_actor consensus; ///< a relay
     msg::cluster_actor cluster;   ///< a relay
     msg::vip_actor vip;           ///< a relay
     msg::rotation_actor rotation; ///< a relay
@@ -75,6 +77,7 @@ public:
   boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call call) override;
   boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query query) override;
   boost::asio::awaitable<std::string> control(std::string verb, std::string name) override;
+  boost::asio::awaitable<std::string> drain(std::uint32_t seconds) override;
   boost::asio::awaitable<msg::trust_status> trust() override;
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order) override;
   boost::asio::awaitable<msg::cluster_answer> standby(msg::standby_call call) override;

@@ -242,6 +242,29 @@ msg::member_row cluster::row_of(const msg::member_info& member, const msg::conse
   return row;
 }
 
+std::vector<std::string> cluster::newcomers() const {
+  std::vector<std::string> ids;
+  if (known_.members() && known_.role.role == raft::role::leader) {
+    for (const auto& member : known_.members()->members) {
+      if (!member.votes)
+        ids.push_back(to_string(member.id));
+    }
+  }
+  return ids;
+}
+
+void cluster::on_newcomer_down(const std::string& raft_id, const std::string& reason) {
+  const auto name = known_.to_consensus_id(raft_id);
+  const auto what = "the actor replay of newcomer " + name + " ended: " + reason;
+  known_.unsteady = {raft_id, what, std::chrono::steady_clock::now() + std::chrono::seconds(5)};
+  msg::log_line("newcomer_down")
+      .with("member", name)
+      .with("reason", reason)
+      .with("advice", "see the log of that node; it gets its vote when its store has run for 5 s")
+      .journal("A vote waits, for " + what + ".")
+      .warn();
+}
+
 msg::consensus_status cluster::present(msg::consensus_status raw) const {
   raw.rows.clear();
   if (known_.members()) {

@@ -59,6 +59,10 @@ public:
   // From the cluster actor.
   void on_members(const msg::members_ptr& members);
   void on_role(const msg::role_info& role);
+  /// On the leader: raft ids of the members that have no vote yet.
+  [[nodiscard]] std::vector<std::string> newcomers() const;
+  /// The actor `replay` of one of them ended badly. Its vote waits until the next one has lasted a while.
+  void on_newcomer_down(const std::string& raft_id, const std::string& reason);
   void on_links_started();
   void on_vip_started();
   void on_files_started();

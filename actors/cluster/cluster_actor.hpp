@@ -1,30 +1,48 @@
-// The actor `cluster`: brings the messages of other actors to the object cluster, which outlives it.
+// The actor `cluster`: brings the messages of other actors to the object cluster, which outlives it. On the leader it watches
+// the actor `replay` of each newcomer, until that one has its vote.
 #pragma once
 
 #include "actors/cluster/cluster.hpp"
+#include "messages/supervision.hpp"
 #include "runtime/counting_actor.hpp"
 
+#include <map>
 #include <memory>
+#include <string>
 
 namespace holdfast::cluster {
 
-class cluster_impl final : public runtime::counting_actor<msg::cluster_actor::base> {
+using cluster_self = msg::cluster_actor::extend<caf::reacts_to<msg::remote_down_atom, msg::remote_down>>;
+
+class cluster_impl final : public runtime::counting_actor<cluster_self::base> {
 public:
   cluster_impl(caf::actor_config& cfg, runtime::card_ptr card, boost::asio::any_io_executor executor,
-               std::shared_ptr<cluster> owner);
+               std::shared_ptr<cluster> owner, msg::supervising_links_actor links);
   behavior_type make_behavior() override;
 
 protected:
-  void abandon() override { cluster_.reset(); }
+  void abandon() override;
 
 private:
+  struct newcomer {
+    msg::actor_life life;
+    bool watched = false; ///< else it is watched again at the next tick
+  };
+
+  void watch_newcomers();
+  void take_down(const msg::remote_down& down);
+  [[nodiscard]] msg::watch_order watch_on(const std::string& member, msg::actor_life life) const;
+
   boost::asio::any_io_executor executor_;
   std::shared_ptr<cluster> cluster_;
+  msg::supervising_links_actor links_;        ///< a relay
+  std::map<std::string, newcomer> newcomers_; ///< by raft id
 };
 
 /// Starts it on the event loop. Any thread.
 [[nodiscard]] msg::cluster_actor start_cluster(caf::actor_system& system, runtime::card_ptr card,
                                                boost::asio::any_io_executor executor,
-                                               std::shared_ptr<cluster> owner);
+                                               std::shared_ptr<cluster> owner,
+                                               msg::supervising_links_actor links);
 
 } // namespace holdfast::cluster

@@ -27,6 +27,12 @@ struct known_facts {
   std::uint64_t own_handled = 0; ///< index up to which this node holds everything (file_calls)
   std::string
       vote_waits; ///< on the leader: why a learner that caught up has no vote yet; empty: none waits (upkeep)
+  /// On the leader: the learner whose store ended last, and until when that keeps its vote back (cluster_actor.hpp).
+  struct {
+    std::string raft_id;
+    std::string why;
+    std::chrono::steady_clock::time_point until;
+  } unsteady;
   std::map<std::string, std::int64_t> clocks_ahead; ///< ms, by raft id of members that tell (member_links)
   std::vector<std::string>
       untrusted; ///< raft ids whose certificates and this node's have no root in common (member_links)

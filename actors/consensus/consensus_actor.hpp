@@ -7,8 +7,11 @@
 
 #include "actors/consensus/activation.hpp"
 #include "actors/consensus/commit_news.hpp"
+#include "actors/consensus/digest_book.hpp"
 #include "actors/consensus/held_entries.hpp"
+#include "actors/consensus/own_health.hpp"
 #include "actors/consensus/role_lines.hpp"
+#include "actors/consensus/role_rules.hpp"
 #include "actors/consensus/successor.hpp"
 #include "actors/consensus/write_marker.hpp"
 #include "messages/consensus.hpp"
@@ -31,6 +34,15 @@
 
 namespace holdfast::consensus {
 
+/// What one life of the actor leaves to the next. No other actor sees it.
+struct role_memory {
+  raft::instant drained_until;
+  past_moves moves;
+  raft::node_id active;     ///< the last one known, until another member leads
+  raft::cluster_id cluster; ///< in which it was
+  std::string last_cause;
+};
+
 struct consensus_config {
   raft::limits limits;
   std::uint64_t seed = 0; ///< another one at every start
@@ -39,6 +51,9 @@ struct consensus_config {
   msg::links_actor links; ///< hears of every change of the members; outlives restarts; may be null
   msg::vip_actor vip;     ///< hears the lease; lets go before a hand-over; outlives restarts; may be null
   msg::apply_gate_ptr gate = std::make_shared<msg::apply_gate>(); ///< of the process
+  msg::supervising_links_actor digests; ///< carries them to the members; outlives restarts; may be null
+  std::string version;                  ///< of this program
+  std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -68,6 +83,12 @@ private:
   void take_peer(raft::node_id id, const caf::strong_actor_ptr& peer, std::uint8_t version);
   void take_link(raft::node_id id, msg::link_state state);
   admin_promise expect_outcome(std::uint64_t context);
+  void take_applied(std::uint64_t index, const msg::activation& active);
+  admin_promise change_members(const raft::membership_change& change);
+  admin_promise hand_over_as_asked(raft::node_id target, std::uint64_t limit_ms);
+  /// Takes what another part says of this member's health.
+  template <class Value>
+  void heed(Value& known, Value told);
 
   // The output, in the order of its fields.
   void flush();
@@ -105,6 +126,23 @@ private:
   void tell_members();
   [[nodiscard]] msg::consensus_status status() const;
   [[nodiscard]] raft::instant now() const;
+
+  // Health, here and on the others (consensus_health.cpp).
+  /// Judges this member anew, and tells the others when that is due.
+  void examine();
+  [[nodiscard]] health_facts facts_of_health(raft::instant at) const;
+  void announce_leaving(const std::string& cause, const std::string& figures);
+  void spread_digest();
+  void take_digest(const std::string& from, const std::string& bytes);
+  void take_unreached(const std::string& active);
+  [[nodiscard]] msg::admin_result drain(std::uint32_t seconds);
+  [[nodiscard]] std::optional<msg::member_digest> digest_of(raft::node_id member) const;
+  [[nodiscard]] std::vector<successor_candidate> candidates() const;
+  [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;
+  [[nodiscard]] bool hands_over_by_rule(const activation_facts& facts);
+  [[nodiscard]] std::string objection_to(raft::node_id target) const;
+  void note_active();
+  void tell_health(msg::consensus_status& into) const;
 
   consensus_config config_;
   std::optional<raft::core> core_;
@@ -157,6 +195,23 @@ private:
   bool silence_told_ = false; ///< in the last role_info
   raft::index_t commit_told_; ///< to the log's writer
   raft::instant next_commit_telling_;
+
+  own_health health_;
+  digest_book digests_;
+  msg::member_digest own_;
+  msg::member_digest digest_told_;
+  raft::instant next_digest_;
+  std::string own_figures_;     ///< of own_.illness
+  std::string leaving_figures_; ///< of own_.leaves_for
+  raft::instant leaving_until_;
+  raft::term_t attempt_term_; ///< of the last hand-over by a rule
+  raft::instant rest_from_rules_;
+  bool group_failed_ = false;
+  msg::host_vitals host_;
+  raft::instant vip_heard_;
+  std::uint32_t listener_failures_ = 0;
+  raft::node_id unreached_;
+  raft::instant unreached_until_;
 
   // Contexts of our own have the top bit set; replay's do not.
   std::uint64_t next_context_ = own_context_bit;

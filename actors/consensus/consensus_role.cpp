@@ -55,6 +55,7 @@ msg::consensus_status consensus_impl::status() const {
   }
   status.joint = core_->members().joint;
   status.disk_full = disk_full_;
+  tell_health(status);
   for (const auto& peer : core_->peers()) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now() - peer.last_heard);
     status.progress.push_back({.id = to_string(peer.id),
@@ -76,6 +77,7 @@ void consensus_impl::note_hand_over(const raft::message& message) {
 void consensus_impl::tell_role() {
   if (!core_)
     return;
+  note_active();
   const auto state = core_->status();
   msg::role_info role;
   role.role = state.what;

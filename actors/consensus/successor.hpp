@@ -3,8 +3,11 @@
 // Requirements: C-17.
 #pragma once
 
+#include "actors/consensus/role_rules.hpp"
+
 #include <raft/core.hpp>
 
+#include <tuple>
 #include <vector>
 
 namespace holdfast::consensus {
@@ -15,26 +18,44 @@ struct successor_candidate {
   bool observer = false;
   raft::duration silent{0}; ///< since anything was heard of it
   raft::duration linked{0}; ///< since its link came up
+  standing health = standing::well;
 };
 
-/// The member that can take over at once: one that votes, is heard, is nearly caught up, and whose link has
-/// been up for longer than an election timeout. One that was just started may not campaign for that long, and
-/// the hand-over would wait for it. Observers come last, then who is less behind comes first. Nil: none is
-/// like that, let the core choose.
+/// It votes, is heard and is nearly caught up.
+[[nodiscard]] inline bool keeps_up(const successor_candidate& one, const raft::limits& bounds) {
+  return one.voter && !one.peer.recovering && one.silent < bounds.election_timeout_min &&
+         one.peer.behind <= bounds.catch_up_entries;
+}
+
+/// Its link has also been up for longer than an election timeout. One that was just started may not campaign for
+/// that long, and the hand-over would wait for it.
+[[nodiscard]] inline bool can_take_over(const successor_candidate& one, const raft::limits& bounds) {
+  return keeps_up(one, bounds) && one.linked > bounds.election_timeout_max;
+}
+
+/// The member that can take over at once. Observers come last; of the others the least ill comes first, then who is less
+/// behind. One that was just started is waited for when only worse ones could take over at once. Nil: none is like that, let
+/// the core choose.
 [[nodiscard]] inline raft::node_id settled_successor(const std::vector<successor_candidate>& all,
                                                      const raft::limits& bounds) {
-  const successor_candidate* best = nullptr;
+  const auto order = [](const successor_candidate& one) {
+    return std::tuple(one.observer, one.health, one.peer.behind);
+  };
+  const successor_candidate* at_once = nullptr;
+  const successor_candidate* soon = nullptr;
+  bool some_are_worse = false;
   for (const auto& one : all) {
-    const bool ready = one.voter && !one.peer.recovering && one.silent < bounds.election_timeout_min &&
-                       one.linked > bounds.election_timeout_max && one.peer.behind <= bounds.catch_up_entries;
-    if (!ready)
-      continue;
-    const bool better = best == nullptr || (best->observer && !one.observer) ||
-                        (best->observer == one.observer && one.peer.behind < best->peer.behind);
-    if (better)
+    auto& best = can_take_over(one, bounds) ? at_once : soon;
+    if (keeps_up(one, bounds) && (best == nullptr || order(one) < order(*best)))
       best = &one;
   }
-  return best == nullptr ? raft::node_id{} : best->peer.id;
+  if (soon != nullptr && !soon->observer) {
+    for (const auto& one : all)
+      some_are_worse = some_are_worse || (keeps_up(one, bounds) && one.health > soon->health);
+  }
+  if (some_are_worse && (at_once == nullptr || soon->health < at_once->health))
+    return soon->peer.id;
+  return at_once == nullptr ? raft::node_id{} : at_once->peer.id;
 }
 
 } // namespace holdfast::consensus

@@ -8,7 +8,8 @@
 //
 // An actor that has messages and handles none for long is stuck: suspended, or blocked where nothing may
 // block. It is not restarted, for it may hold the only word on what became of a write; but a critical one
-// makes the verdict on this node bad until it moves again.
+// makes the verdict on this node bad until it moves again. The time is counted in looks, so none passes while the
+// whole process stands still.
 #pragma once
 
 #include "actors/node/restart_policy.hpp"
@@ -40,25 +41,36 @@ struct supervisor_config {
   std::vector<child_group> groups; ///< in the order of start; ended in the opposite order
   restart_limits limits;
   std::chrono::milliseconds stuck_after{10'000};   ///< without a message handled, while some wait
+  /// Actors without which no write is answered, and which never wait for anything: they are stuck sooner.
+  std::vector<std::string> prompt;
+  std::chrono::milliseconds prompt_stuck_after{2'000};
   std::chrono::milliseconds suspend_limit{60'000}; ///< a suspended actor goes on by itself after that
   /// The verdict on this node changed: whether all critical groups are well, and which is not. Supervisor's
   /// thread.
   std::function<void(bool healthy, const std::string& reason)> verdict;
   msg::fatal_handler
       fatal; ///< a vital group failed for good. Supervisor's thread; null: the node stays as it is
+  /// Called at every look, before `verdict`, with whether a critical group has failed for good. Whoever misses these calls knows
+  /// that nobody supervises. May be null.
+  std::function<void(bool failed)> pulse;
+  /// Another critical group failed for good, and there was time to hand the role over: the process is to end in order and be
+  /// started again. May be null.
+  std::function<void()> give_up;
 };
 
 using again_atom = caf::atom_constant<caf::atom("again")>;
 using look_atom = caf::atom_constant<caf::atom("look")>;
 using due_atom = caf::atom_constant<caf::atom("due")>;
-using supervisor_self =
-    msg::node_actor::extend<caf::reacts_to<again_atom, std::uint64_t>, caf::reacts_to<look_atom>,
-                            caf::reacts_to<due_atom, std::string, std::uint64_t>>;
+using give_up_atom = caf::atom_constant<caf::atom("giveup")>;
+using supervisor_self = msg::node_actor::extend<caf::reacts_to<again_atom, std::uint64_t>,
+                                                caf::reacts_to<look_atom>, caf::reacts_to<give_up_atom>,
+                                                caf::reacts_to<due_atom, std::string, std::uint64_t>>;
 
 class supervisor_impl final : public runtime::counting_actor<supervisor_self::base> {
 public:
   supervisor_impl(caf::actor_config& cfg, runtime::card_ptr card, supervisor_config config);
   behavior_type make_behavior() override;
+  caf::invoke_message_result consume(caf::mailbox_element& element) override;
 
 protected:
   void abandon() override;
@@ -76,7 +88,7 @@ private:
   struct progress {
     std::uint64_t id = 0;
     std::uint64_t messages = 0;
-    caf::actor_clock::time_point since{};
+    std::chrono::milliseconds still{0}; ///< for so long it has not moved
     bool stuck = false;
   };
 
@@ -88,6 +100,8 @@ private:
   void look_for_stuck();
   /// Gives the group of that actor a new life, which is what its settings have become (a join).
   void renew(const std::string& name, const caf::actor& actor);
+  [[nodiscard]] std::string revive(const std::string& name);
+  void log_last_messages(const std::string& name) const;
   void suspend(const std::string& name, runtime::actor_card& card);
   void end_suspension(const std::string& name, std::uint64_t number);
   [[nodiscard]] caf::actor child(const std::string& name) const;

@@ -22,7 +22,7 @@ namespace holdfast::peer {
 
 inline constexpr std::uint8_t frame_raft = 2;  ///< one raft::message in raft::encode form
 inline constexpr std::uint8_t frame_chunk = 3; ///< bulk links alone
-/// What a member says of itself, at most max_digest bytes; the vip room's (actors/vip/member_digest.hpp).
+/// What a member says of itself, at most max_digest bytes; for consensus and vip (messages/member_digest.hpp).
 inline constexpr std::uint8_t frame_digest = 4;
 inline constexpr std::size_t max_digest = 256;
 /// What happened to the virtual address on a member, for watchers of events (actors/vip/vip_notice.hpp).
@@ -39,7 +39,11 @@ inline constexpr std::uint8_t frame_handled = 7;
 /// (actors/transfer/links/files_frame.hpp). Only on links of protocol 2 and newer.
 inline constexpr std::uint8_t frame_files = 8;
 inline constexpr std::size_t max_files = std::size_t{64} << 10;
-inline constexpr std::uint8_t frame_newest = frame_files; ///< that this program knows
+/// How an actor of the receiver fares, and the answer (actors/peer/watch_frames.hpp). Only on links of protocol 2 and newer.
+inline constexpr std::uint8_t frame_watch = 9;
+inline constexpr std::uint8_t frame_down = 10;
+inline constexpr std::size_t max_watch = 512;
+inline constexpr std::uint8_t frame_newest = frame_down; ///< that this program knows
 
 struct handled_news {
   std::uint64_t index = 0;

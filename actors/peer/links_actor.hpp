@@ -6,7 +6,9 @@
 #pragma once
 
 #include "actors/peer/peer_actor.hpp"
+#include "actors/peer/watch_book.hpp"
 #include "messages/files.hpp"
+#include "messages/supervision.hpp"
 #include "messages/vip.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
@@ -25,6 +27,7 @@ struct links_config {
   msg::vip_actor vip;             ///< a relay; may be null
   raft::limits limits;
   msg::files_actor files{}; ///< a relay; may be null
+  std::uint64_t run = 0;    ///< which start of this daemon it is (msg::actor_life)
 };
 
 /// What net reported, on its way from the observer's callback into the actor's mailbox.
@@ -48,12 +51,14 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::peer::handled_news)
 namespace holdfast::peer {
 
 using leave_atom = caf::atom_constant<caf::atom("leave")>;
-using links_self =
-    msg::digest_links_actor::extend<caf::reacts_to<event_atom, link_event_ptr>,
-                                    caf::reacts_to<leave_atom, std::string>,
-                                    caf::reacts_to<msg::files_atom, std::string, msg::frame_ptr>,
-                                    /// What a member (raft id) says it holds.
-                                    caf::reacts_to<msg::handled_atom, std::string, handled_news>>;
+using links_self = msg::supervising_links_actor::extend<
+    caf::reacts_to<caf::tick_atom>,
+    /// A frame about a watch: the member, the frame's type, its body.
+    caf::reacts_to<msg::watch_atom, std::string, std::uint8_t, std::string>,
+    caf::reacts_to<event_atom, link_event_ptr>, caf::reacts_to<leave_atom, std::string>,
+    caf::reacts_to<msg::files_atom, std::string, msg::frame_ptr>,
+    /// What a member (raft id) says it holds.
+    caf::reacts_to<msg::handled_atom, std::string, handled_news>>;
 
 class links_impl final : public runtime::counting_actor<links_self::base> {
 public:
@@ -106,6 +111,15 @@ private:
   [[nodiscard]] std::optional<std::string> admit(const std::string& peer) const;
   [[nodiscard]] std::vector<msg::link_row> rows() const;
 
+  // Watches (links_watches.cpp).
+  void watch(const msg::watch_order& order, const caf::actor& watcher);
+  void take_watch_frame(const std::string& from, std::uint8_t type, const std::string& body);
+  void tick_watches();
+  /// Tells the watchers, shows who watches whom, and keeps the ticks coming while somebody does.
+  void settle_watches(const std::vector<watch_end>& ends);
+  /// False when there is no link to that member that has such frames.
+  bool send_watch_frame(const std::string& to, std::uint8_t type, const std::string& body);
+
   links_config config_;
   msg::links_setup_ptr setup_;
   std::unique_ptr<observer> observer_;
@@ -114,6 +128,9 @@ private:
   std::uint64_t handled_ = 0; ///< by this node
   std::chrono::steady_clock::time_point handled_told_;
   std::map<std::string, member> table_; ///< by node id as text
+  watch_book watches_;
+  std::map<std::string, caf::actor_addr> watchers_; ///< by name
+  bool watches_tick_ = false;                       ///< one is on its way
 };
 
 /// Starts it on the event loop. Any thread.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/vip/guard_link.hpp"
+#include "actors/vip/holder_search.hpp"
 #include "actors/vip/ticket_book.hpp"
 #include "actors/vip/ticket_listener.hpp"
 #include "actors/vip/vip_lease.hpp"
@@ -81,6 +82,7 @@ private:
   /// Answers every question that the lost guard will not answer any more.
   void fail_askers();
   void tick();
+  void look_for_holder(mono_ns now);
   void tell_fitness();
   void tell_health(const std::string& trouble);
   [[nodiscard]] msg::vip_status status() const;
@@ -101,12 +103,14 @@ private:
   std::uint64_t question_; ///< the last nonce; no other life of this actor used it
   struct member_word {
     bool fit = false;
+    bool holding = false;
     mono_ns heard = 0;
   };
   std::map<std::string, member_word> members_;
   msg::vip_fitness told_;
   std::string trouble_told_;
-  std::string digest_sent_;
+  holder_search search_;
+  std::uint64_t holder_question_ = 0;
   mono_ns repeated_at_ = 0;
   msg::vip_status counts_;
   mono_ns announced_at_ = 0;

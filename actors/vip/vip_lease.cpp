@@ -209,6 +209,10 @@ std::string vip_lease::trouble(mono_ns now) const {
     return link_why_;
   if (failed_at_ != 0 && now - failed_at_ < timing_.failure_memory)
     return failure_;
+  if (apart_)
+    return "the holder of the virtual address does not answer on this node's link: they are not on one layer "
+           "2. "
+           "Connect them, or put a load balancer in front";
   return {};
 }
 

@@ -64,6 +64,8 @@ public:
   /// `for_good`: nothing takes it again.
   actions release_asked(mono_ns now, bool for_good);
   actions tick(mono_ns now);
+  /// This node is on another layer 2 than the member that holds the address (holder_search.hpp).
+  void set_apart(bool apart) { apart_ = apart; }
 
   /// Why this node cannot carry the address; empty: it can.
   [[nodiscard]] std::string trouble(mono_ns now) const;
@@ -116,6 +118,7 @@ private:
   std::uint64_t ticket_epoch_ = 0;
   bool asked_ = false; ///< somebody waits for the address to be off; nothing is taken meanwhile
   bool ended_ = false; ///< it was released for good
+  bool apart_ = false;
   bool link_up_ = true;
   std::string link_why_;
   mono_ns link_since_ = 0;

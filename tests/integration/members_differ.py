@@ -13,7 +13,7 @@ import tempfile
 from cluster_harness import GLOBAL_KEYS
 from cluster_tools import expect, own_id, quietly
 from harness import Workplace, wait_for
-from vip_rig import Rig, VipCluster, sh
+from vip_rig import Rig, VipCluster, enter, sh
 
 LINKS = {1: "c0", 2: "clients", 3: "enp5s0"}
 SCRIPT = """#!/bin/sh
@@ -158,9 +158,43 @@ def two_networks(daemon):
         wait_for(lambda: len(green(cluster)) == 1, 30, "PRE-20: the balancer to find the next one")
 
 
+def another_layer_2(daemon):
+    """PRE-12: a member whose link for clients leads to another switch says so, and is never given the address."""
+    with Rig() as rig, Workplace(daemon) as workplace:
+        cluster = VipCluster(rig, workplace)
+        cluster.form()
+        first, second, apart = cluster.nodes
+        switch = f"{rig.prefix}-sw"
+
+        def trouble():
+            enter(rig.ns(apart.k))
+            try:
+                return apart.vip_status()["Trouble"]
+            finally:
+                enter(rig.client)
+
+        def move_on(leaver, taker):
+            leaver.client(timeout=20).call("POST", "system/consensus/transfer", {})
+            wait_for(lambda: rig.holders() == [taker.k], 20, f"the address to go to node {taker.k}")
+
+        hand_over(cluster, first)
+        expect(trouble() == "", f"on one switch: {trouble()}")
+        sh(f"ip -n {switch} link add apart up type bridge && ip -n {switch} link set c0p{apart.k} master apart")
+        first.client(timeout=20).call("POST", f"system/consensus/transfer/{own_id(second)}", {})
+        wait_for(lambda: "layer 2" in trouble(), 30, "the member to find that it is apart")
+        move_on(second, first)
+        move_on(first, second)
+        second.kill()
+        wait_for(lambda: rig.holders() == [first.k], 30, "the address to go to the member that clients reach")
+        expect("event=vip_taken" not in apart.log_text(), "it has held the address")
+        sh(f"ip -n {switch} link set c0p{apart.k} master brC")
+        wait_for(lambda: trouble() == "", 30, "the member to find the holder again")
+
+
 def main():
     links_and_scripts(sys.argv[1])
     two_networks(sys.argv[1])
+    another_layer_2(sys.argv[1])
     print("members with other links, scripts and networks make one cluster")
 
 

@@ -279,7 +279,7 @@ def test_failed_actor(cli, cluster):
     new = another_active(cluster, active)
     expect("hand_over" in active.log_text() and "api failed for good" in active.log_text(), "the reason is logged")
     expect(written(new, "after-the-failure"), "the new active serves")
-    active.kill()
+    expect(active.wait_end(30) == 76, f"the daemon ends, to be started again: {active.log_tail()}")
     active.start(wait=False)
     wait_for(lambda: quietly(lambda: cluster.active() is not None), 30, "all three")
 

@@ -32,6 +32,11 @@ public:
 
   [[nodiscard]] const msg::replay_actor& replay() const { return replay_.handle(); }
   [[nodiscard]] const msg::consensus_actor& consensus() const { return consensus_.handle(); }
+  [[nodiscard]] msg::supervised_actor supervised() const {
+    return caf::actor_cast<msg::supervised_actor>(caf::actor_cast<caf::strong_actor_ptr>(consensus()));
+  }
+  /// How long the log's syncs took, in all lives.
+  [[nodiscard]] std::shared_ptr<const runtime::time_histogram> syncs() const { return setup_.disk.syncs; }
   [[nodiscard]] const msg::log_writer_actor& log_writer() const { return log_writer_.handle(); }
 
   /// The next life begins with this: once none of the present actors lives, `move_files` runs, and the disk
@@ -41,6 +46,7 @@ public:
   /// consensus where the node follows. Holds for all further lives. Loop thread.
   void plan_standby_life(msg::standby_life plan) { standby_plan_ = std::move(plan); }
   void set_sink(standby::sink_config sink) { setup_.sink = std::move(sink); }
+  void set_digest_links(msg::supervising_links_actor links) { setup_.consensus.digests = std::move(links); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }
   void count_syncs(std::shared_ptr<runtime::latency_buckets> into) {
     setup_.disk.sync_latencies = std::move(into);

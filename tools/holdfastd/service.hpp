@@ -4,6 +4,7 @@
 
 #include "actors/api/actor_clients.hpp"
 #include "actors/api/api_actor.hpp"
+#include "actors/api/listener_probe.hpp"
 #include "actors/cluster/cluster_actor.hpp"
 #include "actors/node/health/health_actor.hpp"
 #include "actors/peer/links_actor.hpp"
@@ -46,6 +47,11 @@ private:
   [[nodiscard]] node::child_group health_child();
   /// `peer:` actors get the name of their member.
   [[nodiscard]] std::vector<msg::actor_row> named(std::vector<msg::actor_row> rows) const;
+  // What the rules of the active role are told (service_health.cpp).
+  void supervise_health(node::supervisor_config& config);
+  [[nodiscard]] node::child_group checkup_child();
+  [[nodiscard]] msg::supervising_links_actor supervising_links() const;
+  void probe_listener(const std::string& address);
   void begin_standby_life(msg::standby_life plan);
   [[nodiscard]] standby::keep_trust_call keeps_trust() const;
   [[nodiscard]] std::shared_ptr<cluster::cluster> make_member();
@@ -97,6 +103,7 @@ private:
   std::shared_ptr<cluster::cluster> member_;
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
+  std::shared_ptr<api::listener_probe> probe_;
   std::shared_ptr<api::actor_node_client> node_client_;
   std::shared_ptr<void> instances_ =
       std::make_shared<int>(); ///< also held by each life of the API and of the files

@@ -33,8 +33,8 @@ node::child_group service::links_child() {
   child.critical = true;
   child.start = [this] {
     peer::links_config config{
-        loop_.context().get_executor(), directory_,     group_.consensus(), vip_.handle(),
-        consensus_limits(settings_),    files_.handle()};
+        loop_.context().get_executor(), directory_,      group_.consensus(), vip_.handle(),
+        consensus_limits(settings_),    files_.handle(), with_.starts};
     const auto made = peer::start_links(host_.system(), directory_->open("links", "node"), std::move(config));
     links_.aim(made);
     member_->on_links_started();
@@ -50,7 +50,7 @@ node::child_group service::cluster_child() {
   child.members = {"cluster"};
   child.start = [this] {
     const auto made = cluster::start_cluster(host_.system(), directory_->open("cluster", "node"),
-                                             loop_.context().get_executor(), member_);
+                                             loop_.context().get_executor(), member_, supervising_links());
     cluster_.aim(made);
     feed_->subscribe(made.address());
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};

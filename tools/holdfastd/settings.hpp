@@ -50,6 +50,7 @@ struct settings : cluster::ha_options {
   std::chrono::seconds token_rotation = std::chrono::hours(24);     ///< of the cluster's token (TOK-02)
   std::chrono::seconds certificate_life = std::chrono::hours(24);   ///< of a member's certificate (TLS-10)
   std::string user;               ///< who the daemon becomes when started as root
+  std::string health_check;       ///< full path of a program; empty: none
   std::string log_level = "info"; ///< trace, debug, info, warn, error
   std::string dial_map; ///< a file, see net/peer/dial_map.hpp; empty: every address is dialled as it is
   std::uint64_t log_limit = std::uint64_t{64} << 20; ///< bytes; the log is not cut below it (WAL-05)

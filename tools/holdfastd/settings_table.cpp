@@ -206,10 +206,11 @@ std::string take_sync(settings& into, const std::string& value) {
   return {};
 }
 
-std::string take_script(settings& into, const std::string& value) {
+template <auto Field>
+std::string take_program(settings& into, const std::string& value) {
   if (!value.starts_with('/'))
     return "the full path of a program";
-  into.ha_interface_script = value;
+  into.*Field = value;
   return {};
 }
 
@@ -317,7 +318,8 @@ constexpr auto rows = std::to_array<option_row>({
      "link that carries the virtual address; not used behind a load balancer",
      take_id<&settings::ha_interface>},
     {"--ha-interface-script", "", "RS_HA_INTERFACE_SCRIPT", kind::text, "PROGRAM", "", "High availability",
-     "full path of a program run as: PROGRAM add|remove LINK ADDRESS", take_script},
+     "full path of a program run as: PROGRAM add|remove LINK ADDRESS",
+     take_program<&settings::ha_interface_script>},
     {"--ha-load-balanced", "--load-balanced", "RS_HA_LOAD_BALANCED", kind::flag, "", "false",
      "High availability", "an external load balancer owns the virtual address",
      take_flag<&settings::ha_load_balanced>},
@@ -342,6 +344,10 @@ constexpr auto rows = std::to_array<option_row>({
     {"--ha-consensus-addr", "", "RS_HA_CONSENSUS_ADDR", kind::text, "IP:PORT", "", "High availability",
      "address for all traffic between members, filled in for the enrolment that comes",
      take_consensus_address},
+    {"--health-check", "", "RS_HEALTH_CHECK", kind::text, "PROGRAM", "", "High availability",
+     "full path of a program run every 2 s; after three failures in a row a member of a cluster gives the "
+     "active role to one that is well",
+     take_program<&settings::health_check>},
     {"--entitlement-key", "", "RS_ENTITLEMENT_KEY", kind::text, "FILE", "", "High availability",
      "public Ed25519 key (PEM) of the issuer of entitlements; with it, forming or growing a cluster needs "
      "one "

@@ -372,6 +372,9 @@ awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchan
   auto request = make_request(exchange, state == repeatable_exchange::body_state::whole);
   auto flying = take_off(view->active_id, request.cancel);
   const auto began = clock::now();
+  unanswered_since_ = unanswered_since_.value_or(began);
+  if (config_.on_unreached && !std::exchange(watches_reach_, true))
+    boost::asio::co_spawn(loop_, watch_reach(shared_from_this()), boost::asio::detached);
   const bool read = only_reads(exchange->head());
   net::client_stream_result result;
   const auto url = *where;
@@ -392,6 +395,7 @@ awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchan
                                                                        : attempt::outcome::unknown;
     co_return out;
   }
+  unanswered_since_.reset();
   flying.reset(); // a member that began to answer may finish, even when it is active no more
   std::shared_ptr<net::client_stream> stream = std::move(result.stream);
   note_forwarded(exchange->head(), stream->head(), arrived, began);

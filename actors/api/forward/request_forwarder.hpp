@@ -33,6 +33,9 @@ struct forwarder_config {
   std::chrono::milliseconds answer_time{120'000}; ///< until the head of an answer, beyond a long poll's wait
   std::chrono::milliseconds piece_time{30'000};   ///< for the next piece of an answer's body
   write_book* writes = nullptr; ///< gets the times of those that were passed on; borrowed, may be null
+  /// Hears, again and again, the raft id of an active member that is heard and has answered no call for as long as `patience`, and
+  /// an empty one when that is over. May be null.
+  std::function<void(const std::string& active)> on_unreached;
 };
 
 /// For a client of fellow members' APIs. The view must have credentials.
@@ -93,6 +96,8 @@ private:
   boost::asio::awaitable<void> watch_active();
   [[nodiscard]] clock::time_point end_late_flights(clock::time_point now);
   boost::asio::awaitable<void> watch_role();
+  /// Runs from a call to the active member until there has been an answer.
+  boost::asio::awaitable<void> watch_reach(std::shared_ptr<request_forwarder> self);
   /// Notes a call to `target` as under way until the returned pointer is released.
   [[nodiscard]] std::shared_ptr<void> take_off(std::string target,
                                                std::shared_ptr<net::client_cancel> cancel);
@@ -110,6 +115,9 @@ private:
   std::unique_ptr<net::http_client> client_;
   std::shared_ptr<const net::peer_credentials> credentials_; ///< what client_ was made with
   std::list<flight> flights_;
+  std::optional<clock::time_point>
+      unanswered_since_; ///< the first call to the active member since its last answer
+  bool watches_reach_ = false;
   bool closed_ = false;
 };
 

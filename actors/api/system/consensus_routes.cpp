@@ -7,6 +7,7 @@
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "messages/limits.hpp"
+#include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
 
 namespace holdfast::api {
@@ -156,6 +157,37 @@ awaitable<net::http_response> post_transfer(request_context& ctx, system_service
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 
+/// The answer does not wait for the hand-over: there may be nobody to take the role.
+awaitable<net::http_response> post_drain(request_context& ctx, system_services& with) {
+  constexpr std::uint32_t longest = 24 * 3600;
+  const auto refuse = [&ctx](std::string why, unsigned status) {
+    return api_error({"system", "drain", ctx.head().method_name, {std::move(why)}, status});
+  };
+  const auto body = co_await ctx.json_body(1024);
+  const auto wish = json::parse(body);
+  const auto* given = wish ? json::member(*wish, "Seconds") : nullptr;
+  if (given == nullptr || !given->IsUint() || given->GetUint() > longest)
+    throw refuse("Seconds must be a whole number up to " + std::to_string(longest) + "; 0 ends the drain",
+                 http_status::unprocessable_content);
+  const std::uint32_t seconds = given->GetUint();
+  const auto state = with.node.ha_state();
+  if (!state->consensus_enabled)
+    throw refuse("This node is not in a cluster: there is nobody to take its role", http_status::conflict);
+  const auto why = co_await with.node.drain(seconds);
+  if (!why.empty())
+    throw refuse("Member " + state->consensus_id + " did not confirm it: " + why + ": try again in a moment",
+                 http_status::service_unavailable);
+  msg::log_line("drain")
+      .with("seconds", seconds)
+      .with("principal", caller_of(ctx))
+      .journal(seconds == 0
+                   ? "This member is a candidate for the active role again."
+                   : "This member is no candidate for the active role for " + std::to_string(seconds) + " s.")
+      .info();
+  co_return json_response("{\"ConsensusID\":" + json::quoted(state->consensus_id) +
+                          ",\"Seconds\":" + std::to_string(seconds) + "}");
+}
+
 /// STA-07, STA-08, B-04. Without a cluster the answer is false at once: no other member can catch up.
 awaitable<net::http_response> post_fail_over_safe(request_context& ctx, system_services& with) {
   using namespace std::chrono_literals;
@@ -283,6 +315,7 @@ void add_consensus_routes(router& into, system_services& with) {
   add(http_method::post, "system/consensus/transfer/{id}", control, post_transfer);
   add(http_method::del, "system/consensus/node/{id}", control, delete_node);
   add(http_method::post, "system/consensus/finishUpgrade", control, post_finish_upgrade);
+  add(http_method::post, "system/drain", control, post_drain);
   add(http_method::post, "system/active", admit::right("system", "active"), switch_role);
   add(http_method::post, "system/passive", admit::right("system", "passive"), switch_role);
 }

@@ -55,6 +55,16 @@ void write_consensus(text_writer& out, const msg::consensus_status& status) {
              status.backup_bytes);
   out.single("holdfast_consensus_leader", "gauge", "1 on the leader.", leader ? 1 : 0);
   out.single("holdfast_active", "gauge", "1 on the active node.", active ? 1 : 0);
+  out.head("holdfast_active_changes_total", "counter",
+           "Changes of the active member that this node saw, by cause.");
+  for (auto cause : msg::
+           move_causes) { // all of them, since an alarm misses the first step of a series that begins with it
+    cause = cause.empty() ? msg::cause_lost : cause;
+    const auto found = status.active_changes.find(std::string(cause));
+    if (cause != "crashes") // that member was never active
+      out.value("holdfast_active_changes_total", "rule", cause,
+                std::to_string(found == status.active_changes.end() ? 0 : found->second));
+  }
 }
 
 void write_vip(text_writer& out, const msg::vip_status& vip) {

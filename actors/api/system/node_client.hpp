@@ -51,6 +51,10 @@ public:
   virtual boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query) { co_return nullptr; }
   /// An empty string, or why it was refused.
   virtual boost::asio::awaitable<std::string> control(std::string verb, std::string name) = 0;
+  /// Makes this member no candidate for the active role for so many seconds; 0 ends that. An empty string, or why not.
+  virtual boost::asio::awaitable<std::string> drain(std::uint32_t /*seconds*/) {
+    co_return "this node has no consensus";
+  }
   /// The actor `cluster`: enrolment, removal, hand-over (messages/cluster.hpp). Without one: 501.
   virtual boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call) {
     msg::cluster_answer none;

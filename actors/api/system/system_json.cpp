@@ -413,6 +413,14 @@ std::string actors_json(const std::vector<msg::actor_row>& rows, const std::vect
     out.key("StartedMs");
     out.raw().Int64(row.started_ms);
     out.text("LastError", row.last_error);
+    for (const auto& [key, names] :
+         {std::pair("Watches", &row.watches), std::pair("WatchedBy", &row.watched_by)}) {
+      out.key(key);
+      out.raw().StartArray();
+      for (const auto& name : *names)
+        out.raw().String(name.c_str());
+      out.raw().EndArray();
+    }
     out.raw().EndObject();
   }
   out.raw().EndArray();

@@ -228,6 +228,8 @@ awaitable<bool> upkeep::settle_learner(const msg::member_info& learner, const ms
   const bool unknown = known_.records.by_raft_id(id) == nullptr;
   const bool lost = now - note.heard > lost_learner || (unknown && now - note.first > unknown_learner);
   auto waits = lost || unknown || !ready ? std::string() : with_.held.vote_defect(status);
+  if (known_.unsteady.raft_id == id && now < known_.unsteady.until)
+    waits = known_.unsteady.why;
   if (!waits.empty() && known_.vote_waits.empty())
     msg::log_line("vote_waits").with("member", id).with("reason", waits).info();
   known_.vote_waits = std::move(waits);

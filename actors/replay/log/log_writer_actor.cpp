@@ -194,6 +194,7 @@ std::string log_writer_impl::perform_waiting() {
   config_.sync_latencies->add(ended - began);
   config_.pace->synced(clock().now(), ended - began, bytes);
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - began).count();
+  config_.syncs->add(static_cast<std::uint64_t>(took));
   longest_sync_us_ = std::max(longest_sync_us_, static_cast<std::uint64_t>(took));
   send(consensus_, msg::persisted_atom::value, performed);
   tell_synced(std::move(written));

@@ -15,6 +15,7 @@
 #include "runtime/bulk_pace.hpp"
 #include "runtime/counting_actor.hpp"
 #include "runtime/latency_buckets.hpp"
+#include "runtime/time_histogram.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -37,6 +38,8 @@ struct log_writer_config {
   /// Free bytes of the file system the log is on; empty: not looked at. Below the floor nothing new is
   /// accepted, so that a write is refused as surely not done and none is caught in the middle.
   std::function<std::uint64_t()> free_bytes;
+  /// Counts how long each sync took; outlives restarts.
+  std::shared_ptr<runtime::time_histogram> syncs = std::make_shared<runtime::time_histogram>();
   std::uint64_t free_floor = std::uint64_t{16} << 20;
   std::chrono::milliseconds full_limit{10'000};
   std::chrono::milliseconds full_retry{200};

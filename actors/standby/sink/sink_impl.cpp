@@ -45,6 +45,7 @@ sink_impl::sink_impl(caf::actor_config& cfg, runtime::card_ptr card, sink_config
 
 sink_impl::behavior_type sink_impl::make_behavior() {
   using namespace msg;
+  const admin_result refusal{false, sink_refusal, false};
   return {
       [this](attach_atom, const caf::strong_actor_ptr& writer, const caf::strong_actor_ptr& replay,
              const caf::strong_actor_ptr& observer) {
@@ -89,14 +90,16 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](health_atom, bool, const std::string&) {},
       [this](caf::tick_atom) { tick(); },
       [this](status_atom) { return status(); },
-      [](members_atom, const raft::membership_change&) {
-        return admin_result{false, sink_refusal, false};
-      },
-      [](transfer_atom, raft::node_id, std::uint64_t) {
-        return admin_result{false, sink_refusal, false};
-      },
+      [refusal](members_atom, const raft::membership_change&) { return refusal; },
+      [refusal](transfer_atom, raft::node_id, std::uint64_t) { return refusal; },
       [](ticket_atom, std::uint64_t) {},
       [](fitness_atom, const vip_fitness&) {},
+      [](pulse_atom, bool) {},
+      [](vitals_atom, const host_vitals&) {},
+      [](listener_atom, std::uint32_t) {},
+      [](unreached_atom, const std::string&) {},
+      [](digest_atom, const std::string&, const std::string&) {},
+      [refusal](drain_atom, std::uint32_t) { return refusal; },
       [](files_atom, const files_fitness&) {},
       [](ceiling_atom) {},
       [this](orders_atom, const sink_orders_ptr& orders) { follow(orders); },

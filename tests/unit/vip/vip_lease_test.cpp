@@ -1,4 +1,4 @@
-#include "actors/vip/member_digest.hpp"
+#include "actors/vip/holder_search.hpp"
 #include "actors/vip/vip_lease.hpp"
 #include "tests/unit/vip/millisecond.hpp"
 
@@ -292,11 +292,28 @@ TEST_CASE("the address is probed once when a campaign begins") {
   CHECK(names(rules.lease(110 * ms, state)).empty());
 }
 
-TEST_CASE("a member's digest survives the trip; what is too short or unknown says nothing") {
-  CHECK(decode_digest(encode_digest({true}))->fit);
-  CHECK_FALSE(decode_digest(encode_digest({false}))->fit);
-  CHECK(decode_digest(encode_digest({true}) + "later")->fit);
-  CHECK_FALSE(decode_digest(""));
-  CHECK_FALSE(decode_digest("\1"));
-  CHECK_FALSE(decode_digest(std::string{"\0\1", 2}));
+TEST_CASE("PRE-12: a member whose questions the holder never answers is apart, also once nobody holds") {
+  holder_search search;
+  mono_ns now = 0;
+  const auto run = [&](const std::string& holder, bool answers, int seconds) {
+    int asked = 0;
+    for (const auto end = now + seconds * 1000 * ms; now < end; now += 100 * ms) {
+      if (search.asks(holder, now)) {
+        ++asked;
+        search.answered(answers, now);
+      }
+    }
+    return asked;
+  };
+  CHECK(run("", false, 60) == 0);
+  CHECK(run("a", true, 60) == 2);
+  run("b", false, 3);
+  run("a", false, 3); // what two holders left unanswered is not added up
+  CHECK_FALSE(search.apart());
+  run("a", false, 2);
+  CHECK(search.apart());
+  run("", false, 600);
+  CHECK(search.apart());
+  run("b", true, 2);
+  CHECK_FALSE(search.apart());
 }

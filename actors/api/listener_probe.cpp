@@ -1,0 +1,75 @@
+#include "actors/api/listener_probe.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <utility>
+
+namespace holdfast::api {
+
+namespace {
+
+constexpr auto own_call_every = std::chrono::seconds(1);
+constexpr auto own_call_limit = std::chrono::milliseconds(800);
+constexpr unsigned turns_between_calls_of_a_passive = 5;
+
+net::http_client_options without_kept_connections() {
+  net::http_client_options options;
+  options.idle_per_host = 0;
+  return options;
+}
+
+} // namespace
+
+listener_probe::listener_probe(const boost::asio::any_io_executor& loop, listener_probe_config config)
+    : config_(std::move(config)), timer_(loop), client_(loop, without_kept_connections()) {}
+
+void listener_probe::open() {
+  boost::asio::co_spawn(timer_.get_executor(), run(shared_from_this()), boost::asio::detached);
+}
+
+void listener_probe::close() {
+  closed_ = true;
+  timer_.cancel();
+  if (cancel_)
+    cancel_->cancel();
+}
+
+boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_ptr<listener_probe> self) {
+  for (unsigned turn = 0; !closed_; ++turn) {
+    const auto began = std::chrono::steady_clock::now();
+    const auto view = config_.view();
+    const bool in_company = view && view->clustered && view->members.size() > 1;
+    if (in_company && (view->active || failures_ > 0 || turn % turns_between_calls_of_a_passive == 0))
+      co_await call();
+    if (closed_)
+      break;
+    timer_.expires_at(began + (failures_ > 0 && in_company ? own_call_limit : own_call_every));
+    boost::system::error_code woken;
+    co_await timer_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
+  }
+}
+
+boost::asio::awaitable<void> listener_probe::call() {
+  net::client_request request;
+  request.target = "/health/ready";
+  request.headers.emplace_back("connection", "close");
+  request.cancel = cancel_ = std::make_shared<net::client_cancel>();
+  const auto where = config_.where;
+  const auto began = std::chrono::steady_clock::now();
+  const auto accepted = config_.accepted();
+  const auto answer = co_await client_.send(where, request, own_call_limit, 4096);
+  if (closed_)
+    co_return;
+  // A listener that takes connections and is slow with them is busy, and a call that ends late met a loop that stood still. Another
+  // member would be no better off with the same clients.
+  const bool busy =
+      config_.accepted() != accepted || std::chrono::steady_clock::now() - began > own_call_every;
+  const bool refused = answer.failure.kind == net::client_error::refused;
+  failures_ = answer.failure && (refused || !busy) ? failures_ + 1 : 0;
+  config_.tell(failures_);
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,46 @@
+// A member calls its own API as a client would, over a new connection, to find a listener that takes no more of them (rule R8,
+// docs/operating.md). The active member calls once a second, the others every five; a node that is alone never does. Any answer will
+// do. Event loop only.
+#pragma once
+
+#include "messages/routing_view.hpp"
+#include "net/http/http_client.hpp"
+
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+namespace holdfast::api {
+
+struct listener_probe_config {
+  net::http_url where;
+  std::function<msg::routing_view_ptr()> view;
+  std::function<std::uint64_t()> accepted;          ///< connections that the listener has taken so far
+  std::function<void(std::uint32_t failures)> tell; ///< after each call: how many in a row failed
+};
+
+class listener_probe : public std::enable_shared_from_this<listener_probe> {
+public:
+  listener_probe(const boost::asio::any_io_executor& loop, listener_probe_config config);
+
+  void open();
+  /// None of the functions of the configuration is called after this.
+  void close();
+
+private:
+  boost::asio::awaitable<void> run(std::shared_ptr<listener_probe> self);
+  boost::asio::awaitable<void> call();
+
+  listener_probe_config config_;
+  boost::asio::steady_timer timer_;
+  net::http_client client_;
+  std::shared_ptr<net::client_cancel> cancel_;
+  std::uint32_t failures_ = 0;
+  bool closed_ = false;
+};
+
+} // namespace holdfast::api

@@ -1,0 +1,228 @@
+// The part of the consensus actor that looks after the active role: it judges this member, exchanges digests with the
+// others, and moves the role as role_rules says.
+// Requirements: C-22, PRE-12.
+#include "actors/consensus/consensus_actor.hpp"
+
+#include "messages/log_line.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+namespace holdfast::consensus {
+
+namespace {
+
+constexpr auto digest_every = std::chrono::milliseconds(500);
+/// What the actor vip and the API last said counts for so long.
+constexpr auto fitness_counts_for = std::chrono::seconds(2);
+constexpr auto unreached_counts_for = std::chrono::seconds(3);
+/// A change of the leader is put down to what the active member announced within this time.
+constexpr auto cause_counts_for = std::chrono::seconds(5);
+/// Writes wait while a hand-over is tried, so one that failed is not tried again at once.
+constexpr auto rest_after_an_attempt = std::chrono::seconds(5);
+
+std::int64_t time_of_day_us() {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::microseconds>(since).count();
+}
+
+/// Figures alone can wait for the next regular digest.
+bool is_news(msg::member_digest now, const msg::member_digest& told) {
+  now.sync_p99_us = told.sync_p99_us;
+  now.loop_late_us = told.loop_late_us;
+  now.disk_free = told.disk_free;
+  return now != told;
+}
+
+} // namespace
+
+health_facts consensus_impl::facts_of_health(raft::instant at) const {
+  const auto state = core_->status();
+  health_facts out;
+  out.unhealthy = unhealthy_;
+  out.group_failed = group_failed_;
+  out.diverged = diverged_;
+  out.disk_full = disk_full_;
+  out.disk_stalled = state.disk_stalled;
+  out.address_trouble = vip_.trouble;
+  out.balanced = !vip_.managed;
+  out.host = host_;
+  out.listener_failures = listener_failures_;
+  if (core_->is_leader() && active_.epoch == state.term.value)
+    out.active_term = state.term.value;
+  for (const auto& member : core_->members().members) {
+    if (!member.voter || member.id == state.self)
+      continue;
+    ++out.other_voters;
+    if (const auto* digest = digests_.of(member.id, at))
+      out.others.push_back(digest);
+  }
+  return out;
+}
+
+void consensus_impl::examine() {
+  if (dead_ || !core_)
+    return;
+  const auto at = now();
+  auto verdict = health_.judge(facts_of_health(at), at);
+  if (const auto illness = msg::move_causes[verdict.rule]; illness != own_.illness) {
+    own_.illness = illness;
+    msg::log_line("own_health").with("rule", illness).with("reason", verdict.figures).info();
+  }
+  own_figures_ = std::move(verdict.figures);
+  own_.cannot_serve = verdict.cannot_serve;
+  own_.signs = verdict.signs;
+  const bool vip_speaks = at - vip_heard_ < fitness_counts_for;
+  own_.fit = vip_speaks && vip_.fit_here;
+  own_.holding = vip_speaks && vip_.holding;
+  own_.draining = at < config_.memory->drained_until;
+  own_.sync_p99_us = host_.sync_p99_us;
+  own_.loop_late_us = static_cast<std::uint32_t>(
+      std::min<std::int64_t>(health_.loop_late().count(), std::numeric_limits<std::uint32_t>::max()));
+  own_.disk_free = host_.disk_free;
+  own_.disk_size = host_.disk_size;
+  own_.crashes = host_.crashes;
+  own_.version = config_.version;
+  const bool unreached = at < unreached_until_ && unreached_ == active_node() && !follows_silence();
+  own_.unreached_term = unreached ? core_->term().value : 0;
+  // The core gives up for a disk by itself, so the cause must be known before anybody decides anything here.
+  if (own_.cannot_serve && config_.memory->active == core_->self())
+    return announce_leaving(own_.illness, own_figures_);
+  if (at >= leaving_until_)
+    own_.leaves_for.clear();
+  spread_digest();
+}
+
+void consensus_impl::announce_leaving(const std::string& cause, const std::string& figures) {
+  own_.leaves_for = cause;
+  leaving_figures_ = figures;
+  leaving_until_ = now() + cause_counts_for;
+  spread_digest();
+}
+
+void consensus_impl::spread_digest() {
+  const auto at = now();
+  if (!config_.digests || (at < next_digest_ && !is_news(own_, digest_told_)))
+    return;
+  next_digest_ = at + digest_every;
+  digest_told_ = own_;
+  digests_.forget_silent(at);
+  for (const auto& [id, peer] : peers_)
+    send(config_.digests, msg::digest_atom::value, to_string(id),
+         msg::encode_digest({own_, digests_.clocks_for(id, at, time_of_day_us())}));
+}
+
+void consensus_impl::take_digest(const std::string& from, const std::string& bytes) {
+  const auto id = raft::parse_node_id(from);
+  const auto frame = msg::decode_digest(bytes);
+  if (id && frame && core_ && core_->members().find(*id) != nullptr)
+    digests_.take(*id, *frame, now());
+}
+
+void consensus_impl::take_unreached(const std::string& active) {
+  unreached_ = raft::parse_node_id(active).value_or(raft::node_id{});
+  unreached_until_ = unreached_.is_nil() ? raft::instant{} : now() + unreached_counts_for;
+}
+
+msg::admin_result consensus_impl::drain(std::uint32_t seconds) {
+  config_.memory->drained_until = now() + std::chrono::seconds(seconds);
+  rest_from_rules_ = {};
+  examine();
+  consider_activation();
+  return {true, {}, false};
+}
+
+std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member) const {
+  const auto* digest = digests_.of(member, now());
+  return digest != nullptr ? std::optional(*digest) : std::nullopt;
+}
+
+std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
+  role_situation present{own_, activated, vip_.managed, {}};
+  for (const auto& one : candidates()) {
+    if (!one.voter || one.observer)
+      continue;
+    auto digest = digest_of(one.peer.id);
+    if (digest && digest->leaves_for == "asked") // a person who names a member that kept ending knows better
+      present.activated = true;
+    present.others.push_back(
+        {one.peer.id, std::move(digest), can_take_over(one, config_.limits), one.peer.behind});
+  }
+  return role_rules(present, config_.memory->moves, now());
+}
+
+/// For a leader that could serve; one that cannot follows next_activation_step(). True when a hand-over began.
+bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
+  const bool activated = facts.holds_activation || facts.proposed;
+  if (!facts.leader || !facts.own_term_applied || facts.transferring || letting_go_ > 0 ||
+      own_.cannot_serve || cause_to_leave(own_, activated).empty())
+    return false;
+  if (attempt_term_ == core_->term() && now() < rest_from_rules_)
+    return false;
+  const auto move = move_by_rules(activated);
+  if (!move)
+    return false;
+  attempt_term_ = core_->term();
+  rest_from_rules_ = now() + rest_after_an_attempt;
+  const std::string reason =
+      move->cause == "drain" ? "it is drained"
+      : move->cause == "crashes"
+          ? "its daemon ended by itself " + std::to_string(own_.crashes) + " times in ten minutes"
+          : own_figures_;
+  msg::log_line("hand_over").with("term", core_->term().value).with("reason", reason).warn();
+  announce_leaving(move->cause, reason);
+  begin_transfer(next_context_++, move->successor, config_.limits.election_timeout_max);
+  return true;
+}
+
+/// Why the role is not handed to a member that a person names; empty: it is.
+std::string consensus_impl::objection_to(raft::node_id target) const {
+  const auto* digest = digests_.of(target, now());
+  if (digest == nullptr || !digest->draining)
+    return {};
+  return "that member is drained; end that there first, or name another one";
+}
+
+/// Puts each change of the active member down to a cause, as soon as another one leads.
+void consensus_impl::note_active() {
+  if (!core_)
+    return;
+  auto& memory = *config_.memory;
+  const auto state = core_->status();
+  if (memory.cluster !=
+      core_->cluster()) // a node that joins a cluster was the active one of its own until then
+    memory.active = {};
+  if (!memory.active.is_nil() && !state.leader.is_nil() && state.leader != memory.active) {
+    const auto former = std::exchange(memory.active, {});
+    const auto* word = former == state.self ? &own_ : digests_.of(former, now(), cause_counts_for);
+    const bool announced = word != nullptr && !word->leaves_for.empty();
+    memory.last_cause = announced ? word->leaves_for : std::string(msg::cause_lost);
+    memory.moves.note(memory.last_cause, now());
+    if (former == state.self && announced && memory.last_cause != "asked")
+      msg::log_line("role_moved")
+          .with("rule", memory.last_cause)
+          .with("term", state.term.value)
+          .with("to", to_string(state.leader))
+          .with("reason", leaving_figures_)
+          .journal("This member gave the active role away (" + memory.last_cause + "): " + leaving_figures_ +
+                   ".")
+          .warn();
+  }
+  if (const auto active = active_node(); !active.is_nil()) {
+    memory.active = active;
+    memory.cluster = core_->cluster();
+  }
+}
+
+void consensus_impl::tell_health(msg::consensus_status& into) const {
+  into.own = own_;
+  into.own_figures = own_figures_;
+  into.digests = digests_.rows(now(), time_of_day_us());
+  into.role_moves_often = config_.memory->moves.too_often(now());
+  into.last_move_cause = config_.memory->last_cause;
+  into.active_changes = config_.memory->moves.counts();
+}
+
+} // namespace holdfast::consensus

@@ -1,0 +1,169 @@
+#include "actors/consensus/own_health.hpp"
+
+#include "actors/consensus/role_rules.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace holdfast::consensus {
+
+namespace {
+
+constexpr auto supervisor_patience = std::chrono::seconds(3);
+constexpr auto most_counted_of_a_tick = std::chrono::milliseconds(100);
+constexpr std::uint32_t slow_sync_us = 100'000;
+constexpr std::uint64_t slower_by = 5;
+constexpr auto slow_syncs_for = std::chrono::seconds(30);
+constexpr auto late_turn = std::chrono::milliseconds(200);
+constexpr std::int64_t seconds_looked_at = 10;
+constexpr std::ptrdiff_t late_seconds_that_count = 5;
+/// After the fifth late second: ten in all.
+constexpr auto late_loop_for = std::chrono::seconds(5);
+constexpr std::uint32_t failures_in_a_row = 3;
+/// Once it is passive nobody calls it, and nothing would tell that its API is still out of reach.
+constexpr auto unreached_is_remembered = std::chrono::minutes(1);
+
+void show_sign(health_verdict& out, unsigned rule) {
+  out.signs = static_cast<std::uint16_t>(out.signs | 1U << rule);
+}
+
+void name_illness(health_verdict& out, unsigned rule, std::string figures) {
+  show_sign(out, rule);
+  if (out.rule != 0)
+    return;
+  out.rule = rule;
+  out.figures = std::move(figures);
+}
+
+/// Whether `condition` has been true for `span` without a break.
+bool has_lasted(std::optional<raft::instant>& since, bool condition, raft::instant now, raft::duration span) {
+  if (!condition)
+    since.reset();
+  else if (!since)
+    since = now;
+  return since && now - *since >= span;
+}
+
+/// Half is enough: of three members two may be ill, and the role is to find the third.
+template <class Test>
+bool half_of_the_others(const health_facts& facts, Test test) {
+  const auto count = std::count_if(facts.others.begin(), facts.others.end(),
+                                   [&](const auto* other) { return !other->fit_alone && test(*other); });
+  return count > 0 && static_cast<std::size_t>(count) * 2 >= facts.other_voters;
+}
+
+void judge_service(const health_facts& facts, health_verdict& out) {
+  if (!facts.unhealthy.empty())
+    name_illness(out, facts.group_failed ? 1 : 2, facts.unhealthy);
+  if (!facts.diverged.empty())
+    name_illness(out, 10, facts.diverged);
+  if (facts.disk_full)
+    name_illness(out, 6, "the disk is full");
+  else if (facts.disk_stalled)
+    name_illness(out, 4, "the disk stalls");
+  if (!facts.address_trouble.empty())
+    name_illness(out, 7, facts.address_trouble);
+  out.cannot_serve = out.rule != 0;
+}
+
+void judge_count(health_verdict& out, unsigned rule, std::uint32_t failures, const std::string& what) {
+  if (failures >= failures_in_a_row)
+    name_illness(out, rule, what + ", " + std::to_string(failures) + " times in a row");
+  else if (failures > 0)
+    show_sign(out, rule);
+}
+
+} // namespace
+
+void own_health::ticked(raft::instant now, raft::duration meant) {
+  const auto passed = now - last_tick_.value_or(now);
+  last_tick_ = now;
+  if (supervisor_silent_)
+    *supervisor_silent_ += std::min<raft::duration>(passed, most_counted_of_a_tick);
+  const auto second = now.us / 1'000'000;
+  if (seconds_.empty() || seconds_.back().second != second)
+    seconds_.push_back({second, raft::duration{0}});
+  seconds_.back().most = std::max(seconds_.back().most, passed - meant);
+  while (seconds_.front().second <= second - seconds_looked_at)
+    seconds_.pop_front();
+}
+
+raft::duration own_health::loop_late() const {
+  if (seconds_.empty())
+    return raft::duration{0};
+  return std::max(seconds_.back().most,
+                  seconds_[seconds_.size() - std::min<std::size_t>(2, seconds_.size())].most);
+}
+
+health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
+  health_verdict out;
+  judge_service(facts, out);
+  judge_room(facts, out);
+  judge_supervisor(out);
+  if (facts.balanced && !facts.host.dead_link.empty())
+    name_illness(out, 7, facts.host.dead_link + ", the interface of the API, has no carrier");
+  if (facts.listener_failures > 0)
+    judge_count(out, 8, facts.listener_failures, "its own listener did not answer it");
+  judge_reach(facts, now, out);
+  if (facts.host.check_failures > 0)
+    judge_count(out, 12, facts.host.check_failures, "the health check " + facts.host.check_outcome);
+  judge_loop(facts, now, out);
+  judge_syncs(facts, now, out);
+  return out;
+}
+
+void own_health::judge_supervisor(health_verdict& out) const {
+  if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience)
+    name_illness(out, 3, "its supervisor has said nothing for 3 s");
+}
+
+void own_health::judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out) {
+  const auto own = facts.host.sync_slow_us;
+  const bool slow = own > slow_sync_us;
+  if (slow)
+    show_sign(out, 5);
+  const auto faster = [own](const msg::member_digest& other) {
+    return other.sync_p99_us != 0 && other.sync_p99_us * slower_by < own;
+  };
+  if (has_lasted(slow_since_, slow && half_of_the_others(facts, faster), now, slow_syncs_for))
+    name_illness(out, 5,
+                 "its syncs have taken " + std::to_string(own / 1000) +
+                     " ms (p99) for 30 s, more than five times those of others");
+}
+
+/// A small disk always has little room: there a tenth of it is what counts.
+void own_health::judge_room(const health_facts& facts, health_verdict& out) {
+  const auto left = facts.host.disk_free;
+  const bool shrinks = left < std::exchange(last_free_, left);
+  const bool little = left < std::min(little_room, facts.host.disk_size / 10);
+  short_of_room_ = little && (short_of_room_ || shrinks);
+  if (short_of_room_)
+    name_illness(out, 6, "the disk of its log has " + std::to_string(left >> 20U) + " MiB left, and fills");
+}
+
+void own_health::judge_loop(const health_facts& facts, raft::instant now, health_verdict& out) {
+  const auto late = std::count_if(seconds_.begin(), seconds_.end(),
+                                  [](const late_second& one) { return one.most > late_turn; });
+  if (late >= 2)
+    show_sign(out, 9);
+  const auto in_time = [](const msg::member_digest& other) { return !other.shows(9); };
+  const bool alone_late = late >= late_seconds_that_count && half_of_the_others(facts, in_time);
+  if (has_lasted(late_since_, alone_late, now, late_loop_for))
+    name_illness(out, 9,
+                 "its event loop was more than 200 ms late in " + std::to_string(late) +
+                     " of 10 s, and those of others were not");
+}
+
+void own_health::judge_reach(const health_facts& facts, raft::instant now, health_verdict& out) {
+  const auto count = std::count_if(facts.others.begin(), facts.others.end(), [&](const auto* other) {
+    return facts.active_term != 0 && other->unreached_term == facts.active_term;
+  });
+  // The word of a single member may be its own trouble.
+  if (count >= 2 && static_cast<std::size_t>(count) * 2 > facts.other_voters)
+    unreached_until_ = now + unreached_is_remembered;
+  if (now < unreached_until_)
+    name_illness(out, 11, "most of the other members hear it, but their calls to its API fail");
+}
+
+} // namespace holdfast::consensus

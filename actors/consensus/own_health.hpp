@@ -1,0 +1,78 @@
+// A member judges itself by the twelve rules (docs/operating.md): which sign it shows, and whether for long enough. Every
+// member does so, active or not, since its digest says whether it could take over. Pure: times are handed in.
+//
+// A false move costs more than a slow one. So time in which the process stood still counts for no rule but R9, and there as one
+// late second, however long it was.
+#pragma once
+
+#include "messages/member_digest.hpp"
+#include "messages/vitals.hpp"
+
+#include <raft/core.hpp>
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace holdfast::consensus {
+
+/// What is so at this moment.
+struct health_facts {
+  std::string unhealthy;     ///< the supervisor's verdict; empty: good
+  bool group_failed = false; ///< that is for a critical group that failed for good
+  std::string diverged;      ///< why the state cannot be trusted; empty: it can
+  bool disk_full = false;
+  bool disk_stalled = false;
+  std::string address_trouble; ///< why the virtual address cannot stay here; empty: it can
+  bool balanced = false;       ///< no member carries a virtual address
+  msg::host_vitals host;
+  std::uint32_t listener_failures = 0;
+  std::uint64_t active_term = 0; ///< in which this member is active; 0: it is not
+  std::size_t other_voters = 0;
+  std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
+};
+
+struct health_verdict {
+  unsigned rule = 0; ///< 0: well
+  bool cannot_serve = false;
+  std::uint16_t signs = 0; ///< msg::member_digest::signs
+  std::string figures;     ///< what was measured, for people
+};
+
+class own_health {
+public:
+  /// The loop has turned: a timer that was to come after `meant` is here.
+  void ticked(raft::instant now, raft::duration meant);
+  /// The supervisor spoke. Before its first word nothing is expected of it.
+  void pulse() { supervisor_silent_ = raft::duration{0}; }
+  /// To be called at least once a second, with times that do not go back.
+  [[nodiscard]] health_verdict judge(const health_facts& facts, raft::instant now);
+  /// The most that the loop was late in the last second or two.
+  [[nodiscard]] raft::duration loop_late() const;
+
+private:
+  struct late_second {
+    std::int64_t second = 0;
+    raft::duration most{0};
+  };
+
+  /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
+  void judge_supervisor(health_verdict& out) const;
+  void judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out);
+  void judge_room(const health_facts& facts, health_verdict& out);
+  void judge_loop(const health_facts& facts, raft::instant now, health_verdict& out);
+  void judge_reach(const health_facts& facts, raft::instant now, health_verdict& out);
+
+  std::optional<raft::instant> last_tick_;
+  std::optional<raft::duration> supervisor_silent_;
+  std::deque<late_second> seconds_; ///< of the last ten, those in which the loop turned
+  std::optional<raft::instant> slow_since_;
+  std::optional<raft::instant> late_since_;
+  raft::instant unreached_until_;
+  std::uint64_t last_free_ = 0;
+  bool short_of_room_ = false;
+};
+
+} // namespace holdfast::consensus

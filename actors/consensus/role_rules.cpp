@@ -1,0 +1,99 @@
+#include "actors/consensus/role_rules.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+
+namespace holdfast::consensus {
+
+namespace {
+
+constexpr std::size_t moves_until_it_stays = 3;
+constexpr auto moves_are_counted_for = std::chrono::minutes(10);
+constexpr auto role_stays_for = std::chrono::hours(1);
+constexpr auto rule_rests_for = std::chrono::minutes(1);
+constexpr unsigned rule_of_room = 6;
+
+/// Whether the role would be better off on that member. `rule`: 0 for a cause that is no illness.
+bool is_better_off(const role_situation& present, const role_candidate& other, unsigned rule) {
+  const auto its = standing_of(other.digest, present.needs_address);
+  if (present.own.cannot_serve || present.own.draining)
+    return its <= standing::ill;
+  if (its != standing::well)
+    return false;
+  if (rule == 0)
+    return true;
+  // This member still serves, so the other one must be known to be free of the same trouble.
+  if (!other.digest || other.digest->fit_alone || other.digest->shows(rule))
+    return false;
+  return rule != rule_of_room ||
+         other.digest->disk_free >= std::max(little_room, 2 * std::min(present.own.disk_free, little_room));
+}
+
+} // namespace
+
+standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address) {
+  if (!digest)
+    return needs_address ? standing::barred : standing::well;
+  if (digest->cannot_serve)
+    return standing::useless;
+  if (digest->draining || digest->crashes >= too_many_crashes || (needs_address && !digest->fit))
+    return standing::barred;
+  return digest->illness.empty() ? standing::well : standing::ill;
+}
+
+void past_moves::note(const std::string& cause, raft::instant now) {
+  ++counts_[cause];
+  if (cause == "asked" || cause == "drain") {
+    moves_.clear();
+    stays_until_ = {};
+  }
+  if (msg::rule_number(cause) == 0)
+    return;
+  moves_.push_back({cause, now});
+  if (moves_.size() > moves_until_it_stays)
+    moves_.pop_front();
+  if (moves_.size() == moves_until_it_stays && now - moves_.front().at <= moves_are_counted_for)
+    stays_until_ = now + role_stays_for;
+}
+
+bool past_moves::lately_by(const std::string& rule, raft::instant now) const {
+  return std::any_of(moves_.begin(), moves_.end(),
+                     [&](const move& one) { return one.rule == rule && now - one.at < rule_rests_for; });
+}
+
+std::string cause_to_leave(const msg::member_digest& own, bool activated) {
+  if (own.cannot_serve)
+    return own.illness;
+  if (own.draining)
+    return "drain";
+  if (!own.illness.empty())
+    return own.illness;
+  return !activated && own.crashes >= too_many_crashes ? "crashes" : "";
+}
+
+std::optional<role_move> role_rules(const role_situation& present, const past_moves& past,
+                                    raft::instant now) {
+  auto cause = cause_to_leave(present.own, present.activated);
+  if (cause.empty())
+    return std::nullopt;
+  const auto rule = msg::rule_number(cause);
+  // A role that stays where it serves nobody, or soon will not, helps nobody.
+  const bool may_wait = rule != 0 && rule != rule_of_room && !present.own.cannot_serve;
+  if (may_wait && (past.too_often(now) || past.lately_by(cause, now)))
+    return std::nullopt;
+  const auto order = [&](const role_candidate& one) {
+    return std::tuple(standing_of(one.digest, present.needs_address), one.behind);
+  };
+  const role_candidate* best = nullptr;
+  for (const auto& other : present.others) {
+    if (other.ready && is_better_off(present, other, rule) &&
+        (best == nullptr || order(other) < order(*best)))
+      best = &other;
+  }
+  if (best == nullptr)
+    return std::nullopt;
+  return role_move{std::move(cause), best->id};
+}
+
+} // namespace holdfast::consensus

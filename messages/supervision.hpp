@@ -1,0 +1,49 @@
+// Supervision across the cluster (architecture §2, §3): what consensus is told about this member's health and about the
+// others', and how an actor watches one of another member.
+#pragma once
+
+#include "messages/vip.hpp"
+#include "messages/vitals.hpp"
+#include "messages/watches.hpp"
+
+#include <caf/all.hpp>
+
+#include <cstdint>
+#include <string>
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::host_vitals)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::watch_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::remote_down)
+
+namespace holdfast::msg {
+
+using pulse_atom = caf::atom_constant<caf::atom("pulse")>;
+using vitals_atom = caf::atom_constant<caf::atom("vitals")>;
+using listener_atom = caf::atom_constant<caf::atom("listener")>;
+using unreached_atom = caf::atom_constant<caf::atom("unreached")>;
+using drain_atom = caf::atom_constant<caf::atom("drain")>;
+using watch_atom = caf::atom_constant<caf::atom("watch")>;
+using unwatch_atom = caf::atom_constant<caf::atom("unwatch")>;
+using remote_down_atom = caf::atom_constant<caf::atom("remotedown")>;
+
+/// consensus as those see it who look after this member.
+using supervised_actor = lease_source_actor::extend<
+    /// The supervisor works, and whether a critical group has failed for good. Four times a second.
+    caf::reacts_to<pulse_atom, bool>, caf::reacts_to<vitals_atom, host_vitals>,
+    /// How many calls in a row this member's own listener has not answered.
+    caf::reacts_to<listener_atom, std::uint32_t>,
+    /// The active member (raft id) to which this member's calls fail; empty: none. Holds for three seconds.
+    caf::reacts_to<unreached_atom, std::string>,
+    /// From links: a member's raft id and its digest (messages/member_digest.hpp).
+    caf::reacts_to<digest_atom, std::string, std::string>,
+    /// This member is no candidate for the active role for so many seconds from now; 0 ends that.
+    caf::replies_to<drain_atom, std::uint32_t>::with<admin_result>>;
+
+/// links as consensus and watchers see it.
+using supervising_links_actor = digest_links_actor::extend<
+    /// A digest for the member with that raft id; lost while its link is down.
+    caf::reacts_to<digest_atom, std::string, std::string>,
+    /// The actor that is given gets one (remote_down_atom, remote_down), unless it calls the watch off before.
+    caf::reacts_to<watch_atom, watch_order, caf::actor>, caf::reacts_to<unwatch_atom, watch_order>>;
+
+} // namespace holdfast::msg

@@ -1,0 +1,60 @@
+// What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
+#include "actors/checkup/checkup_actor.hpp"
+#include "service.hpp"
+#include "tools/holdfastd/own_ends.hpp"
+
+#include <utility>
+
+namespace holdfast::daemon {
+
+msg::supervising_links_actor service::supervising_links() const {
+  return caf::actor_cast<msg::supervising_links_actor>(
+      caf::actor_cast<caf::strong_actor_ptr>(links_.handle()));
+}
+
+void service::supervise_health(node::supervisor_config& config) {
+  group_.set_digest_links(supervising_links());
+  config.groups.push_back(checkup_child());
+  config.prompt = {"consensus", "replay", "api"};
+  config.verdict = [consensus = group_.consensus()](bool healthy, const std::string& reason) {
+    caf::anon_send(consensus, msg::health_atom::value, healthy, reason);
+  };
+  config.pulse = [consensus = group_.supervised()](bool failed) {
+    caf::anon_send(consensus, msg::pulse_atom::value, failed);
+  };
+  config.give_up = [this] { signals_.put(start_again); };
+}
+
+node::child_group service::checkup_child() {
+  node::child_group child;
+  child.name = "checkup";
+  child.members = {"checkup"};
+  child.start = [this, crashes = count_own_ends(with_.layout.raft)] {
+    checkup::checkup_config config;
+    config.consensus = group_.supervised();
+    config.syncs = group_.syncs();
+    config.log_directory = with_.layout.wal;
+    config.api_ip = settings_.static_ip.empty() ? settings_.listen : settings_.static_ip;
+    config.program = settings_.health_check;
+    config.crashes_count_until = crashes;
+    return std::vector<caf::actor>{
+        checkup::start_checkup(host_.system(), directory_->open("checkup", "node"), std::move(config))};
+  };
+  return child;
+}
+
+/// `address`: on which the API listens; empty: on every one.
+void service::probe_listener(const std::string& address) {
+  api::listener_probe_config config;
+  config.where.host = address.empty() || address == "::" || address == "0.0.0.0" ? "127.0.0.1" : address;
+  config.where.port = settings_.api_port;
+  config.view = [this] { return routing_->get(); };
+  config.accepted = [this] { return listener_->stats().accepted; };
+  config.tell = [this](std::uint32_t failures) {
+    caf::anon_send(group_.supervised(), msg::listener_atom::value, failures);
+  };
+  probe_ = std::make_shared<api::listener_probe>(loop_.context().get_executor(), std::move(config));
+  probe_->open();
+}
+
+} // namespace holdfast::daemon
