@@ -83,6 +83,14 @@ TEST_CASE("C-23 status: 0 well, 1 a finding or a silent member, 2 nothing is wri
   CHECK(judge(seen).exit_code() == 2);
 }
 
+TEST_CASE("C-23 the standby of a pair does not claim that nothing is written") {
+  model seen;
+  feed_lines(
+      seen, {told("hello", "a"), told("node", "a", R"("Role":"follower","Voters":0)"), told("sampled", "a")});
+  CHECK(judge(seen).exit_code() == 0);
+  CHECK(plain_text(draw_status(seen, 80), true).find("standby of a pair") != std::string::npos);
+}
+
 TEST_CASE("C-23 a member that sends nothing any more does not answer, although nobody calls it away") {
   auto seen = well_cluster();
   for (int second = 2; second < 7; ++second)

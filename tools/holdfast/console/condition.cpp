@@ -34,7 +34,7 @@ named_facts cluster_facts(const model& seen) {
                   {"cluster.Answering", static_cast<double>(whole_cluster.answering)},
                   {"cluster.MayFail", static_cast<double>(whole_cluster.may_fail)},
                   {"cluster.Findings", static_cast<double>(whole_cluster.needing_attention)},
-                  {"cluster.Writable", whole_cluster.stands.empty()},
+                  {"cluster.Writable", whole_cluster.stands.empty() && active != nullptr},
                   {"cluster.Active", active != nullptr ? active->name : std::string{}},
                   {"cluster.ActiveID", active != nullptr ? active->id : std::string{}}};
   for (const char* key : {"Term", "Last", "Commit", "Applied"}) {

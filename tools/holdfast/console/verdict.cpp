@@ -68,11 +68,14 @@ verdict judge(const model& seen) {
                                     [&](const member& one) { return votes_now(seen, one, out.active); });
   const auto spare = std::min<std::int64_t>(voting, voters) - (voters / 2 + 1);
   out.may_fail = std::max<std::int64_t>(0, spare);
+  // The standby of a pair tells of itself alone and knows no voters. Its findings say whether it reaches the active node.
+  const line* only = out.members == 1 ? seen.members().front().node.get() : nullptr;
+  const bool standby = only != nullptr && only->text("Role") == "follower" && only->whole("Voters") == 0;
   if (out.answering == 0)
     out.stands = "no member answers";
   else if (spare < 0)
     out.stands = "no majority";
-  else if (out.active == nullptr)
+  else if (out.active == nullptr && !standby)
     out.stands = "no member is active";
   out.findings = standing_findings(seen);
   out.needing_attention = std::count_if(out.findings.begin(), out.findings.end(),

@@ -40,7 +40,9 @@ text_line head_line(const scene& now) {
     out.add("   NOTHING IS WRITTEN: " + judged.stands, tone::bad);
   out.add(fmt::format("   {}/{} answer", judged.answering, judged.members),
           judged.answering == judged.members ? tone::good : tone::warning);
-  if (judged.stands.empty()) {
+  if (judged.stands.empty() && judged.active == nullptr) {
+    out.add("   standby of a pair: it tells of itself alone");
+  } else if (judged.stands.empty()) {
     out.add(judged.may_fail > 0 ? fmt::format("   {} may fail", judged.may_fail) : "   none may fail",
             judged.may_fail > 0 || judged.members == 1 ? tone::plain : tone::warning);
     out.add("   active ").add(shortened(judged.active->name, now.width / 5), tone::strong);
