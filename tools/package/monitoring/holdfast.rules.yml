@@ -1,0 +1,46 @@
+# Alerts for Prometheus. They expect a job "holdfast" whose targets have the label "cluster" (docs/operating.md, "Alerts and dashboard").
+# Most thresholds are those of the members' own findings, so that alert, console and page say the same.
+groups:
+- name: holdfast
+  rules:
+  - alert: HoldfastNoActive
+    expr: sum by (cluster) (holdfast_active) == 0 or max by (cluster) (up{job="holdfast"}) == 0
+    for: 15s
+    labels: {severity: critical}
+    annotations: {summary: '{{ $labels.cluster }} has no active member: nothing is written', runbook: holdfast status}
+  - alert: HoldfastTwoActive
+    expr: sum by (cluster) (holdfast_active) > 1
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: 'more than one member of {{ $labels.cluster }} says that it is active', runbook: holdfast status}
+  - alert: HoldfastMemberDown
+    expr: up{job="holdfast"} == 0
+    for: 1m
+    labels: {severity: warning}
+    annotations: {summary: '{{ $labels.instance }} does not answer', runbook: systemctl status holdfastd}
+  - alert: HoldfastNoSpare
+    expr: |
+      count by (cluster) (up{job="holdfast"} == 1)
+        <= on (cluster) floor((max by (cluster) (holdfast_consensus_voters) > 1) / 2) + 1
+    for: 5m
+    labels: {severity: critical}
+    annotations: {summary: '{{ $labels.cluster }} has no member to spare', runbook: holdfast status}
+  - alert: HoldfastRoleMovesOften # a rolling restart of three members takes up to three elections
+    expr: max by (cluster) (changes(holdfast_consensus_term[15m])) > 4
+    labels: {severity: warning}
+    annotations: {summary: '{{ $labels.cluster }} had {{ $value }} elections within 15 minutes', runbook: holdfast journal}
+  - alert: HoldfastFinding
+    expr: max by (cluster, instance, rule) (holdfast_finding{severity="error"}) == 1
+    for: 30s
+    labels: {severity: critical}
+    annotations: {summary: '{{ $labels.instance }}: {{ $labels.rule }}', runbook: holdfast ha doctor}
+  - alert: HoldfastWarning
+    expr: max by (cluster, instance, rule) (holdfast_finding{severity="warning"}) == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: '{{ $labels.instance }}: {{ $labels.rule }}', runbook: holdfast ha doctor}
+  - alert: HoldfastSlowWrites
+    expr: histogram_quantile(0.99, sum by (cluster, le) (rate(holdfast_request_seconds_bucket{kind="write"}[5m]))) > 0.25
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: 'one write in a hundred takes longer than 250 ms in {{ $labels.cluster }}', runbook: holdfast trace slow}
