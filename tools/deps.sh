@@ -8,14 +8,17 @@ build_packages=(g++ meson ninja-build pkg-config ccache lld
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libsystemd-dev libxxhash-dev libjemalloc-dev libarchive-dev doctest-dev libbenchmark-dev python3
   curl)
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
-  openssl e2fsprogs attr procps libfuse3-dev tmux)
+  openssl e2fsprogs attr procps libfuse3-dev tmux chromium chromium-driver python3-selenium)
+soak_packages=(debhelper lintian mmdebstrap prometheus)
 bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql)
 
 case "${1:-all}" in
   build) wanted=("${build_packages[@]}") ;;
   all) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
+  package) wanted=("${build_packages[@]}" debhelper) ;;
+  soak) wanted=("${build_packages[@]}" "${test_packages[@]}" "${soak_packages[@]}") ;;
   bench) wanted=("${build_packages[@]}" "${test_packages[@]}" "${bench_packages[@]}") ;;
-  *) echo "deps.sh: unknown set '$1' (build, all or bench)" >&2; exit 2 ;;
+  *) echo "deps.sh: unknown set '$1' (build, package, all, soak or bench)" >&2; exit 2 ;;
 esac
 
 missing=()

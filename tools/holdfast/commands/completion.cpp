@@ -7,11 +7,22 @@ namespace holdfast::cli {
 
 namespace {
 
-void collect(const CLI::App& app, const std::string& path, std::string& cases) {
+/// One branch of a shell's switch: what may follow the words in `path`.
+using completion_case = std::string (*)(const std::string& path, const std::string& words);
+
+std::string bash_case(const std::string& path, const std::string& words) {
+  return "    '" + path + "') choices='" + words + "' ;;\n";
+}
+
+std::string fish_case(const std::string& path, const std::string& words) {
+  return "    case '" + path + "'; printf '%s\\n' " + words + "\n";
+}
+
+void collect(const CLI::App& app, const std::string& path, completion_case branch, std::string& cases) {
   std::string words;
   for (const auto* child : app.get_subcommands([](const CLI::App*) { return true; })) {
     words += child->get_name() + " ";
-    collect(*child, path + " " + child->get_name(), cases);
+    collect(*child, path + " " + child->get_name(), branch, cases);
   }
   for (const auto* option : app.get_options()) {
     for (const auto& name : option->get_lnames())
@@ -22,20 +33,29 @@ void collect(const CLI::App& app, const std::string& path, std::string& cases) {
         words += choice + " ";
     }
   }
-  cases += "    '" + path + "') words='" + words + "' ;;\n";
+  cases += branch(path, words);
 }
 
 constexpr const char* bash_head = R"(_holdfast() {
-  local current="${COMP_WORDS[COMP_CWORD]}" path=holdfast words= word
-  for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    case "$word" in -*) ;; *) path="$path $word" ;; esac
+  local current="${COMP_WORDS[COMP_CWORD]}" typed=holdfast choices= word
+  for word in "${COMP_WORDS[@]:1:$((COMP_CWORD-1))}"; do
+    case "$word" in -*) ;; *) typed="$typed $word" ;; esac
   done
-  case "$path" in
+  case "$typed" in
 )";
 constexpr const char* bash_tail = R"(  esac
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
+  COMPREPLY=($(compgen -W "$choices" -- "$current"))
 }
 complete -o default -F _holdfast holdfast
+)";
+constexpr const char* fish_head = R"(function __holdfast_words
+  set -l typed (commandline -opc)
+  set typed[1] holdfast
+  switch (string join ' ' (string match -v -- '-*' $typed))
+)";
+constexpr const char* fish_tail = R"(  end
+end
+complete -c holdfast -a '(__holdfast_words)'
 )";
 
 } // namespace
@@ -46,13 +66,18 @@ void add_completion_command(CLI::App& app, context& c) {
   auto* root = &app;
   const auto print = [root, &c] {
     std::string cases;
-    collect(*root, "holdfast", cases);
+    collect(*root, "holdfast", bash_case, cases);
     *c.out << bash_head << cases << bash_tail;
   };
   group->add_subcommand("bash", "source <(holdfast completion bash)")->callback(print);
   group->add_subcommand("zsh", "source <(holdfast completion zsh)")->callback([print, &c] {
     *c.out << "autoload -U +X bashcompinit && bashcompinit\n";
     print();
+  });
+  group->add_subcommand("fish", "holdfast completion fish | source")->callback([root, &c] {
+    std::string cases;
+    collect(*root, "holdfast", fish_case, cases);
+    *c.out << fish_head << cases << fish_tail;
   });
 }
 

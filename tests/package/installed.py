@@ -1,0 +1,245 @@
+#!/usr/bin/env python3
+"""The Debian packages on three fresh servers with a real systemd: from `apt install` to `apt purge`. Needs root and a mirror.
+
+    installed.py BUILD [--rounds N] [--cache FOLDER] [PART…]
+
+BUILD is a Meson build with daemon, CLI and chaos runner. --rounds is how often the holder of the address meets each fault.
+The minimal system is made once, in --cache (0.3 GB). Without PART all run.
+Requirements: B-10, C-21, C-31, VER-05.
+"""
+import argparse
+import contextlib
+import io
+import pathlib
+import re
+import signal
+import statistics
+import sys
+import tarfile
+import tempfile
+import time
+
+from hosts import HERE, Host, fresh_root, output_of  # first: it says where the others are
+from cluster_harness import TRANSPORT
+from cluster_tools import expect, run_tests
+from harness import PASSWORD, USER, Client, need_program, need_root, wait_for
+from vip_rig import Rig, Watch
+
+ROOT = HERE.parents[1]
+SCRIPT = "/usr/local/sbin/address"
+APT = "apt-get -y -q --no-install-recommends"
+FIRST_CLUSTER_SECONDS = 180
+MOST_EXPOSURE = 2.5  # of systemd-analyze security
+# What systemd and apt keep of a package that is gone.
+MAY_STAY = re.compile(r"/srv/packages|/var/lib/systemd/|/var/lib/dr-provision|/var/backups/|/root/|/etc/holdfast")
+
+
+def make_packages(build, folder):
+    """Revisions 1 and 2."""
+    def make(name, revision):
+        paths = output_of([ROOT / "tools/package.sh", "--from", build, "--revision", revision, folder / name]).splitlines()
+        return [pathlib.Path(path) for path in paths if path.endswith(".deb")]
+    first, again = make("1", "1"), make("again", "1")
+    expect(len(first) == 3 and [path.read_bytes() for path in first] == [path.read_bytes() for path in again],
+           "the same tree gave other packages the second time")
+    for path in again:
+        path.unlink()
+    make("2", "2")
+    return first
+
+
+class Site:
+    def __init__(self, rig, hosts, packages, folder, rounds):
+        self.rig, self.hosts, self.packages, self.folder, self.rounds = rig, hosts, packages, folder, rounds
+        self.written = 0
+
+    def form(self, script=""):
+        for host in self.hosts:
+            first = f"HaID site VirtAddr {self.rig.cidr}" if host.k == 1 else ""
+            self.hosts[0].run(f"holdfast system ha enroll https://{host.address}:8092 {USER} {PASSWORD} ConsensusAddr 10.88.0.1{host.k}:8093 "
+                              f"VirtInterface c0 {first} {script and 'VirtInterfaceScript ' + script}")
+
+    def write(self):
+        def made():
+            self.written += 1
+            with contextlib.suppress(*TRANSPORT):
+                return Client(self.rig.vip, 8092, timeout=1).request("POST", "/api/v3/profiles", {"Name": f"p{self.written}"})[0] == 201
+        wait_for(made, 30, "a write at the virtual address", step=0.05)
+
+    def holder(self):
+        """Once all members are in step."""
+        def settled():
+            holders = self.rig.holders()
+            with contextlib.suppress(*TRANSPORT, AssertionError):
+                states = Client(self.rig.vip, 8092, timeout=2).call("GET", "info")["ha_passive_state"]
+                return len(holders) == 1 and [one["state"] for one in states] == ["In-Sync"] * 2 and self.hosts[holders[0] - 1]
+        return wait_for(settled, 60, "three members in step", step=0.1)
+
+
+def listens_on(host):
+    return host.run("ss -Hltn 'sport = 8092'").split()[3]
+
+
+def from_apt_to_a_fail_over(site):
+    began = time.monotonic()
+    for host in site.hosts:
+        host.run(f"{APT} install /srv/packages/1/holdfastd_*.deb /srv/packages/1/holdfast_*.deb")
+        expect(listens_on(host) == "127.0.0.1:8092", f"a fresh node listens on {listens_on(host)}")
+        host.run(f"sed -i s/^RS_STATIC_IP=.*/RS_STATIC_IP={host.address}/ /etc/default/holdfast; systemctl restart holdfastd")
+    site.form()
+    site.write()
+    site.holder().run("systemctl kill --kill-whom=main -s KILL holdfastd")
+    site.write()
+    took = time.monotonic() - began
+    print(f"from apt install to the write after a kill, one server after the other: {took:.0f} s")
+    expect(took < FIRST_CLUSTER_SECONDS, f"more than {FIRST_CLUSTER_SECONDS} s")
+    host = site.hosts[0]
+    expect(host.run("stat -c '%U %a' /var/lib/dr-provision") == "holdfast 751\n", "owner or mode of the base root")
+
+
+def lintian(site):
+    print(output_of(["lintian", "--allow-root", "--fail-on", "error", *site.packages]), end="")
+
+
+def sandbox(site):
+    """From here on a call that the unit's filter refuses kills its process, so that `no_call_was_refused` finds it."""
+    exposure = float(re.search(r"exposure level for \S+ ([\d.]+)", site.hosts[0].run("systemd-analyze security holdfastd")).group(1))
+    print(f"systemd-analyze security: {exposure}")
+    expect(exposure <= MOST_EXPOSURE, f"more than {MOST_EXPOSURE}")
+    for host in site.hosts:
+        site.holder()
+        host.write("/run/systemd/system/holdfastd.service.d/kill.conf", "[Service]\nSystemCallErrorNumber=kill\n")
+        host.run("systemctl daemon-reload; systemctl restart holdfastd")
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w:gz") as tar:
+        tar.add(HERE / "boot.sh", "boot.sh")
+    holder = site.holder()
+    Client(holder.address, 8092, timeout=60).call("POST", "files/a.tgz?explode=true", archive.getvalue(), {"Content-Type": "application/octet-stream"})
+    holder.run("holdfast files wait --all 1m; holdfast files verify; holdfast system ha rotate; holdfast system ha transfer")
+    for host in site.hosts:
+        host.run("runuser -u nobody -- cat /var/lib/dr-provision/tftpboot/files/boot.sh")
+
+
+# What is done to the holder, what brings it back, and whether its processes end.
+FAULTS = {
+    "SIGKILL": ("systemctl kill --kill-whom=main -s KILL holdfastd", "", True),
+    "SIGSTOP": ("systemctl kill --kill-whom=main -s STOP holdfastd", "systemctl kill --kill-whom=main -s CONT holdfastd", False),
+    "watchdog": ("systemctl kill --kill-whom=main -s STOP holdfastd", "", True),
+    "systemctl stop": ("systemctl stop holdfastd", "systemctl start holdfastd", True),
+}
+
+
+def meet(site, watch, name):
+    """Seconds until another member has the address."""
+    harm, heal, ends = FAULTS[name]
+    holder = site.holder()
+    holder.run("systemctl reset-failed holdfastd")  # so many starts would reach the unit's limit
+    before, began = holder.processes(), time.monotonic()
+    holder.run(harm)
+    taken = wait_for(lambda: next((at for at, who in watch.changes() if at > began and who not in ([], [holder.k])), None), 20, "a new holder")
+    site.write()
+    if ends:
+        wait_for(lambda: not before & holder.processes(), began + 15 - time.monotonic(), f"the end of all processes after {name}", step=0.2)
+    holder.run(heal)
+    site.holder()
+    time.sleep(max(0, taken + 1.5 - time.monotonic()))  # a `remove` that was owed would be repeated after a second
+    expect(not watch.overlap()[1], f"two holders after {name}: {watch.overlap()}")
+    expect(not any(at > taken for at, _ in watch.changes()), f"after {name} the address moved again: {watch.changes()[-5:]}")
+    return taken - began
+
+
+def faults_of_the_holder(site):
+    watch = Watch(site.rig, site.folder / f"holders-{time.monotonic()}")
+    try:
+        for name in FAULTS:
+            moves = [meet(site, watch, name) for _ in range(site.rounds)]
+            print(f"{name}, {site.rounds} times: never two holders; moved after {statistics.median(moves):.2f} s, {max(moves):.2f} s at most", flush=True)
+    finally:
+        watch.stop()
+
+
+def upgrade_restarts_nothing(site):
+    host = site.holder()
+    before = host.processes()
+    host.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
+    bystander = host.unit("MainPID", "systemd-journald")
+    host.run(f"{APT} install /srv/packages/2/holdfastd_*.deb /srv/packages/2/holdfast_*.deb")
+    host.run(f"{APT} install --reinstall libssl3; needrestart -l -r a")
+    expect("holdfastd.service" in host.run("needrestart -l -b"), "needrestart does not see that the daemon is outdated")
+    expect(host.processes() == before and site.holder() is host, "an upgrade restarted the daemon")
+    expect(host.unit("MainPID", "systemd-journald") != bystander, "needrestart restarted no other service either")
+    wait_for(lambda: " installed, " in host.unit("StatusText"), 30, "the unit to tell of the installed version", step=0.5)
+    expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "the upgrade replaced the operator's settings")
+
+
+def faults_with_a_script(site):
+    """The cluster is formed anew, with the script that dr-provision's manual prints."""
+    script = re.search(r'chapters_example = R"\((.*?)\)";', (ROOT / "tests/unit/vip/script_rights_test.cpp").read_text(), re.S).group(1)
+    for host in site.hosts:
+        host.run("systemctl stop holdfastd; rm -rf /var/lib/dr-provision /root/.cache /var/cache/holdfast")
+    for host in site.hosts:
+        host.write(SCRIPT, script, "755")
+        host.run("systemctl reset-failed holdfastd; systemctl start holdfastd")
+    site.form(SCRIPT)
+    faults_of_the_holder(site)
+
+
+def no_call_was_refused(site):
+    for host in site.hosts:
+        found = host.run("journalctl -u holdfastd -o cat | grep -E 'status=31/SYS|signal[ =]31|Operation not permitted|Function not implemented'", check=False)
+        expect(not found, f"{host.name}: {found}")
+
+
+def left_behind(host):
+    paths = host.run("find / -xdev -iname '*holdfast*'").split()
+    return [path for path in paths if not MAY_STAY.match(path)]
+
+
+def remove_and_purge(site):
+    member, other = site.hosts[:2]
+    member.run(f"{APT} remove holdfastd")
+    wait_for(lambda: not member.processes(), 15, "the end of the daemon", step=0.2)
+    expect(member.has("/var/lib/dr-provision/wal") and member.has("/etc/default/holdfast"), "remove took data or settings")
+    said = member.run(f"{APT} purge holdfastd holdfast")
+    expect(member.has("/var/lib/dr-provision/wal") and "rm -r /var/lib/dr-provision" in said, f"purge of a member: {said}")
+    expect(not left_behind(member), f"purge left {left_behind(member)}")
+    other.run(f"{APT} purge holdfastd holdfast; rm -r /var/lib/dr-provision")
+    other.run(f"{APT} install /srv/packages/1/*.deb")
+    other.run("holdfast-chaos check /usr/share/holdfast-chaos/*.chaos; holdfast-chaos run --help | grep /usr/sbin/holdfastd")
+    other.run(f"{APT} purge holdfastd holdfast holdfast-chaos")
+    expect(not other.has("/var/lib/dr-provision") and not left_behind(other), f"purge of a node that stands alone left {left_behind(other)}")
+    other.run(f"mkdir /var/lib/dr-provision; {APT} install /srv/packages/1/holdfastd_*.deb; {APT} purge holdfastd")
+    expect(other.has("/var/lib/dr-provision"), "purge took a base root that was there before the package")
+
+
+PARTS = [lintian, sandbox, faults_of_the_holder, upgrade_restarts_nothing,
+         faults_with_a_script, no_call_was_refused, remove_and_purge]
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--rounds", type=int, default=20)
+    parser.add_argument("--cache", type=pathlib.Path, default=ROOT / "build/package-root")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(part.__name__ for part in PARTS))
+    given = parser.parse_intermixed_args()
+    expect(set(given.parts) <= {part.__name__ for part in PARTS}, f"no such part among {given.parts}")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
+    need_root()
+    for program in ("mmdebstrap", "lintian", "dh"):
+        need_program(program)
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
+        packages = make_packages(given.build, folder / "packages")
+        base = fresh_root(given.cache.resolve(), folder / "packages")
+        rig = stack.enter_context(Rig())
+        hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
+        for host in hosts:
+            host.wait_booted()
+        site = Site(rig, hosts, packages, folder, given.rounds)
+        run_tests([from_apt_to_a_fail_over], site)
+        run_tests(PARTS, site, chosen=given.parts)
+
+
+if __name__ == "__main__":
+    main()

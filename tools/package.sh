@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# Makes the Debian packages holdfastd, holdfast and holdfast-chaos from this tree, and prints their paths.
+#
+#   ./tools/package.sh [--from BUILD] [--revision N] [FOLDER]
+#
+#   FOLDER         where they go; build/packages unless told
+#   --from BUILD   packs the programs of that Meson build instead of compiling, which takes about twelve minutes of CPU
+#   --revision N   of the packages, behind the version of meson.build; 1 unless told. apt upgrades to a higher one
+#
+# The same commit gives the same bytes: every time in the packages is that of the last commit, or SOURCE_DATE_EPOCH.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+out=$root/build/packages
+revision=1
+built=
+while [ $# -gt 0 ]; do
+  case "$1" in
+    --from) shift; built=$(realpath "${1:?package.sh: --from needs a folder}") ;;
+    --revision) shift; revision=${1:?package.sh: --revision needs a number} ;;
+    -h | --help) sed -n '2,10p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
+    -*) echo "package.sh: unknown option '$1' (see --help)" >&2; exit 2 ;;
+    *) out=$(realpath -m "$1") ;;
+  esac
+  shift
+done
+for program in ${built:+holdfastd/holdfastd holdfast/holdfast chaos/holdfast-chaos chaos/clock_shift.so}; do
+  [ -f "$built/tools/$program" ] ||
+    { echo "package.sh: $built lacks tools/$program: run meson compile -C $built holdfastd holdfast chaos" >&2; exit 1; }
+done
+
+"$root/tools/deps.sh" package >&2
+umask 022
+version=$(sed -n "s/^  version: '\(.*\)',$/\1/p" "$root/meson.build")
+: "${SOURCE_DATE_EPOCH:=$(git -C "$root" log -1 --format=%ct 2>/dev/null || stat -c %Y "$root/CHANGELOG.md")}"
+export SOURCE_DATE_EPOCH
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+tree=$work/holdfast-$version
+mkdir -p "$tree" "$out"
+tar -c -C "$root" --exclude='./build*' --exclude=./.git --exclude=./.cache --exclude=__pycache__ --mtime="@$SOURCE_DATE_EPOCH" . |
+  tar -x -C "$tree" --no-same-owner
+cp -r "$tree/tools/package/debian" "$tree/debian"
+cat >"$tree/debian/changelog" <<END
+holdfast ($version-$revision) bookworm; urgency=medium
+
+  * Built from the source tree. What has changed is in changelog.gz.
+
+ -- $(sed -n 's/^Maintainer: //p' "$tree/debian/control")  $(date -u -R -d "@$SOURCE_DATE_EPOCH")
+END
+
+(cd "$tree" && HOLDFAST_BUILT=$built dpkg-buildpackage --build=binary --no-sign --no-pre-clean) >"$out/package.log" 2>&1 || {
+  tail -n 30 "$out/package.log" >&2
+  echo "package.sh: no packages were made; the whole output is in $out/package.log" >&2
+  exit 1
+}
+for package in "$work"/*.deb; do
+  mv "$package" "$out/"
+  echo "$out/$(basename "$package")"
+done
