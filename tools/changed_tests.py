@@ -35,6 +35,7 @@ TABLE = {
     "actors/api/events/": ["events and the websocket"],
     "actors/api/forward/": ["cluster_ forwarding*", "cluster_ calls*"],
     "actors/api/jobs/": ["cluster_ the log of a job*", "machines that come*"],
+    "actors/api/web/": ["the web page*"],
     "actors/cluster/": ["enrolment_*", "members whose data*", "cluster_ formation*"],
     "actors/consensus/": ["failovers of five*", "roles_ majorities*", "compaction*"],
     "actors/node/": ["start-up*", "every actor killed*"],

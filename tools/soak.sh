@@ -5,7 +5,7 @@
 #
 # First planted mistakes (consensus, log, virtual address) in random order, for at most a quarter of the time: each must be
 # caught. Then the slope check, once: whatever still rises under steady load is a failure. Then, when an hour or more is left, the
-# long checks of synchronous pairs, once, which take about half an hour. Then, in turns: fresh simulator
+# long checks of page, alerts, packages and synchronous pairs, once, which take about 50 minutes. Then, in turns: fresh simulator
 # seeds on both cores, rounds of kill -9 under load, hunts with real clusters (power cuts, joins cut short, faults around the
 # virtual address, files, trust roots that are replaced without end), and every chaos scenario once, in random order. Each gets a
 # share of the time left; the slope check (3 minutes), a hunt and a scenario begin only when they fit: an hour or two reaches
@@ -98,7 +98,7 @@ closing() {
   done
   [ -z "$unreached_slopes" ] || echo "$unreached_slopes"
   [ "${#never[@]}" -eq 0 ] || echo "not reached: ${#never[@]} scenarios: ${never[*]}"
-  for kind in mutants slopes pairs simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
+  for kind in mutants slopes operating pairs simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
     counts+=("$kind ${passed[$kind]:-0} passed ${skipped[$kind]:-0} skipped,")
   done
   [ -z "$failed" ] || echo "FAILED: $failed"
@@ -107,7 +107,7 @@ closing() {
   exit "$status"
 }
 
-./tools/deps.sh all
+./tools/deps.sh soak
 [ -f build/test/build.ninja ] || { mkdir -p build; meson setup build/test -Dunsafe_faults=true >/dev/null; }
 ninja -C build/test
 begun=$SECONDS
@@ -121,6 +121,10 @@ step mutants tests/mutants/run.py --for "$(share 28 86400)" build/test
 echo "== slope check"
 slopes
 if [ "$(left)" -ge 3600 ]; then
+  echo "== page, alerts and packages"
+  step operating python3 tests/integration/page.py "$daemon" --timed
+  step operating python3 tests/integration/alert_rules.py "$daemon" --prometheus
+  step operating python3 tests/package/installed.py build/test
   echo "== synchronous pairs"
   step pairs python3 tests/soak/pairs.py "$daemon" build/test/tools/holdfast/holdfast
   step pairs python3 tests/integration/standby_kills.py "$daemon" --kills 1000 --seed "$(date +%s)"

@@ -1,12 +1,25 @@
 #include "actors/api/api_listener.hpp"
 
+#include "actors/api/web/page.hpp"
+#include "actors/api/web/portal.hpp"
+
 namespace holdfast::api {
 
 namespace {
 
-net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot) {
-  return [slot =
-              std::move(slot)](std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
+net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
+                               browser_options browsers) {
+  return [slot = std::move(slot), browsers = std::move(browsers)](
+             std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
+    auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
+    if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
+      own = preflight_answer(exchange->head());
+      exchange = readable_by_portal(std::move(exchange));
+    }
+    if (own) {
+      co_await exchange->respond(std::move(*own));
+      co_return;
+    }
     // Copied: the slot may be emptied while this request is on its way.
     const auto instance = *slot;
     if (instance) {
@@ -34,10 +47,10 @@ net::http_response server_error(unsigned status, std::string_view message, const
 }
 
 api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
-                           net::http_server_options options)
+                           net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
-      server_(std::move(executor), std::move(tls), make_handler(instance_), with_errors(std::move(options))) {
-}
+      server_(std::move(executor), std::move(tls), make_handler(instance_, std::move(browsers)),
+              with_errors(std::move(options))) {}
 
 net::net_address api_listener::listen(const net::net_address& where) {
   return server_.listen(where);

@@ -7,13 +7,20 @@
 #include "net/http/http_server.hpp"
 
 #include <memory>
+#include <string>
 
 namespace holdfast::api {
+
+/// What the listener does for browsers.
+struct browser_options {
+  bool page = true;     ///< serves the web page (web/page.hpp)
+  std::string portal{}; ///< the origin whose pages may call the API (web/portal.hpp); empty: none
+};
 
 class api_listener {
 public:
   api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
-               net::http_server_options options = {});
+               net::http_server_options options = {}, browser_options browsers = {});
 
   /// Throws std::runtime_error naming the address and the reason.
   net::net_address listen(const net::net_address& where);

@@ -34,6 +34,9 @@ struct settings : cluster::ha_options {
   std::uint16_t metrics_port = 0; ///< of metrics without a password; 0: there are none
   bool log_json = false;
 
+  bool no_ui = false;    ///< the web page is not served
+  std::string ui_origin; ///< of a portal that may call the API, as browsers write it; empty: none
+
   std::string admin_password_file; ///< of the first user; empty: the well-known password
   std::string entitlement_key;     ///< LIC-01; a file, empty: no entitlement is asked for
 

@@ -198,6 +198,22 @@ std::string take_url(settings& into, const std::string& value) {
   return {};
 }
 
+/// Keeps it as browsers write it into Origin: in lower case, without a path or the port that https has anyway.
+std::string take_origin(settings& into, const std::string& value) {
+  constexpr std::string_view scheme = "https://";
+  auto origin = lower(value);
+  if (origin.ends_with('/'))
+    origin.pop_back();
+  if (origin.ends_with(":443"))
+    origin.resize(origin.rfind(':'));
+  if (!origin.starts_with(scheme) || origin.size() == scheme.size() ||
+      origin.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-:[]", scheme.size()) !=
+          std::string::npos)
+    return "https://HOST or https://HOST:PORT, without a path";
+  into.ui_origin = origin;
+  return {};
+}
+
 std::string take_sync(settings& into, const std::string& value) {
   const auto word = lower(value);
   if (word != "bounded" && word != "strict")
@@ -261,6 +277,10 @@ constexpr auto rows = std::to_array<option_row>({
      take_path<&settings::tls_cert>},
     {"--tls-min-version", "", "RS_TLS_MIN_VERSION", kind::text, "VERSION", "1.2", "Node",
      "oldest version of TLS that clients of the API may speak: 1.2 or 1.3", take_tls_version},
+    {"--no-ui", "", "RS_NO_UI", kind::flag, "", "false", "Node", "do not serve the web page at /ui/",
+     take_flag<&settings::no_ui>},
+    {"--ui-origin", "", "RS_UI_ORIGIN", kind::text, "URL", "", "Node",
+     "a portal elsewhere whose pages may call the API with a token (CORS)", take_origin},
     {"--admin-password-file", "", "RS_ADMIN_PASSWORD_FILE", kind::text, "FILE", "", "Node",
      "file whose first line is the password that the user rocketskates is made with, instead of the "
      "well-known one",

@@ -2,6 +2,7 @@
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
 #include "actors/api/content/bootstrap.hpp"
 #include "actors/api/jobs/job_log.hpp"
+#include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
@@ -267,6 +268,22 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
   co_return net::http_response{};
 }
 
+/// Tells the journal who asks for the change and why, before it is tried: what comes of it has entries of its own.
+plain_handler with_reason_noted(plain_handler run, std::string_view pattern) {
+  const auto path = pattern.substr(0, pattern.find("/{"));
+  const std::string what(path.ends_with("/node") ? "remove" : path.substr(path.rfind('/') + 1));
+  return [run = std::move(run), what](request_context& ctx) {
+    if (const auto why = given_reason(ctx); !why.empty())
+      msg::log_line("change_asked")
+          .with("change", what)
+          .with("principal", caller_of(ctx))
+          .with("why", why)
+          .journal(caller_of(ctx) + " asked for `" + what + "`: " + why)
+          .info();
+    return run(ctx);
+  };
+}
+
 } // namespace
 
 awaitable<std::string> with_health_of_api(std::string health, system_services& with) {
@@ -287,7 +304,9 @@ awaitable<std::string> with_health_of_api(std::string health, system_services& w
 
 void add_consensus_routes(router& into, system_services& with) {
   const auto add = [&](net::http_method method, const char* path, const admit& who, system_handler run) {
-    into.add(method, path, who, bind_handler(run, with));
+    const bool controls = who.what() == admit::rule::superuser && method != net::http_method::get;
+    const auto handler = bind_handler(run, with);
+    into.add(method, path, who, controls ? with_reason_noted(handler, path) : handler);
   };
   const auto anybody = admit::anybody();
   const auto account = admit::every_account();

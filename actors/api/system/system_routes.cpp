@@ -1,10 +1,10 @@
 #include "actors/api/http/client_address.hpp"
+#include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
-#include "messages/utf8.hpp"
 #include "net/base64.hpp"
 #include "net/http/http_status.hpp"
 
@@ -47,19 +47,16 @@ bool nobody_could_take_over(const msg::consensus_status& status) {
 }
 
 awaitable<net::http_response> control_actor(request_context& ctx, system_services& with) {
-  constexpr std::size_t longest_reason = 512;
   static const std::map<std::string, std::string, std::less<>> done_by_verb{
       {"kill", "killed"}, {"suspend", "suspended"}, {"resume", "resumed"}, {"revive", "revived"}};
   const std::string name(ctx.param("name"));
   const std::string verb(ctx.param("verb"));
-  const std::string why(ctx.head().query_value("why").value_or(""));
+  const auto why = given_reason(ctx);
   const auto refuse = [&](std::string text, unsigned status) {
     return api_error({"actors", name, ctx.head().method_name, {std::move(text)}, status});
   };
   if (!done_by_verb.contains(verb))
     throw refuse("No such action " + verb + ": kill, suspend, resume or revive", http_status::not_found);
-  if (why.size() > longest_reason || !msg::valid_utf8(why))
-    throw refuse("The reason must be UTF-8 of at most 512 bytes", http_status::bad_request);
   const auto state = with.node.ha_state();
   const auto view = with.shared.routing ? with.shared.routing() : nullptr;
   auto member = with.node.facts().hostname;

@@ -1,0 +1,167 @@
+// The views Overview, Members and Address. A view is {title, kinds, enter(state, words), draw(state, words)}: `kinds` are
+// watched while it is shown, `words` are the rest of its address, and `state` is its own until that changes.
+import {chart} from './chart.js';
+import {h} from './dom.js';
+import {activeMember, answers, findings, journal, lagOf, memberOf, model, nameOf, now, spare} from './model.js';
+import {badge, empty, facts, findingList, journalTable, link, memberLink, roleBadge, section, table} from './parts.js';
+import {taskButton} from './task_dialog.js';
+import * as tasks from './tasks.js';
+import {NONE, bytes, count, latency, micros, percent, plural, span} from './words.js';
+
+export const CHARTS = {
+  writes: {title: 'Writes a second', key: 'Writes', format: count, least: 10},
+  reads: {title: 'Reads a second', key: 'Reads', format: count, least: 10},
+  p99: {title: 'Time of a write, p99', key: 'P99Us', format: latency, least: 5000},
+  p50: {title: 'Time of a write, median', key: 'P50Us', format: latency, least: 5000},
+  sync: {title: 'Time of a sync, p99', key: 'SyncP99Us', format: latency, least: 5000},
+  loop: {title: 'Lateness of the event loop', key: 'LoopLateUs', format: micros, least: 5000},
+  cpu: {title: 'CPU, of one core', key: 'CpuPercent', format: percent, least: 10},
+  memory: {title: 'Memory', key: 'Rss', format: bytes, least: 1, unit: 2 ** 20},
+};
+
+// A cell that is a dash while the member does not answer.
+export const ofNode = cell => member => (answers(member) ? cell(member.node, member) : NONE);
+
+function disk(node) {
+  if (!node.DiskSize) return NONE;
+  const used = 100 * (1 - node.DiskFree / node.DiskSize);
+  return h('span.gauge', {title: `${bytes(node.DiskFree)} free`}, h('progress', {max: 100, value: Math.round(used), 'aria-hidden': 'true'}), percent(used));
+}
+
+function memberTasks(member, all) {
+  const button = (text, task) => taskButton(text, () => task(member), member.name);
+  const [others, there, active] = [model.members.length > 1, answers(member), member === activeMember()];
+  return h('div.tools',
+    others && active && button('Hand over', tasks.handOver),
+    others && there && (all || !active) && (member.node.Draining ? button('End drain', tasks.endDrain) : !member.observer && button('Drain', tasks.drain)),
+    others && !active && (all || !there) && button('Remove', tasks.remove));
+}
+
+function findingBadge(member) {
+  const worst = findings().find(one => one.Member === member.id && one.Severity !== 'note');
+  return worst && badge(worst.Severity, worst.Rule);
+}
+
+const memberTable = more => table('Members', [
+  {title: 'Member', cell: memberLink},
+  {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
+  ...more,
+  {title: 'Up', number: true, cell: member => (member.away ? `away for ${span(now() - member.away.SinceMs)}` : span(member.node?.Uptime * 1000))},
+  ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
+], model.members);
+
+const tile = (name, value, note, tone) => h('div.card.tile', {class: tone}, h('dt', name), h('dd', h('b', value), h('span.quiet', note)));
+
+function tiles() {
+  const active = activeMember();
+  const left = spare();
+  const present = model.members.filter(answers);
+  const slowest = Math.max(0, ...present.map(one => one.node.P99Us ?? 0));
+  const alone = model.members.length === 1;
+  return h('dl.tiles',
+    tile('Members that answer', `${present.length} of ${model.members.length}`,
+      alone ? 'it stands alone' : left < 0 ? 'no majority' : left ? `${left} more may fail` : 'one more failure stops writes',
+      !alone && (left < 0 ? 'error' : !left && 'warning')),
+    tile('Active member', active?.name ?? 'none',
+      !active ? 'nothing is written' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
+    tile('Writes a second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
+    tile('Time of a write, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no write just now'));
+}
+
+export const overview = {
+  title: 'Overview',
+  draw: () => [
+    findingList(findings().filter(one => one.Rule !== 'default-password')), // which stands above every view
+    tiles(),
+    section('Members', null, memberTable([
+      {title: 'Lag', number: true, cell: ofNode((node, member) => (node.Active ? NONE : count(lagOf(member))))},
+      {title: 'Sync p99', number: true, cell: ofNode(node => latency(node.SyncP99Us))},
+      {title: 'Disk', number: true, cell: ofNode(disk)},
+    ])),
+    h('div.charts', chart(CHARTS.writes), chart(CHARTS.p99)),
+    section('Lately', link('Whole journal', 'journal'), journalTable(journal().slice(0, 6))),
+  ],
+};
+
+function linkCell(from, to) {
+  const seen = answers(from) && from.links.get(to.id);
+  if (!seen) return NONE;
+  return seen.Up ? badge('good', 'up') : [badge('error', 'down'), h('span.quiet', ` ${seen.Trouble ?? ''}`)];
+}
+
+const clockOffset = node => (node.ClockErrorUs >= 0 && node.Role !== 'leader' ? micros(node.ClockOffsetUs) : NONE);
+
+function oneMember(member) {
+  const node = answers(member) ? member.node : null;
+  return [
+    findingList(findings().filter(one => one.Member === member.id)),
+    section([member.name, ' ', roleBadge(member)], memberTasks(member, true), facts([
+      ['ConsensusID', h('code', member.id)],
+      member.url && ['API', member.url],
+      member.away && ['Away', `for ${span(now() - member.away.SinceMs)}: ${member.away.Why}`],
+      ...node ? [
+        ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['In consensus', `${node.Role} in term ${node.Term}`],
+        ['Log: last, committed, applied', [node.Last, node.Commit, node.Applied].join(', ')],
+        ['Disk', `${bytes(node.DiskFree)} free of ${bytes(node.DiskSize)}`], ['Connections', count(node.Connections)],
+        ['Clock, against the leader’s', clockOffset(node)], node.Illness && ['Unfit for the role', node.Illness],
+      ] : []])),
+    h('div.charts', ['p99', 'sync', 'loop', 'cpu', 'memory', 'reads'].map(name => chart({...CHARTS[name], members: [member]}))),
+    section('Its journal', null, journalTable(journal().filter(one => one.Node === member.id).slice(0, 20))),
+  ];
+}
+
+export const members = {
+  title: 'Members',
+  draw(state, [word]) {
+    if (word) return memberOf(word) ? oneMember(memberOf(word)) : section('Members', null, empty(`${word} is no member of this cluster.`));
+    return [
+      section('Members', null, memberTable([
+        {title: 'Version', cell: ofNode(node => node.Version)},
+        {title: 'Applied', number: true, cell: ofNode(node => count(node.Applied))},
+        {title: 'CPU', number: true, cell: ofNode(node => percent(node.CpuPercent))},
+        {title: 'Memory', number: true, cell: ofNode(node => bytes(node.Rss))},
+        {title: 'Clock', number: true, cell: ofNode(clockOffset)},
+      ])),
+      model.members.length > 1 && section('Links between members', null, table('Links', [
+        {title: 'Seen by', cell: one => one.name},
+        ...model.members.map(to => ({title: `To ${to.name}`, cell: from => linkCell(from, to)})),
+      ], model.members)),
+      h('div.charts', ['cpu', 'memory', 'sync', 'loop'].map(name => chart(CHARTS[name]))),
+    ];
+  },
+};
+
+const MODES = {
+  none: 'There is no virtual address: this node is in no cluster.',
+  'load-balanced': 'A load balancer owns it and asks /health/active.',
+  address: 'The active member puts it on its interface.',
+  script: 'A script puts it on the active member.',
+};
+
+export const address = {
+  title: 'Address',
+  kinds: ['vip'],
+  draw() {
+    const vip = (activeMember() ?? model.members.find(answers))?.vip;
+    if (!vip?.VirtAddr) return section('Virtual address', null, empty(vip ? MODES.none : 'Asking the members…'));
+    const carried = vip.Mode !== 'load-balanced';
+    const ofVip = cell => member => (answers(member) && member.vip?.Guard ? cell(member.vip) : NONE);
+    return [
+      findingList(findings().filter(one => one.Rule.startsWith('address'))),
+      section('Virtual address', null, facts([
+        ['Address', h('code', vip.VirtAddr)], ['How it is carried', MODES[vip.Mode] ?? vip.Mode],
+        carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'nobody'], carried && ['Epoch', vip.Epoch]])),
+      carried && section('On each member', null, table('The address on each member', [
+        {title: 'Member', cell: memberLink},
+        {title: 'State', cell: ofVip(one => (one.Holding ? badge('accent', 'holds it') : one.Trouble ? badge('warning', 'unfit') : badge('', 'ready')))},
+        {title: 'Interface', cell: ofVip(one => [one.VirtInterface, ' ', one.LinkUp ? badge('good', 'up') : badge('error', 'down')])},
+        {title: 'Guard', cell: ofVip(one => (one.Guard.Ready ? badge('good', 'ready') : badge('error', one.Guard.Missing || 'not ready')))},
+        {title: 'Lease left', number: true, cell: ofVip(one => (one.Holding ? micros(one.LeaseLeftMs * 1000) : NONE))},
+        {title: 'Taken', number: true, cell: ofVip(one => plural(one.Counters.Taken, 'time'))},
+        {title: 'Conflicts', number: true, cell: ofVip(({Conflicts: seen}) => (seen.Count ? `${seen.Count}, last with ${seen.Mac}` : 'none'))},
+        {title: 'Trouble', long: true, cell: ofVip(one => one.Trouble || one.LastError || NONE)},
+      ], model.members)),
+      section('Lately', null, journalTable(journal().filter(one => /vip|address|active/.test(one.Event)).slice(0, 12))),
+    ];
+  },
+};

@@ -1,0 +1,315 @@
+#!/usr/bin/env python3
+"""The web page in Chromium, at the virtual address of three real members, by keyboard alone. Needs root.
+
+    page.py DAEMON [--timed]
+
+--timed, for a quiet machine, also judges how soon the overview is there, how soon it goes on after a kill, and what ten pages cost.
+Requirements: B-16, C-23.
+"""
+from page_browser import Browser, Keys  # first: it may start the test anew
+
+import base64
+import contextlib
+import hashlib
+import http.server
+import pathlib
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import urllib.parse
+
+from cluster_harness import serve
+from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
+from harness import PASSWORD, USER, Workplace, wait_for
+from vip_rig import Rig, VipCluster, enter
+
+TIMED = "--timed" in sys.argv
+PORTAL, FOREIGN = "https://10.77.0.10:4443", "https://127.0.0.1:4443"
+MARKUP = "<img src=x onerror=alert(1)>"
+NEW_PASSWORD = "nobody knöws"
+
+
+def key_of(pem):
+    key = subprocess.run("openssl x509 -pubkey -noout | openssl pkey -pubin -outform der", shell=True, input=pem.encode(),
+                         capture_output=True, check=True).stdout
+    return base64.b64encode(hashlib.sha256(key).digest()).decode()
+
+
+class OtherSite(http.server.BaseHTTPRequestHandler):
+    """An empty page. Below /api it asks for a password, which the browser then remembers."""
+
+    def do_GET(self):
+        asks = self.path.startswith("/api") and not self.headers["Authorization"]
+        self.send_response(401 if asks else 200)
+        self.send_header("WWW-Authenticate", 'Basic realm="earlier"')
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+        self.wfile.write(b"<body>another site")
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def other_site(node, address):
+    """With that node's certificate."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(node.root / "server.crt", node.root / "server.key")
+    with http.server.ThreadingHTTPServer(address, OtherSite) as server:
+        server.handle_error = lambda *_: None
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        yield
+        server.shutdown()
+
+
+def log_in(browser, user, password):
+    browser.sees("Log in")
+    browser.tab_to("User")
+    browser.press(user, Keys.TAB, password, Keys.ENTER)
+
+
+def task(browser, button, *keys):
+    """Opens it, gives a reason, and returns what the dialog said before."""
+    browser.use(button)
+    browser.sees("Cancel", "dialog")
+    said = browser.text("dialog")
+    browser.use("Reason", *keys)
+    browser.sees("Done", "dialog")
+    return said
+
+
+def close_task(browser):
+    browser.use("Close")
+    wait_for(lambda: not browser.text("dialog"), 20, "the dialog to close")
+
+
+def logs_in_and_shows_all_members(cluster, browser):
+    page = f"https://{cluster.rig.vip}:8092"
+    browser.driver.get(page + "/")
+    browser.sees("Log in")
+    expect(browser.driver.current_url == page + "/ui/", browser.driver.current_url)
+    expect("server-" not in browser.driver.page_source and "testers" not in browser.driver.page_source, "facts before the log-in")
+    browser.check_legible("the log-in")
+    log_in(browser, USER, PASSWORD)
+    browser.sees("3 of 3 answer, 1 more may fail")
+    browser.sees("Everybody knows the password")
+    browser.driver.refresh()
+    shown = wait_for(lambda: browser.run("return window.shownMs"), 30, "the overview")
+    print(f"the overview stood {shown:.0f} ms after the request")
+    expect(not TIMED or shown < 300, "more than 300 ms")
+    expect(not browser.driver.get_cookies() and browser.run("return localStorage.length") == 0, "something outlives the tab")
+
+
+def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
+    active = cluster.active()
+    admin = active.client(timeout=30)
+    admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
+    admin.call("POST", "files/" + urllib.parse.quote(MARKUP), b"x", {"Content-Type": "application/octet-stream"})
+    admin.request("GET", "/api/v3/info", headers={"X-Log-Token": MARKUP, "X-Log-Request": "info"})
+    views = {"overview": "Lately", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID", "actors": "log_writer",
+             "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP, "objects/profiles": MARKUP,
+             "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
+    judged = 0
+    for view, text in views.items():
+        browser.go(view, text)
+        judged += browser.check_legible(view)
+        expect(browser.run("return document.images.length") == 1, f"{view} made an element of a text")
+    browser.run("location.hash = [...document.querySelectorAll('tbody tr')].find(row => row.innerText.includes('profiles')).querySelector('a').hash")
+    browser.sees("committed", "table")
+    print(f"{judged + browser.check_legible('a write')} texts have a contrast of 4.5 or more")
+    browser.go("actors/server-2/consensus", "Watched by")
+    browser.use("Trace")
+    browser.sees("frame", "table")
+    expect(not browser.run("return refused"), f"the policy refused {browser.run('return refused')}")
+    expect(not (errors := browser.errors()), f"errors in the console: {errors}")
+    token = browser.run("return sessionStorage.token")
+    strangers = [url for url in browser.requested() if token in url or (url.startswith(("http", "ws")) and f"//{cluster.rig.vip}:8092/" not in url)]
+    expect(not strangers, f"requests to others, or with the token: {strangers}")
+
+
+def tasks_say_what_will_happen_and_do_it(cluster, browser):
+    first = cluster.active()
+    passive = next(node for node in cluster.nodes if node is not first)
+    browser.go(f"actors/server-{passive.k}/rotation", "Watched by")
+    for verb, state in (("Suspend", "suspended"), ("Resume", "idle"), ("Kill", "after 1 restart")):
+        task(browser, verb, f"{verb} {MARKUP}")
+        browser.sees(f"{verb} {MARKUP}", "dialog")  # as the journal tells it
+        close_task(browser)
+        browser.sees(state, "main")
+    browser.go("overview", "Lately")
+    task(browser, f"Drain: server-{passive.k}", "new disk")
+    close_task(browser)
+    browser.sees("draining", "table")
+    said = task(browser, "Hand over", "for a change")
+    second = cluster.active()
+    expect(second not in (first, passive) and f"server-{second.k} takes both" in said, f"the role is at {second.k} after: {said}")
+    browser.sees("for a change", "dialog")
+    browser.check_legible("a task")
+    close_task(browser)
+    browser.sees(f"active: server-{second.k}")
+    task(browser, f"End drain: server-{passive.k}", "done")
+    close_task(browser)
+    browser.go("journal", "for a change")
+
+
+def goes_on_at_the_next_holder(cluster, browser):
+    browser.go("overview", "Lately")
+    holder, certificate = cluster.active(), ssl.get_server_certificate((cluster.rig.vip, 8092))
+    browser.sees(f"active: server-{holder.k}")
+    began = time.monotonic()
+    holder.kill()
+    browser.sees("2 of 3 answer, no more may fail", "header")
+    took = time.monotonic() - began
+    print(f"the page went on {took:.1f} s after the kill")
+    expect(not TIMED or took < 3, "more than 3 s")
+    browser.sees(f"active: server-{cluster.active().k}")
+    expect(ssl.get_server_certificate((cluster.rig.vip, 8092)) == certificate, "the next holder shows another certificate")
+    browser.sees("member-away")
+    browser.check_legible("a member that is away")
+    holder.start()
+    browser.sees("3 of 3 answer")
+
+
+def cpu_seconds(node):
+    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")) / 1e9
+
+
+def ten_pages_cost_little(cluster, browser):
+    def share():
+        before = [cpu_seconds(node) for node in cluster.nodes]
+        time.sleep(10)
+        return [(cpu_seconds(node) - was) * 10 for node, was in zip(cluster.nodes, before)]
+    driver, own = browser.driver, browser.driver.current_window_handle
+    page = driver.current_url
+    driver.get("about:blank")
+    closed = share()
+    driver.get(page)
+    for _ in range(9):
+        driver.switch_to.new_window("window")
+        driver.get(page)
+        log_in(browser, USER, PASSWORD)
+        browser.sees("3 of 3 answer")
+    costs = [now - was for now, was in zip(share(), closed)]
+    for window in set(driver.window_handles) - {own}:
+        driver.switch_to.window(window)
+        expect("3 of 3 answer" in browser.text(), "a page has stopped")
+        driver.close()
+    driver.switch_to.window(own)
+    print("ten pages cost the members", ", ".join(f"{cost:.1f} %" for cost in costs), "of a core")
+    expect(max(costs) < 2, "2 % or more")
+
+
+ATTEMPTS = """
+const [api, token, done] = arguments;
+const read = options => fetch(`${api}/profiles`, options).then(answer => answer.json()).then(() => 'read', () => 'refused');
+const socket = path => new Promise(told => Object.assign(new WebSocket(api.replace('https', 'wss') + path),
+  {onmessage: () => told('read'), onopen: event => event.target.send('register *.*.*'), onclose: () => told('refused')}));
+const post = {method: 'POST', body: '{"Name": "forged"}', credentials: 'include'};
+Promise.all([read({credentials: 'include'}), read({...post, mode: 'no-cors'}), read({...post, headers: {'Content-Type': 'application/json'}}),
+  socket('/ws'), socket('/system/console'), read({headers: {Authorization: `Bearer ${token}`}}),
+  read({method: 'POST', body: '{"Name": "by-token"}', headers: {Authorization: `Bearer ${token}`, 'Content-Type': 'application/json'}})]).then(done);
+"""
+
+
+def foreign_pages_get_nothing(cluster, browser):
+    """A member never asks a browser for a password, so something else at its address does, while it is away."""
+    node, page = cluster.node(1), browser.driver.current_url
+    api, token = f"https://{node.address}:8092/api/v3", browser.run("return sessionStorage.token")
+    with contextlib.ExitStack() as stack:
+        enter(cluster.rig.ns(1))
+        stack.enter_context(other_site(node, (node.address, 8092)))
+        enter(cluster.rig.client)
+        browser.driver.get(api.replace("//", f"//{USER}:{PASSWORD}@") + "/info")
+    serve(node.start())
+    browser.driver.get(api + "/system/actors")
+    browser.sees("log_writer")  # so the browser adds the password by itself
+    with other_site(node, ("0.0.0.0", 4443)):
+        for site, with_token in ((PORTAL, "read"), (FOREIGN, "refused")):
+            browser.driver.get(site)
+            got = browser.driver.execute_async_script(ATTEMPTS, api, token)
+            expect(got == ["refused"] * 5 + [with_token] * 2, f"{site}: {got}")
+        browser.run("Object.assign(document.body.appendChild(document.createElement('form')), {method: 'POST', action: arguments[0]}).submit()",
+                    api + "/system/actors/rotation/suspend")
+        browser.sees("A web page from elsewhere")
+    names = [one["Name"] for one in node.client().call("GET", "profiles")]
+    expect("by-token" in names and "forged" not in names, f"profiles: {names}")
+    browser.driver.get(page)
+    browser.sees("3 of 3 answer")
+
+
+def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
+    node, page = cluster.node(1), browser.driver.current_url
+    admin = cluster.active().client(timeout=30)
+    admin.call("POST", "roles", {"Name": "looks", "Claims": [{"scope": "system", "action": "list", "specific": "*"}]})
+    for name, roles in (("viewer", ["looks"]), ("nobody", [])):
+        admin.call("POST", "users", {"Name": name, "Roles": roles})
+        admin.call("PUT", f"users/{name}/password", {"Password": name})
+    browser.driver.get(f"https://{node.address}:8092/ui/")
+    log_in(browser, "nobody", "wrong")
+    browser.sees("The user or the password is wrong")
+    browser.press("nobody", Keys.ENTER)
+    browser.sees("Requires: system list")
+    browser.driver.refresh()
+    log_in(browser, "viewer", "viewer")
+    browser.sees("3 of 3 answer")
+    expect("…" not in browser.text("table"), "tasks for a user who may not control")
+    node.kill()
+    browser.sees("What you see is")
+    expect(browser.run("return [...document.querySelectorAll('.notice a')].map(one => one.href)") ==
+           [f"https://{other.address}:8092/ui/" for other in cluster.nodes[1:]], "links to the other members")
+    expect("server-3" in browser.text(".stale table"), "the last picture")
+    browser.check_legible("the last picture")
+    cluster.active()
+    browser.driver.get(page)
+
+
+def removes_a_member_and_changes_the_password(cluster, browser):
+    cluster.node(1).kill()
+    active = cluster.active()
+    browser.sees("2 of 3 answer")
+    browser.sees(f"active: server-{active.k}")
+    browser.use("Remove: server-1")
+    browser.use("Reason", "burnt", Keys.TAB, "server-2")
+    browser.sees("Type server-1 to go on", "dialog")
+    expect(len(peer_ids(active)) == 3, "removed without its name")
+    browser.press(Keys.BACKSPACE, "1", Keys.ENTER)
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    browser.sees("2 of 2 answer")
+    browser.use("Change it")
+    browser.use("New password", NEW_PASSWORD, Keys.TAB, NEW_PASSWORD)
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    wait_for(lambda: "Everybody knows" not in browser.text() and "2 of 2 answer" in browser.text(), 30, "the red line to go")
+    browser.use("Sign out")
+    browser.sees("Log in")
+    expect(browser.run("return sessionStorage.length") == 0 and "server-" not in browser.driver.page_source, "something stayed")
+    log_in(browser, USER, NEW_PASSWORD)
+    browser.sees("2 of 2 answer")
+
+
+def no_ui(cluster, _):
+    node = cluster.node(1)
+    node.extra.append("--no-ui")
+    node.start(wait=False)
+    status = wait_for(lambda: quietly(lambda: node.client(authorization="").request("GET", "/ui/")[0]), 30, "an answer")
+    expect(status != 200, "--no-ui serves the page")
+
+
+def main():
+    with Rig() as rig, Workplace(sys.argv[1]) as place:
+        cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/"]).form()
+        cluster.active()
+        own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
+        shared = wait_for(lambda: (pem := ssl.get_server_certificate((rig.vip, 8092))) not in own and pem, 30, "the cluster's certificate")
+        with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
+            run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, tasks_say_what_will_happen_and_do_it,
+                       goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
+                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password, no_ui], cluster, browser)
+
+
+if __name__ == "__main__":
+    main()
