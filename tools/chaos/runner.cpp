@@ -36,6 +36,8 @@ cluster_config config_of(const scenario& what, const run_options& options) {
     out.clock_shift = options.clock_shift;
   out.own_switch = what.cluster.place == place_kind::namespaces && acts(what.steps, needs_switch);
   out.link_faults = acts(what.steps, is_network_fault);
+  out.fronts = acts(what.steps, [](action_kind one) { return one == action_kind::unplug_api; });
+  out.health_checks = acts(what.steps, [](action_kind one) { return one == action_kind::fail_check; });
   out.seed = options.seed;
   return out;
 }

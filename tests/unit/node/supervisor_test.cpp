@@ -55,6 +55,8 @@ struct tree {
   }
 
   std::vector<msg::fatal_report> fatal;
+  int pulses = 0;
+  int given_up = 0;
 
   explicit tree(bool vital = false) {
     node::supervisor_config config;
@@ -63,6 +65,9 @@ struct tree {
     config.groups[0].vital = vital;
     config.fatal = [this](const msg::fatal_report& report) { fatal.push_back(report); };
     config.verdict = [this](bool healthy, const std::string& reason) { verdict = healthy ? "" : reason; };
+    config.prompt = {"c"};
+    config.pulse = [this](bool) { ++pulses; };
+    config.give_up = [this] { ++given_up; };
     root = world.system().spawn<node::supervisor_impl>(directory->open("node", ""), config);
     world.settle();
   }
@@ -226,4 +231,53 @@ TEST_CASE("the end comes in the opposite order of the start, group by group, and
   for (const auto* name : {"a", "b", "c", "d", "node"})
     CHECK(nodes.row(name).state == "stopped");
   CHECK(nodes.log == std::vector<std::string>{"start trio", "start solo", "stopped solo", "stopped trio"});
+}
+
+TEST_CASE(
+    "R1: a critical group that failed for good ends the daemon in order; another one waits to be revived") {
+  tree nodes;
+  const auto kill_six_times = [&](const char* name) {
+    for (int i = 0; i < 6; ++i) {
+      nodes.world.advance(2500ms);
+      CHECK(nodes.control("kill", name).empty());
+    }
+    nodes.world.settle();
+  };
+  CHECK_FALSE(nodes.control("revive", "d").empty());
+  for (int round = 0; round < 2; ++round) { // each time it has all its restarts
+    kill_six_times("d");
+    CHECK(nodes.row("d").state == "failed");
+    CHECK(nodes.control("revive", "d").empty());
+    CHECK(nodes.row("d").state == "running");
+  }
+  kill_six_times("a");
+  CHECK(nodes.verdict == "trio failed for good");
+  CHECK(nodes.given_up == 0);
+  nodes.world.advance(1100ms);
+  CHECK(nodes.given_up == 1);
+}
+
+TEST_CASE("R2: an actor that writes depend on is stuck after two seconds") {
+  tree nodes;
+  CHECK(nodes.control("suspend", "c").empty());
+  nodes.world.advance(1s);
+  caf::anon_send(nodes.actors.at("c"), poke_atom::value);
+  nodes.world.advance(1750ms);
+  CHECK(nodes.verdict == "none");
+  nodes.world.advance(500ms);
+  CHECK(nodes.verdict == "c handles none of its messages");
+}
+
+TEST_CASE("R3: a suspended root is silent, and goes on when it is told or after a minute") {
+  tree nodes;
+  for (const bool told : {true, false}) {
+    CHECK(nodes.control("suspend", "node").empty());
+    nodes.pulses = 0;
+    nodes.world.advance(59s);
+    CHECK(nodes.pulses == 0);
+    if (told)
+      CHECK(nodes.control("resume", "node").empty());
+    nodes.world.advance(2s);
+    CHECK(nodes.pulses >= 4);
+  }
 }

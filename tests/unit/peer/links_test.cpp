@@ -166,6 +166,50 @@ TEST_CASE(
   CHECK(loop.eventually([&] { return a.has_face() && b.has_face(); }));
 }
 
+TEST_CASE("an actor that is watched from another member dies 100 times, also while the link is down: each "
+          "end is told once") {
+  runtime::loop_fixture loop;
+  member a(loop, first_id, "127.0.5.21");
+  member b(loop, second_id, "127.0.5.22");
+  for (auto* one : {&a, &b}) {
+    one->knows({&a, &b});
+    one->start();
+  }
+  const auto ends = std::make_shared<paper_notes>();
+  const auto count = [&] { return ends->with([](auto& n) { return n.ended.size(); }); };
+  const auto watcher =
+      loop.host.system().spawn([ends, links = a.links](caf::event_based_actor* self) -> caf::behavior {
+        const auto watch = [self, links](msg::actor_life life) {
+          caf::anon_send(links, msg::watch_atom::value, msg::watch_order{"links", second_id, "mortal", life},
+                         caf::actor_cast<caf::actor>(self));
+        };
+        watch({0, 1});
+        return {[ends, watch](msg::remote_down_atom, const msg::remote_down& down) {
+          if (down.how == msg::down_how::ended)
+            ends->with([&](auto& n) { return n.ended.emplace_back(std::to_string(down.life.number)); });
+          watch(down.next);
+        }};
+      });
+  const auto card = b.directory->open("mortal", "node");
+  for (std::uint64_t life = 1; life <= 100; ++life) {
+    if (life % 30 == 10)
+      b.stop();
+    if (life % 30 == 20) {
+      b.start();
+      REQUIRE(loop.eventually([&] { return count() == life - 1; }));
+    }
+    caf::anon_send_exit(loop.host.system().spawn<peer::peer_impl>(card, nullptr), caf::exit_reason::kill);
+    REQUIRE(loop.eventually([&] { return card->lives().ended == life; }));
+  }
+  b.start();
+  REQUIRE(loop.eventually([&] { return count() == 100; }));
+  for (std::size_t at = 0; at < 100; ++at)
+    CHECK(ends->with([at](auto& n) { return n.ended[at]; }) == std::to_string(at + 1));
+  CHECK(loop.eventually(
+      [&] { return card->row().watched_by == std::vector{std::string("links@") + first_id}; }));
+  caf::anon_send_exit(watcher, caf::exit_reason::user_shutdown);
+}
+
 TEST_CASE("a caller that the configuration here does not name is answered on its own link") {
   runtime::loop_fixture loop;
   member leader(loop, first_id, "127.0.5.3");

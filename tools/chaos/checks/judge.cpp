@@ -192,6 +192,28 @@ void judge_address(const run_record& run, std::vector<check_result>& out) {
                        check_address_gaps(run.address, promised)));
 }
 
+/// By what the members logged.
+check_result judge_moves(const expectation& one, const run_record& run,
+                         const std::vector<member_state>& members) {
+  std::vector<std::string> details;
+  std::string leaders;
+  for (const auto& term : run.terms) {
+    leaders += (leaders.empty() ? "led by " : ", ") + std::to_string(term.member);
+    if (one.kind == expectation_kind::never_moved && term.member != run.terms.front().member)
+      details.push_back(to_text(term));
+  }
+  if (one.kind == expectation_kind::never_moved)
+    return finish("never-moved", leaders, std::move(details));
+  const auto says_so = [&](const member_state& member) {
+    return content(member.log).find("event=role_moved rule=" + one.word + " ") != std::string::npos;
+  };
+  if (std::none_of(members.begin(), members.end(), says_so))
+    details.push_back("no member says that it gave the role away by " + one.word);
+  if (one.number != 0 && (run.terms.size() != 2 || run.terms.back().member != one.number))
+    details.push_back("expected one move, to member " + std::to_string(one.number));
+  return finish("moved", leaders, std::move(details));
+}
+
 check_result judge_expectation(const expectation& one, const run_record& run,
                                const std::vector<failover>& all) {
   const auto writes = summarize(run.ticks, true);
@@ -287,6 +309,8 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   for (const auto& one : what.expectations) {
     if (one.kind == expectation_kind::violation)
       must_fail = one.word;
+    else if (one.kind == expectation_kind::moved || one.kind == expectation_kind::never_moved)
+      out.checks.push_back(judge_moves(one, run, members));
     else
       out.checks.push_back(judge_expectation(one, run, out.failovers));
   }

@@ -31,7 +31,18 @@ std::string ms(milliseconds time) {
   return std::to_string(time.count()) + "ms";
 }
 
+std::string write_health_check(const member& one) {
+  const auto path = fs::absolute(one.root).string() + ".check";
+  std::ofstream(path) << "#!/bin/sh\ntest ! -e \"${0%.check}.sick\"\n";
+  fs::permissions(path, fs::perms::owner_all);
+  return path;
+}
+
 } // namespace
+
+std::string sick_mark(const member& one) {
+  return one.root.string() + ".sick";
+}
 
 void wake(member& one) {
   one.process.signal(SIGCONT);
@@ -47,7 +58,7 @@ cluster::cluster(asio::any_io_executor executor, cluster_config config)
   if (config_.spec.place == place_kind::namespaces) {
     if (config_.spec.virtual_ip)
       watch_ = std::make_unique<holder_watch>(virtual_address());
-    network_ = std::make_unique<network>(config_.own_switch);
+    network_ = std::make_unique<network>(config_.own_switch, config_.fronts);
     links_ = std::make_unique<noted_links>(*network_);
   } else {
     const auto pid = static_cast<unsigned>(::getpid());
@@ -164,6 +175,8 @@ void cluster::start(member& one) {
   }
   if (proxy_)
     what.command.insert(what.command.end(), {"--dial-map", dial_map()});
+  if (config_.health_checks)
+    what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
   if (spec.standby) {
     const auto more = pair_options(one);
     what.command.insert(what.command.end(), more.begin(), more.end());

@@ -49,6 +49,8 @@ struct member {
 
 /// The daemon and whatever was stopped of its guard go on.
 void wake(member& one);
+/// While this file is there, the member's health check fails.
+[[nodiscard]] std::string sick_mark(const member& one);
 
 struct cluster_config {
   cluster_spec spec;
@@ -58,6 +60,8 @@ struct cluster_config {
   std::string clock_shift;      ///< preloaded into members; empty: their clocks stay
   bool own_switch = false;      ///< frames are delayed, reordered or doubled
   bool link_faults = false;     ///< some fault of the network
+  bool fronts = false;          ///< see network
+  bool health_checks = false;   ///< members are started with one
   std::uint64_t seed = 1;
 };
 

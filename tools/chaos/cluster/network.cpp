@@ -18,8 +18,6 @@ namespace holdfast::chaos {
 
 namespace {
 
-constexpr const char* client_address = "10.77.0.250/24";
-
 net::unique_fd current_space() {
   net::unique_fd out(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
   if (out.get() < 0)
@@ -60,7 +58,7 @@ bool carries(const std::string& address) {
 
 } // namespace
 
-network::network(bool switched) : clients_(fresh_space()) {
+network::network(bool switched, bool fronts) : fronts_(fronts), clients_(fresh_space()) {
   must_run({"ip", "link", "set", "lo", "up"});
   if (switched) {
     switch_ = std::make_unique<tap_switch>();
@@ -68,7 +66,7 @@ network::network(bool switched) : clients_(fresh_space()) {
   } else {
     must_run({"ip", "link", "add", "br0", "type", "bridge"});
   }
-  must_run({"ip", "addr", "add", client_address, "dev", "br0"});
+  must_run({"ip", "addr", "add", clients_address() + "/24", "dev", "br0"});
   must_run({"ip", "link", "set", "br0", "up"});
 }
 
@@ -86,9 +84,20 @@ net::unique_fd network::plug_in(unsigned number, const std::string& port) {
     must_run({"ip", "link", "set", port, "master", "br0", "up"});
   }
   must_run({"ip", "link", "set", "lo", "up"}, space.get());
-  must_run({"ip", "addr", "add", address(number) + "/24", "dev", "c0"}, space.get());
   must_run({"ip", "link", "set", "c0", "up"}, space.get());
+  if (!fronts_) {
+    must_run({"ip", "addr", "add", address(number) + "/24", "dev", "c0"}, space.get());
+    return space;
+  }
+  must_run({"ip", "link", "add", "front", "up", "type", "veth", "peer", "name", "cable"}, space.get());
+  must_run({"ip", "link", "set", "cable", "up"}, space.get());
+  must_run({"ip", "addr", "add", address(number) + "/32", "dev", "front"}, space.get());
+  must_run({"ip", "route", "add", "10.77.0.0/24", "dev", "c0", "src", address(number)}, space.get());
   return space;
+}
+
+void network::set_front(unsigned at, bool carrier) {
+  must_run({"ip", "link", "set", "cable", carrier ? "up" : "down"}, space(at));
 }
 
 std::string network::add(unsigned number) {
@@ -145,6 +154,8 @@ void network::heal() {
       switch_->set_rule(i, {});
     else
       must_run({"ip", "link", "set", "m" + std::to_string(i), "up"});
+    if (fronts_)
+      set_front(i, true);
     // fails when there is none
     static_cast<void>(run_command({"tc", "qdisc", "del", "dev", "c0", "root"}, space(i)));
   }

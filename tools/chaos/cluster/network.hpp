@@ -16,13 +16,18 @@ namespace holdfast::chaos {
 class network final : public link_faults {
 public:
   /// Moves the calling thread into the clients' namespace. `switched`: a switch of our own in the place of
-  /// the bridge, which delays and reorders. Throws std::runtime_error.
-  explicit network(bool switched);
+  /// the bridge, which delays and reorders. `fronts`: a member's address stands on a second interface, whose carrier can
+  /// go while the member still reaches the others. Throws std::runtime_error.
+  network(bool switched, bool fronts);
 
   /// Plugs in a namespace for member `number` (from 1) and returns its address.
   std::string add(unsigned number);
   [[nodiscard]] int space(unsigned number) const { return spaces_[number - 1].get(); }
   [[nodiscard]] static std::string address(unsigned number);
+
+  [[nodiscard]] static std::string clients_address() { return "10.77.0.250"; }
+  /// Call it only with fronts.
+  void set_front(unsigned at, bool carrier);
 
   void block(unsigned from, unsigned to) override;
   void lose(unsigned at, unsigned percent) override;
@@ -43,6 +48,7 @@ public:
 private:
   net::unique_fd plug_in(unsigned number, const std::string& port);
 
+  bool fronts_;
   net::unique_fd clients_;
   std::vector<net::unique_fd> spaces_;
   net::unique_fd stranger_;

@@ -3,6 +3,7 @@
 #include "net/http/http_status.hpp"
 #include "tools/chaos/faults/disk_faults.hpp"
 #include "tools/chaos/faults/guard_faults.hpp"
+#include "tools/chaos/faults/health_faults.hpp"
 #include "tools/chaos/faults/link_actions.hpp"
 #include "tools/chaos/faults/trust_faults.hpp"
 #include "tools/chaos/faults/vip_faults.hpp"
@@ -30,7 +31,8 @@ bool may_end_an_active(action_kind what) {
   using enum action_kind;
   static constexpr action_kind all[] = {kill,       term,        pause,       restart,  freeze, unplug,
                                         isolate,    power_cut,   reset,       transfer, forget, fail_disk,
-                                        kill_guard, pause_guard, kill_keeper, yield};
+                                        kill_guard, pause_guard, kill_keeper, yield,    actor,  fill,
+                                        slow_disk,  starve,      unplug_api};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
@@ -204,8 +206,11 @@ std::string nemesis::act_on_process(const action& what, member& one) {
   case action_kind::starve:
     groups_.limit(one.number, one.process.pid(), what.amount);
     break;
-  default:
+  case action_kind::feed:
     groups_.unlimit(one.number);
+    break;
+  default:
+    act_on_health(what.what, cluster_, one);
   }
   return {};
 }
@@ -423,6 +428,7 @@ asio::awaitable<void> nemesis::recover() {
     one->weak = false;
     std::error_code ignored;
     fs::remove(one->root / "ballast", ignored);
+    fs::remove(sick_mark(*one), ignored);
   }
   for (auto* one : cluster_.enrolled()) {
     if (!one->process.running())

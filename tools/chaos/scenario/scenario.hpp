@@ -125,6 +125,11 @@ enum class action_kind : std::uint8_t {
   pause_keeper,
   promote,
   yield,
+  hold_queue,
+  block_api,
+  unplug_api,
+  fail_check,
+  mend_check,
 };
 
 struct action {
@@ -174,7 +179,9 @@ enum class expectation_kind : std::uint8_t {
   address_gap_below, ///< the virtual address is on nobody for less than `time` while a majority is well
   acknowledged,      ///< at least `number` acknowledged writes
   no_failed,         ///< every running member serves every request, whichever one is active
-  violation,         ///< a must-fail scenario: the checker called `word` finds one
+  moved,       ///< a member gave the role away for the cause `word`; `number`: who leads last, 0: anybody
+  never_moved, ///< one member leads from the first request to the last
+  violation,   ///< a must-fail scenario: the checker called `word` finds one
 };
 struct expectation {
   expectation_kind kind = expectation_kind::acknowledged;

@@ -62,7 +62,8 @@ private:
       if (one.kind == step_kind::until && one.condition == condition_kind::files && out_.files.clients == 0)
         refuse(one.line, "a line 'files …' to wait for them");
       if (one.kind == step_kind::act && needs_frames(one.act.what) && c.place != place_kind::namespaces)
-        refuse(one.line, "'cluster … place namespaces' for 'unplug', 'reorder' and 'duplicate'");
+        refuse(one.line,
+               "'cluster … place namespaces' for '" + std::string(word_of(one.act.what).word) + "'");
       const auto& drawn = one.swarm.faults;
       if (!c.virtual_ip && std::any_of(drawn.begin(), drawn.end(), [](const auto& fault) {
             return needs_address(find_swarm_action(fault));
@@ -306,7 +307,8 @@ private:
   void take_expect(line_reader& words) {
     expectation fresh;
     fresh.line = words.number();
-    const auto what = words.take_one_of("failover|address-gap|acknowledged|no-failed-request|violation");
+    const auto what =
+        words.take_one_of("failover|address-gap|acknowledged|no-failed-request|moved|never-moved|violation");
     if (what == "failover" || what == "address-gap") {
       fresh.kind =
           what == "failover" ? expectation_kind::failover_below : expectation_kind::address_gap_below;
@@ -315,6 +317,16 @@ private:
     } else if (what == "acknowledged") {
       words.take_exactly("at-least");
       fresh.number = words.take_number(1, 100'000'000);
+    } else if (what == "moved") {
+      fresh.kind = expectation_kind::moved;
+      words.take_exactly("by");
+      fresh.word = words.take_one_of("R1|R2|R3|R4|R5|R6|R7|R8|R9|R10|R11|R12");
+      if (!words.done()) {
+        words.take_exactly("to");
+        fresh.number = words.take_number(1, 7);
+      }
+    } else if (what == "never-moved") {
+      fresh.kind = expectation_kind::never_moved;
     } else if (what == "violation") {
       fresh.kind = expectation_kind::violation;
       words.take_exactly("of");

@@ -79,6 +79,13 @@ constexpr auto table = std::to_array<action_word>({
      "though the "
      "other one may serve"},
     {"yield", yield, "WHO", false, "the active node gives its role up (cluster standby …)"},
+    {"hold-queue", hold_queue, "WHO", true, "its API takes no new connections; those that stand go on"},
+    {"block-api", block_api, "WHO", true,
+     "the other members do not reach its API; their links and clients do"},
+    {"unplug-api", unplug_api, "WHO", true,
+     "the interface with the address of its API loses its carrier: clients lose it, members do not"},
+    {"fail-check", fail_check, "WHO", false, "its --health-check ends with 1 from now on"},
+    {"mend-check", mend_check, "WHO", false, "end of fail-check"},
 });
 
 struct condition_word {
@@ -140,8 +147,9 @@ std::string_view word_of(condition_kind what) {
 }
 
 bool is_network_fault(action_kind what) {
-  static constexpr action_kind all[] = {cut,   block, isolate, unplug, partition, lose,
-                                        reset, cap,   delay,   jitter, reorder,   duplicate};
+  static constexpr action_kind all[] = {cut,     block,     isolate,    unplug,    partition,
+                                        lose,    reset,     cap,        delay,     jitter,
+                                        reorder, duplicate, hold_queue, block_api, unplug_api};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
@@ -150,7 +158,8 @@ bool harms_guard(action_kind what) {
 }
 
 bool needs_frames(action_kind what) {
-  return what == unplug || what == reorder || what == duplicate;
+  return what == unplug || what == reorder || what == duplicate || what == hold_queue || what == block_api ||
+         what == unplug_api;
 }
 
 bool needs_switch(action_kind what) {
