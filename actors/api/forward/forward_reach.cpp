@@ -3,7 +3,42 @@
 // It asks nothing while it has nothing to pass on, or gets answers.
 #include "actors/api/forward/request_forwarder.hpp"
 
+#include "net/peer/dial_map.hpp"
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <memory>
+#include <string>
+
 namespace holdfast::api {
+
+namespace {
+
+/// True when no TCP connection to `meant` comes about within `limit`. The kernel of a member that is only busy still makes one.
+boost::asio::awaitable<bool> port_is_shut(net::net_address meant, std::string own_ip,
+                                          std::chrono::milliseconds limit) {
+  namespace ip = boost::asio::ip;
+  const auto loop = co_await boost::asio::this_coro::executor;
+  const auto target = net::dial_target(meant);
+  const auto socket = std::make_shared<ip::tcp::socket>(loop);
+  boost::system::error_code failed;
+  const ip::tcp::endpoint there(ip::make_address(target.ip, failed), target.port);
+  if (!failed)
+    socket->open(there.protocol(), failed);
+  if (failed) // that says nothing of the other member
+    co_return false;
+  socket->bind({ip::make_address(own_ip, failed), 0}, failed); // else the system chooses
+  boost::asio::steady_timer timer(loop, limit);
+  timer.async_wait([socket](boost::system::error_code ignored) { socket->close(ignored); });
+  co_await socket->async_connect(there, boost::asio::redirect_error(boost::asio::use_awaitable, failed));
+  co_return failed.failed();
+}
+
+} // namespace
 
 boost::asio::awaitable<void>
 request_forwarder::watch_reach([[maybe_unused]] std::shared_ptr<request_forwarder> self) {
@@ -14,14 +49,12 @@ request_forwarder::watch_reach([[maybe_unused]] std::shared_ptr<request_forwarde
     return !closed_ && unanswered_since_ && view()->active_raft == target && !view()->active_silent;
   };
   bool told = false;
-  for (int failures = 0; still_asked();) {
+  while (still_asked()) {
     co_await config_.routing->changed(config_.routing->version(), clock::now() + look_every);
     if (!still_asked())
       break;
-    if (clock::now() - *unanswered_since_ < doubt_after) {
-      failures = 0;
+    if (clock::now() - *unanswered_since_ < doubt_after)
       continue;
-    }
     const auto where = prepare(*view(), "/health/active");
     if (!where)
       break;
@@ -35,7 +68,13 @@ request_forwarder::watch_reach([[maybe_unused]] std::shared_ptr<request_forwarde
     const auto answer = co_await client_->send(url, request, limit, 4096);
     if (!answer.failure)
       break;
-    if (++failures >= 2 && still_asked() && clock::now() - *unanswered_since_ >= config_.patience) {
+    // Too many clients are no reason to move the role: they would follow it.
+    const net::net_address port{url.host, url.port};
+    const auto own_ip = view()->own_ip;
+    if (closed_)
+      break;
+    const bool shut = co_await port_is_shut(port, own_ip, config_.patience / 2);
+    if (shut && still_asked() && clock::now() - *unanswered_since_ >= config_.patience) {
       config_.on_unreached(target);
       told = true;
     }
