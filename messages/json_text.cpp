@@ -1,8 +1,24 @@
 #include "messages/json_text.hpp"
 
 #include "messages/json_depth.hpp"
+#include "messages/utf8.hpp"
+#include "messages/utf8_repair.hpp"
 
 namespace holdfast::msg {
+
+namespace {
+
+/// Paths and cut lines of the log are any bytes. One of them would make parse_value() refuse the whole text, and the reader of a
+/// websocket close it (RFC 6455 §8.1).
+template <class Writer>
+void write_as_utf8(Writer& out, std::string_view value) {
+  std::string repaired;
+  if (!valid_utf8(value))
+    value = repaired = as_utf8(value);
+  out.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+}
+
+} // namespace
 
 bool parse_value(std::string_view text, rapidjson::Document& out, std::size_t levels) {
   if (text.size() > (std::size_t{1} << 20) || nested_deeper(text, levels))
@@ -42,7 +58,7 @@ std::string json_of(const rapidjson::Value& value) {
 std::string json_string(std::string_view value) {
   rapidjson::StringBuffer buffer;
   rapidjson::Writer<rapidjson::StringBuffer> out(buffer);
-  out.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+  write_as_utf8(out, value);
   return {buffer.GetString(), buffer.GetSize()};
 }
 
@@ -58,7 +74,7 @@ void object_writer::key(std::string_view name) {
 }
 void object_writer::text(std::string_view name, std::string_view value) {
   key(name);
-  out_.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+  write_as_utf8(out_, value);
 }
 void object_writer::flag(std::string_view name, bool value) {
   key(name);

@@ -1,5 +1,7 @@
 #include "messages/utf8.hpp"
 
+#include "messages/utf8_repair.hpp"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -37,6 +39,20 @@ bool valid_utf8(std::string_view text) {
     i += more + 1;
   }
   return true;
+}
+
+std::string as_utf8(std::string_view text) {
+  constexpr std::size_t longest_character = 4;
+  std::string out;
+  while (!text.empty()) {
+    std::size_t size = 1;
+    while (size <= longest_character && !valid_utf8(text.substr(0, size)))
+      ++size;
+    const bool good = size <= longest_character;
+    out += good ? text.substr(0, size) : "\xef\xbf\xbd";
+    text.remove_prefix(good ? size : 1);
+  }
+  return out;
 }
 
 } // namespace holdfast::msg

@@ -127,6 +127,18 @@ def test_controls(cluster):
     expect(passive.client().request("POST", "/api/v3/system/actors/vip/kill?member=nobody")[0] == 404, "an unknown member")
 
 
+def test_bytes_that_are_no_text(cluster):
+    """A reader closes a websocket for a frame that is no UTF-8, and so does a member that relays."""
+    active, passive, _ = roles(cluster)
+    with Stream(passive) as stream:
+        stream.do(Do="watch", Kinds=["log"])
+        for node in (active, passive):
+            node.client().call("GET", "system/consensus/id", headers={"X-Log-Token": b"caf\xe9", "X-Log-Request": "info"})
+            stream.until(lambda: stream.away() or any("caf\ufffd" in line["Text"] for line in stream.of_kind("log", Name=name_of(cluster, node))),
+                         "the line of the log")
+        expect(not stream.of_kind("away"), stream.of_kind("away"))
+
+
 def steps_of(stream, index):
     marks = [line for line in stream.do(Do="trace", Write=index) if line["Kind"] == "mark"]
     return {name: [mark for mark in marks if mark["Name"] == name] for name in NAMES}
@@ -285,5 +297,6 @@ def test_members_die(cluster):
 
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
-        run_tests((test_one_socket_shows_all, test_rights, test_controls, test_marks, test_trace_of_an_actor, test_no_secret_is_told,
-                   test_members_die, test_clients_that_do_not_read), Cluster(place).form(), chosen=sys.argv[2:])
+        run_tests((test_one_socket_shows_all, test_rights, test_controls, test_bytes_that_are_no_text, test_marks, test_trace_of_an_actor,
+                   test_no_secret_is_told, test_members_die, test_clients_that_do_not_read), Cluster(place).form(),
+                  chosen=sys.argv[2:])

@@ -241,8 +241,8 @@ private:
     if (used >= warned_at)
       add("job-logs-full", severity::warning, "",
           fmt::format("the logs of jobs take {} % of their room; when it is full, agents are refused", used),
-          "delete ended jobs (holdfast jobs purge), and let them go by themselves: holdfast prefs set "
-          "jobsToKeep 3");
+          "let ended jobs go by themselves (holdfast prefs set jobsToKeep 3), then delete them now: "
+          "holdfast jobs purge");
   }
 
   /// Different timings are safe, but a fail-over then takes as long as the longest lease.

@@ -25,7 +25,7 @@ public:
     if (files == nullptr)
       return; // an older member, or its room of files is being restarted
     look_at_copies(member.id, *files);
-    look_at_tree(member.id, *files);
+    look_at_tree(member.id, *files, alone_ || text(member.health, "Active") == member.id);
   }
 
 private:
@@ -67,14 +67,15 @@ private:
     if (missing > 0 && !trouble.empty())
       add("file-missing", severity::warning, member,
           fmt::format("lacks {} files, and none arrive: {}", missing, trouble),
-          "look at its links and its disk; holdfast files status shows how it goes on");
+          "look at its links and its disk; `holdfast files status` shows how it goes on");
     else if (missing > 0)
       add("file-missing", severity::note, member,
           fmt::format("lacks {} files ({}) and copies them", missing, mib(number(files, "MissingBytes"))),
           "wait: holdfast files wait --all");
   }
 
-  void look_at_tree(const std::string& member, const value& files) {
+  /// `adopts`: only the active member can give names to what is in its tree.
+  void look_at_tree(const std::string& member, const value& files, bool adopts) {
     if (const auto other = text(files, "SharesTreeWith"); !other.empty())
       add("tree-shared", severity::warning, member,
           fmt::format("has its files in the same directory as {}: they are one copy", other),
@@ -86,7 +87,8 @@ private:
     if (const auto strangers = number(files, "Strangers"); strangers > 0)
       add("tree-strangers", severity::note, member,
           fmt::format("its tree has {} files that are not the cluster's, and no other member has", strangers),
-          "upload them, give them names (holdfast files adopt PATH), or delete them");
+          adopts ? "delete them, or give them names: holdfast files adopt PATH"
+                 : "delete them, or upload them from its host: holdfast files upload FILE as PATH");
     if (const auto aside = number(files, "Aside"); aside > 0)
       add("files-aside", severity::note, member,
           fmt::format("set {} files aside that stood in the way of the cluster's", aside),

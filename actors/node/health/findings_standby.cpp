@@ -18,18 +18,26 @@ public:
       look_at_copies();
     else
       look_at_follower();
-    if (const auto files = number(pair_, "Diverged"); files > 0)
-      add("log-diverged", severity::warning,
-          fmt::format("put writes aside in {} file(s) that the active node never had", files),
-          "look at them and write back what is still wanted: holdfast ha diverged");
+    look_at_diverged();
     if (const auto trouble = text(pair_, "Trouble"); !trouble.empty())
       add("standby-trouble", severity::warning, trouble,
-          "as the text says; holdfast system standby shows what each node knows of the pair");
+          "as the text says; `holdfast system standby` shows what each node knows of the pair");
   }
 
 private:
   void add(rule_ref rule, severity how, std::string what, std::string remedy) {
     out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
+  }
+
+  /// The files are on this node's host, and only the active node takes writes.
+  void look_at_diverged() {
+    const auto active = text(pair_, "Role") == "active" ? std::string() : text(pair_, "ActiveUrl");
+    if (const auto files = number(pair_, "Diverged"); files > 0)
+      add("log-diverged", severity::warning,
+          fmt::format("put writes aside in {} file(s) that the active node never had", files),
+          "list them on its host (holdfast ha diverged), write back what is still wanted "
+          "(holdfast ha diverged FILE --apply" +
+              (active.empty() ? "" : " -E " + active) + "), then delete each: rm FILE");
   }
 
   void look_at_copies() {

@@ -73,7 +73,8 @@ private:
     told_.insert(member.id); // so it is no other that uses its name
     add("member-distrusted", severity::error, member.id,
         "the other members know it by another key, and refuse it",
-        "its raft/member.key was lost, or comes from an old backup: enrol it once more "
+        "its raft/member.key was lost, or comes from an old backup: enrol it once more, through another "
+        "member "
         "(holdfast system ha enroll URL USER PASSWORD); it keeps its data");
   }
 
@@ -105,7 +106,7 @@ private:
           api_ends < now_s_
               ? "the certificate of its API has expired"
               : fmt::format("the certificate of its API expires in {} days", (api_ends - now_s_) / day_s),
-          "install another one: holdfast system certs set");
+          "install another one: holdfast system certs set CERTFILE KEYFILE");
   }
 
   /// Several members may have refused the same one.
@@ -123,8 +124,10 @@ private:
       else
         add("member-distrusted", severity::error, used,
             "somebody without its key uses the name of this member: " + why,
-            "when its host was set up anew or restored, enroll it once more. If not, somebody has a key "
-            "of the cluster: holdfast system ha rotate --now, and ha remove --hostile for a member that "
+            "when its host was set up anew or restored, enroll it once more (holdfast system ha enroll URL "
+            "USER "
+            "PASSWORD). If not, somebody has a key of the cluster: holdfast system ha rotate --now, and ha "
+            "remove --hostile for a member that "
             "was broken into");
     });
   }
