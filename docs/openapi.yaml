@@ -72,7 +72,7 @@ components:
     path: {name: path, in: path, required: true, schema: {type: string}}
     command: {name: command, in: path, required: true, schema: {type: string}}
     consistency: {name: consistency, in: query, schema: {type: string, enum: [linear, local]}, description: "linear (default): proven current. local: what this node has applied."}
-    force: {name: force, in: query, schema: {type: boolean}, description: "Counts for the removal of a member alone."}
+    force: {name: force, in: query, schema: {type: boolean}, description: "Counts for the stage of a machine, moves in pools, the secret of secure params and the removal of a member."}
     idempotency: {name: Idempotency-Key, in: header, schema: {type: string, maxLength: 200}, description: "A repeat of the request with the same key gets the first answer and changes nothing, also after a failover; another request with a used key is refused with 422."}
     ifNoneMatch: {name: If-None-Match, in: header, schema: {type: string}, description: "ETags in quotes."}
     prefer: {name: Prefer, in: header, schema: {type: string}, description: "wait=<time>: hold the answer until the object differs from If-None-Match, at most 10 minutes."}
@@ -183,7 +183,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/prefix"}, {$ref: "#/components/parameters/key"}]
     get:
       summary: "The params of an object."
-      parameters: [{$ref: "#/components/parameters/consistency"}, {name: aggregate, in: query, schema: {type: string}}, {name: params, in: query, schema: {type: string}}]
+      parameters: [{$ref: "#/components/parameters/consistency"}, {name: aggregate, in: query, schema: {type: string}}, {name: decode, in: query, schema: {type: boolean}}, {name: params, in: query, schema: {type: string}}]
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -205,7 +205,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/prefix"}, {$ref: "#/components/parameters/key"}, {name: param, in: path, required: true, schema: {type: string}}]
     get:
       summary: "One param; null when it is not set."
-      parameters: [{$ref: "#/components/parameters/consistency"}, {name: aggregate, in: query, schema: {type: string}}, {name: compose, in: query, schema: {type: string}}]
+      parameters: [{$ref: "#/components/parameters/consistency"}, {name: aggregate, in: query, schema: {type: string}}, {name: decode, in: query, schema: {type: boolean}}, {name: compose, in: query, schema: {type: string}}]
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -243,6 +243,167 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/{prefix}/{key}/pubkey:
+    parameters: [{$ref: "#/components/parameters/prefix"}, {$ref: "#/components/parameters/key"}]
+    get:
+      summary: "The key that values of secure params are sealed for, in base64. Asks for the right updateSecure."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/param-secret:
+    get:
+      summary: "The secret that opens all secure params. Superuser."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      summary: "Bring that secret back after a restore. Superuser."
+      parameters: [{$ref: "#/components/parameters/force"}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/whoami:
+    post:
+      summary: "The machine that fits a fingerprint and MAC addresses best."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools-active:
+    get:
+      summary: "The names of the pools that have an object or a machine."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools/{key}/status:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    get:
+      summary: "The machines of a pool, by their status."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools/{key}/addMachines:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Take free machines into the pool."
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {name: source-pool, in: query, schema: {type: string}}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools/{key}/removeMachines:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Give free machines back to the parent pool."
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools/{key}/allocateMachines:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Allocate free machines of the pool."
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/pools/{key}/releaseMachines:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Release allocated machines of the pool."
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/releaseToPool:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Release this machine in its pool."
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/signurl/files/{path}:
+    parameters: [{$ref: "#/components/parameters/path"}]
+    get:
+      summary: "A link to one of the files that needs no account: Path and Expires."
+      parameters: [{name: ttl, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/signurl/isos/{path}:
+    parameters: [{$ref: "#/components/parameters/path"}]
+    get:
+      summary: "A link to one of the isos that needs no account: Path and Expires."
+      parameters: [{name: ttl, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/events:
+    get:
+      summary: "Between members: a websocket with the events of the active node that are no changes of objects."
+      security: []
+      responses:
+        "101": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /swagger.json:
+    get:
+      summary: "This document as JSON."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/render:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/clusters/{key}/render:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/resource_brokers/{key}/render:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/templates/{key}/render/{machine}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: machine, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/subnets/{key}/allocate:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/subnets/{key}/release/{address}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: address, in: path, required: true, schema: {type: string}}]
+    delete:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/bootenvs/{key}/purgeLocal:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    delete:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/pick/{agent}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: agent, in: path, required: true, schema: {type: string}}]
+    post:
+      summary: "Provisioning: not in this server."
+      responses:
+        "501": {$ref: "#/components/responses/Error"}
   /api/v3/meta/{prefix}/{key}:
     parameters: [{$ref: "#/components/parameters/prefix"}, {$ref: "#/components/parameters/key"}]
     get:

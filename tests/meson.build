@@ -8,6 +8,7 @@ foreach room : ['messages', 'runtime', 'net', 'node', 'cluster', 'daemon', 'cons
   subdir('unit' / room)
 endforeach
 subdir('integration')
+subdir('clients')
 subdir('chaos')
 subdir('fuzz')
 

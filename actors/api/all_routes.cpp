@@ -4,6 +4,7 @@
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/jobs/job_routes.hpp"
+#include "actors/api/machines/machine_routes.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/params/param_routes.hpp"
 #include "actors/api/system/absent_routes.hpp"
@@ -21,6 +22,7 @@ void add_all_routes(router& routes, event_hub& hub, std::shared_ptr<log_ring> ri
   add_provider_routes(routes);
   add_member_file_routes(routes);
   add_job_routes(routes);
+  add_machine_routes(routes);
   add_param_routes(routes);
   add_object_routes(routes);
 }

@@ -72,16 +72,19 @@ api_instance::api_instance(instance_parts parts)
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
   add_all_routes(router_, events_, parts_.ring);
+  add_event_relay_route(router_, events_);
   refuse_unlisted(router_);
   auto here = [this](std::shared_ptr<net::http_exchange> exchange) {
     return router_.handle(std::move(exchange));
   };
   forwarder_ = std::make_shared<request_forwarder>(parts_.forwarding, auth_, std::move(here));
+  relay_.emplace(events_, *forwarder_, shared_);
   // Events that are no changes of objects come from the active alone: a stream that stayed would miss them.
   forwarder_->on_role_changed([this](bool active) {
     constexpr std::uint16_t restarting = 1012;
     active_ = active;
     if (active) {
+      events_.hear_own_events(true);
       boost::asio::co_spawn(loop_, add_missing_flags(), boost::asio::detached);
       boost::asio::co_spawn(loop_, purge_jobs(), boost::asio::detached);
       boost::asio::co_spawn(loop_, move_job_logs(), boost::asio::detached);
@@ -138,6 +141,12 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     auto answer = to_response(*refusal);
     co_await exchange->respond(std::move(answer));
     co_return;
+  }
+  if (head.wants_websocket && head.path == "/api/v3/ws" && head.peer_node.empty()) {
+    std::shared_ptr<void> owner = self;
+    const auto relayed = co_await relay_->hold(std::move(owner));
+    if (relayed)
+      co_return co_await forwarder_->handle_here(std::move(exchange));
   }
   auto* const latencies = latencies_of(head);
   const auto arrived = std::chrono::steady_clock::now();

@@ -7,6 +7,7 @@
 #include "actors/api/console/console_routes.hpp"
 #include "actors/api/content/bootstrap.hpp"
 #include "actors/api/events/event_hub.hpp"
+#include "actors/api/events/event_relay.hpp"
 #include "actors/api/events/log_ring.hpp"
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
@@ -105,6 +106,7 @@ private:
   console_services console_{system_, writes_, parts_.directory, parts_.ring};
   event_hub events_;
   std::shared_ptr<request_forwarder> forwarder_;
+  std::optional<event_relay> relay_;
   boost::asio::any_io_executor loop_;
   std::optional<boost::asio::steady_timer> alarm_;
   std::optional<boost::asio::steady_timer> purge_alarm_;

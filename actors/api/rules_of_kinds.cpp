@@ -4,8 +4,10 @@
 #include "actors/api/content/content_layers.hpp"
 #include "actors/api/content/feature_flags.hpp"
 #include "actors/api/jobs/job_rules.hpp"
+#include "actors/api/jobs/machine_progress.hpp"
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/network/network_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/own_checks.hpp"
 
@@ -17,29 +19,30 @@ namespace {
 using rules_table = std::map<std::string_view, kind_rules>;
 
 rules_table special_rules() {
-  const std::vector<std::string_view> secret_params{"getSecure", "updateSecure"};
   return {
-      {"bootenvs", {.defects = boot_env_defects, .check_delete = refuse_preferred_boot_env}},
+      {"bootenvs",
+       {.defects = boot_env_defects, .files = boot_env_files, .check_delete = refuse_preferred_boot_env}},
       {"jobs",
-       {.fill = fill_new_job,
-        .create = plan_new_job,
-        .changed = follow_job_state,
+       {.create = plan_new_job,
+        .written = follow_job_state,
         .defects = job_defects,
         .check_delete = refuse_open_job,
         .deleting = delete_job_log,
         .actions = {"log"}}},
       {"machines",
        {.fill = fill_new_machine,
+        .written = follow_machine,
         .complete = add_feature_flags,
         .defects = machine_defects,
         .deleting = end_current_job,
-        .actions = {"getSecure", "updateSecure", "updateTaskList", "token", "whoami"}}},
+        .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.defects = param_defects}},
-      {"plugins", {.defects = plugin_defects, .actions = secret_params}},
-      {"profiles", {.actions = secret_params}},
+      {"plugins", {.defects = plugin_defects}},
+      {"reservations", {.written = check_reservation, .complete = complete_reservation}},
       {"roles", {.check_delete = refuse_used_role}},
-      {"stages", {.fill = fill_new_stage, .check_delete = refuse_preferred_stage, .actions = secret_params}},
-      {"tasks", {.complete = add_feature_flags}},
+      {"stages", {.fill = fill_new_stage, .check_delete = refuse_preferred_stage}},
+      {"subnets", {.written = check_subnet, .complete = complete_subnet, .check_delete = refuse_used_subnet}},
+      {"tasks", {.complete = add_feature_flags, .defects = task_defects}},
       {"tenants", {.defects = tenant_defects, .check_delete = refuse_used_tenant}},
       {"users", {.fill = fill_new_user, .actions = {"token", "password"}}},
       {"workflows", {.check_delete = refuse_preferred_workflow}},

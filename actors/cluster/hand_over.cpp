@@ -3,6 +3,8 @@
 
 #include "messages/json_text.hpp"
 
+#include <algorithm>
+
 namespace holdfast::cluster {
 
 namespace {
@@ -25,6 +27,12 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
     co_return refused(409, "This node is not in a cluster: there is nobody to hand over to");
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay_to_active("transfer", to, transfer_relay_wait);
+  const auto could_follow = [&raw](const auto& one) {
+    return !one.second.observer && one.second.raft_id != raw.node_id;
+  };
+  if (to.empty() && std::ranges::none_of(known_.records.members, could_follow)) // API-32
+    co_return refused(409,
+                      "Leadership was not handed over: there is no other member that could become active");
   raft::node_id target;
   if (!to.empty()) {
     const auto found = known_.records.members.find(to);

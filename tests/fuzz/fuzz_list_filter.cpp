@@ -30,9 +30,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       "Profiles":["a","b"],"Uuid":"11111111-2222-3333-4444-555555555555","Meta":{"a":"b"}})");
   if (!object)
     return 0;
-  for (const auto* prefix : {"machines", "jobs", "leases"}) {
+  for (const auto* prefix : {"machines", "jobs", "leases", "subnets"}) {
     const auto& desc = *find_kind(prefix);
-    const auto list = parse_list_query(desc, query, "GET", [](std::string_view) { return true; });
+    const auto list = parse_list_query(desc, query, "GET");
     if (!list)
       continue;
     static_cast<void>(passes(list->filters, *object));

@@ -81,9 +81,8 @@ void list_objects(benchmark::State& state) {
   const auto view = store_of(10'000).view();
   const std::vector<std::pair<std::string, std::string>> few{{"Name", "Re(^bench-.*77$)"}};
   const std::vector<std::pair<std::string, std::string>> none;
-  const auto no_param = [](std::string_view) { return false; };
   for (auto _ : state) {
-    auto query = parse_list_query(profiles(), state.range(0) != 0 ? few : none, "GET", no_param);
+    auto query = parse_list_query(profiles(), state.range(0) != 0 ? few : none, "GET");
     list_maker maker(view, profiles(), *std::move(query), {});
     while (!maker.step(256)) {
     }

@@ -1,6 +1,7 @@
 #include "actors/api/access/auth.hpp"
 
 #include "actors/api/access/password_hash.hpp"
+#include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "messages/cluster_records.hpp"
@@ -130,6 +131,8 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
     given = parse_authorization(header);
     if (!given)
       throw api_error(access_denied());
+  } else if (const auto signature = link_signature(head)) {
+    given = bearer_credential{std::string(*signature)};
   } else if (token_in_query) {
     auto value = head.query_value("token");
     if (!value)
@@ -194,7 +197,8 @@ boost::asio::awaitable<identity_ptr> api_auth::bearer(const net::http_head& head
   if (secrets.base_token.empty())
     throw api_error(
         unavailable(head.method_name, "this member does not have the secrets that tokens are checked with"));
-  const auto claims = net::open_token(secrets, given.token, shared_.now().ms / ms_per_s);
+  const auto claims = net::open_token(link_signature(head) ? link_secrets(secrets, head.path) : secrets,
+                                      given.token, shared_.now().ms / ms_per_s);
   if (!claims) {
     ++counters_.refused;
     throw api_error(invalid_token(claims.error()));

@@ -127,7 +127,12 @@ private:
     const bool same_members =
         old_members != nullptr && new_members != nullptr && json::equal(*old_members, *new_members);
     auto users = list_of(was, "Users");
-    if (same_members && users == list_of(is, "Users"))
+    // A user who leaves the tenant because he is deleted gains nothing.
+    const auto staying = list_of(is, "Users");
+    for (const auto& change : tx_.mutations)
+      if (change.prefix == users_prefix && !change.json && !staying.contains(change.key))
+        users.erase(change.key);
+    if (same_members && users == staying)
       return std::nullopt;
     if (!tenant_.empty())
       return everything(giver);

@@ -9,8 +9,11 @@
 namespace holdfast::api {
 namespace {
 
+/// Packs ask for a version of the API by asking for one of this pack.
+constexpr std::string_view basic_store_version = "v4.8.0";
+
 constexpr std::string_view basic_store = R"json({
- "meta": {"Name": "BasicStore", "Version": "v1.0.0", "Description": "Objects every endpoint starts with"},
+ "meta": {"Name": "BasicStore", "Version": "v4.8.0", "Description": "Objects every endpoint starts with"},
  "sections": {
   "params": {"pxelinux-local-boot": {"Name": "pxelinux-local-boot",
     "Description": "How pxelinux boots from the local disk",
@@ -20,6 +23,7 @@ constexpr std::string_view basic_store = R"json({
    "ignore": {"Name": "ignore", "OnlyUnknown": true, "OS": {"Name": "ignore"},
     "Description": "Unknown machines boot from their local disk and are left alone"},
    "local": {"Name": "local", "OS": {"Name": "local"}, "Description": "Machines boot from their local disk"}},
+  "pools": {"default": {"Id": "default", "Description": "Machines in no other pool"}},
   "stages": {
    "none": {"Name": "none", "Description": "No work to do", "RunnerWait": true},
    "local": {"Name": "local", "BootEnv": "local", "Description": "Boot from the local disk", "RunnerWait": true}},
@@ -47,10 +51,9 @@ std::optional<msg::transaction> plan_builtins(const msg::view_ptr& view) {
   transaction_draft draft(view);
   ensure(draft, "profiles", "global",
          R"({"Name":"global","Description":"Params that hold for every machine"})");
-  ensure(draft, "pools", "default", R"({"Id":"default","Description":"Machines in no other pool"})");
   if (draft.changes() != 0)
     return draft.take();
-  if (stored_version(*view) == "v1.0.0")
+  if (stored_version(*view) == basic_store_version)
     return std::nullopt;
   content_request request;
   request.method = "POST";

@@ -1,5 +1,5 @@
-// What a fresh store holds (contract §3.3): the read-only pack BasicStore, the profile `global`, the pool
-// `default`. Pure.
+// What a fresh store holds (contract §3.3): the read-only pack BasicStore and the profile `global`. Pure.
+// Requirement: API-24.
 #pragma once
 
 #include "messages/object_view.hpp"

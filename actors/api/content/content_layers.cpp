@@ -2,6 +2,7 @@
 
 #include "actors/api/access/grants.hpp"
 #include "actors/api/content/content_meta.hpp"
+#include "actors/api/content/pack_versions.hpp"
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
@@ -9,6 +10,7 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
+#include "messages/work_meter.hpp"
 #include "net/http/http_status.hpp"
 
 #include <algorithm>
@@ -110,24 +112,61 @@ void check_features(pack& p, const content_request& request, std::vector<std::st
   }
 }
 
-void check_prerequisites(pack& p, const transaction_draft& draft, std::vector<std::string>& why) {
-  auto wanted = json::text_at(p.meta(), "Prerequisites");
-  while (!wanted.empty()) {
-    const auto end = std::min(wanted.find(','), wanted.size());
-    const auto entry = trimmed(wanted.substr(0, end), " ");
-    wanted.remove_prefix(std::min(end + 1, wanted.size()));
-    if (entry.empty())
-      continue;
-    const auto colon = entry.find(':');
-    const auto name = trimmed(entry.substr(0, colon), " ");
-    const auto rule =
-        colon == std::string_view::npos ? std::string_view() : trimmed(entry.substr(colon + 1), " ");
-    auto other = stored_pack(draft, name);
-    if (!other)
-      why.push_back("Missing prerequisite " + std::string(name));
-    else if (!version_meets(json::text_at(other->meta(), "Version"), rule))
-      why.push_back("Prerequisite " + std::string(name) + " has version " +
-                    std::string(json::text_at(other->meta(), "Version")) + ", needs " + std::string(rule));
+struct prerequisite {
+  std::string name;
+  std::string_view range;
+};
+
+std::vector<prerequisite> prerequisites_of(pack& p) {
+  std::vector<prerequisite> out;
+  for (const auto entry : parts_of(json::text_at(p.meta(), "Prerequisites"), ',')) {
+    msg::work_meter::spend(8);
+    const auto colon = std::min(entry.find(':'), entry.size());
+    out.push_back({std::string(trimmed(entry.substr(0, colon), " ")),
+                   trimmed(entry.substr(std::min(colon + 1, entry.size())), " ")});
+  }
+  return out;
+}
+
+void check_versions(pack& p, std::vector<std::string>& why) {
+  if (const auto version = json::text_at(p.meta(), "Version"); !is_pack_version(version))
+    why.push_back("Version `" + std::string(version) + "` does not parse: write it as 1.2.3");
+  for (const auto& [name, range] : prerequisites_of(p))
+    if (!version_meets("", range).has_value())
+      why.push_back("The range `" + std::string(range) + "` of the prerequisite " + name +
+                    " does not parse: write it as >=1.2.x <2.0.0");
+}
+
+/// The versions of the stored packs; each pack is read once.
+class stored_versions {
+public:
+  explicit stored_versions(const msg::object_view& view) : view_(view) {}
+
+  /// Nothing when there is no such pack.
+  const std::optional<std::string>& of(const std::string& name) {
+    const auto [known, fresh] = known_.try_emplace(name);
+    if (const auto stored = fresh ? view_.get(contents_prefix, name) : nullptr)
+      if (auto other = read_pack(stored->json))
+        known->second = json::text_at(other->meta(), "Version");
+    return known->second;
+  }
+
+private:
+  const msg::object_view& view_;
+  std::map<std::string, std::optional<std::string>> known_;
+};
+
+/// Packs are uploaded in any order, so a prerequisite that is not met refuses none. Requirement: API-08.
+void warn_of_prerequisites(pack& p, stored_versions& versions, value& warnings, json::allocator& memory) {
+  const auto warn = [&](const std::string& text) {
+    warnings.PushBack(json::make_text("Layer " + p.name() + text, memory), memory);
+  };
+  for (const auto& [name, range] : prerequisites_of(p)) {
+    const auto& version = versions.of(name);
+    if (!version)
+      warn(" has " + name + " as a prerequisite, but " + name + " does not exist!");
+    else if (!version_meets(*version, range).value_or(false))
+      warn(" prerequisite test on " + name + " failed");
   }
 }
 
@@ -222,7 +261,7 @@ void insert(transaction_draft& draft, pack& p, const content_request& request,
   });
 }
 
-std::string summary(pack& p) {
+std::string summary(pack& p, stored_versions& versions) {
   json::document out(rapidjson::kObjectType);
   auto& memory = out.GetAllocator();
   value meta, counts(rapidjson::kObjectType), warnings(rapidjson::kArrayType);
@@ -235,6 +274,7 @@ std::string summary(pack& p) {
           json::make_text("Section " + std::string(section) + " is not known to this server", memory),
           memory);
   }
+  warn_of_prerequisites(p, versions, warnings, memory);
   out.AddMember("meta", meta, memory);
   out.AddMember("Counts", counts, memory);
   out.AddMember("Warnings", warnings, memory);
@@ -274,7 +314,7 @@ write_plan plan_content_put(const msg::view_ptr& view, const content_request& re
   check_name(draft, request, name);
   std::vector<std::string> why;
   check_features(p, request, why);
-  check_prerequisites(p, draft, why);
+  check_versions(p, why);
   // The old version leaves first, so that objects which the new one does not have are gone.
   if (auto before = stored_pack(draft, name))
     withdraw(draft, *before, request, "update");
@@ -286,7 +326,8 @@ write_plan plan_content_put(const msg::view_ptr& view, const content_request& re
   settle_references(draft);
   write_plan plan;
   plan.status = request.name.empty() ? http_status::created : http_status::ok;
-  plan.body = summary(p);
+  stored_versions versions(*view);
+  plan.body = summary(p, versions);
   plan.tx = draft.take();
   return plan;
 }
@@ -312,9 +353,10 @@ write_plan plan_content_delete(const msg::view_ptr& view, const content_request&
 
 std::string content_summaries(const msg::object_view& view, std::string_view backing) {
   std::string out = "[" + std::string(backing);
+  stored_versions versions(view);
   view.scan(contents_prefix, "", [&](std::string_view, const msg::object_ref& object) {
     if (auto p = read_pack(object->json))
-      out += "," + summary(*p);
+      out += "," + summary(*p, versions);
     return true;
   });
   return out + "]";

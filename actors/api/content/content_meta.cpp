@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <vector>
 
 namespace holdfast::api {
 namespace {
@@ -29,39 +27,6 @@ const known_store* find_known(std::string_view name) {
   const auto found = std::find_if(known_stores.begin(), known_stores.end(),
                                   [&](const known_store& s) { return s.name == name; });
   return found == known_stores.end() ? nullptr : &*found;
-}
-
-std::vector<unsigned> numbers(std::string_view version) {
-  if (!version.empty() && (version.front() == 'v' || version.front() == 'V'))
-    version.remove_prefix(1);
-  version = version.substr(0, version.find('-'));
-  std::vector<unsigned> out;
-  while (!version.empty()) {
-    const auto part = version.substr(0, version.find('.'));
-    unsigned n = 0;
-    std::from_chars(part.data(), part.data() + part.size(), n);
-    out.push_back(n);
-    version.remove_prefix(std::min(part.size() + 1, version.size()));
-  }
-  out.resize(std::max<std::size_t>(out.size(), 3));
-  return out;
-}
-
-bool meets_one(const std::vector<unsigned>& version, std::string_view rule) {
-  const auto digits = rule.find_first_not_of("<>=!");
-  const auto op = rule.substr(0, digits);
-  const auto wanted = numbers(digits == std::string_view::npos ? std::string_view() : rule.substr(digits));
-  if (op == ">=")
-    return version >= wanted;
-  if (op == ">")
-    return version > wanted;
-  if (op == "<=")
-    return version <= wanted;
-  if (op == "<")
-    return version < wanted;
-  if (op == "!=")
-    return version != wanted;
-  return version == wanted;
 }
 
 } // namespace
@@ -97,21 +62,6 @@ std::string layer_label(const json::value& meta) {
 bool is_overwritable(std::string_view content_name) {
   const auto* known = find_known(content_name);
   return known && known->overwritable;
-}
-
-bool version_meets(std::string_view version, std::string_view requirement) {
-  const auto have = numbers(version);
-  while (!requirement.empty()) {
-    const auto start = requirement.find_first_not_of(' ');
-    if (start == std::string_view::npos)
-      break;
-    requirement.remove_prefix(start);
-    const auto rule = requirement.substr(0, requirement.find(' '));
-    if (!meets_one(have, rule))
-      return false;
-    requirement.remove_prefix(rule.size());
-  }
-  return true;
 }
 
 } // namespace holdfast::api

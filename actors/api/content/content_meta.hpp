@@ -19,8 +19,4 @@ namespace holdfast::api {
 /// True for the packs whose objects others may cover.
 [[nodiscard]] bool is_overwritable(std::string_view content_name);
 
-/// True when `version` meets one requirement (">=1.0", "<2.0.0", "=1.2", "1.2"; several separated by blanks).
-/// Versions compare number by number; a leading v and all text after the first hyphen are ignored.
-[[nodiscard]] bool version_meets(std::string_view version, std::string_view requirement);
-
 } // namespace holdfast::api

@@ -63,8 +63,7 @@ content_request request_of(const request_context& ctx) {
 
 awaitable<http_response> put_content(request_context& ctx) {
   auto request = request_of(ctx);
-  const auto replace = ctx.head().query_value("replaceWritable");
-  request.replace_writable = replace && *replace == "true";
+  request.replace_writable = ctx.query_flag("replaceWritable");
   request.features = claimed_features();
   request.body = co_await ctx.json_body();
   planner plan = [&request](const msg::view_ptr& view) { return plan_content_put(view, request); };

@@ -9,7 +9,7 @@
 namespace holdfast::api {
 
 [[nodiscard]] inline std::span<const std::string_view> claimed_features() {
-  static constexpr std::array<std::string_view, 14> flags = {"api-v3",
+  static constexpr std::array<std::string_view, 16> flags = {"api-v3",
                                                              "sane-exit-codes",
                                                              "roles",
                                                              "tenants",
@@ -21,6 +21,8 @@ namespace holdfast::api {
                                                              "content-prerequisite-version-checking",
                                                              "regex-string-filters",
                                                              "workflows",
+                                                             "default-workflow",
+                                                             "secure-params",
                                                              "log-has-head-method",
                                                              "http-range-header"};
   return flags;

@@ -110,7 +110,7 @@ bool event_hub::hand_out(news& one, std::size_t& left) {
       return false;
     left -= std::min<std::size_t>(left, 1);
     const auto to = sessions_[one.next].lock();
-    if (!to || to->closed_)
+    if (!to || to->closed_ || (one.applied && !to->wants_changes_))
       continue;
     if (one.judged != to->who_.get() || one.judged == nullptr) {
       one.judged = to->who_.get();
@@ -158,14 +158,33 @@ void event_hub::take(news one) {
 
 void event_hub::publish(const event& e) {
   // A posted event of this type would look like an acknowledgement and break the client's handshake.
-  if (e.type == "websocket" || sessions_.empty())
+  if (e.type != "websocket" && !sessions_.empty() && hears_own_)
+    take(e, false);
+}
+
+void event_hub::publish_relayed(std::string text) {
+  // Only the head is read, however long the objects are. Inside a string the quotes of the name would be escaped.
+  const auto head = json::parse(text.substr(0, text.find(",\"Object\":")) + '}');
+  if (!head)
     return;
+  using parts = std::array<std::string, 4>;
+  const auto part = [&head](std::string_view name) { return std::string(json::text_at(*head, name)); };
+  const auto held =
+      std::make_shared<const parts>(parts{part("Type"), part("Action"), part("Key"), std::move(text)});
+  const auto& [type, action, key, whole] = *held;
+  take({.type = type, .action = action, .key = key, .source = held, .make_text = [of = &whole](bool) {
+          return *of;
+        }});
+}
+
+void event_hub::take(const event& e, bool applied) {
   const auto held = std::make_shared<const event>(e);
   take({.type = held->type,
         .action = held->action,
         .key = held->key,
         .source = held,
-        .make_text = [of = held.get()](bool) { return to_json(*of); }});
+        .make_text = [of = held.get()](bool) { return to_json(*of); },
+        .applied = applied});
 }
 
 /// A name of a file is stored apart from other objects, and clients know it by another type and key. Directories tell
@@ -186,7 +205,7 @@ void event_hub::publish_file(const msg::change& change) {
   out.principal = change.principal;
   out.object = shown(change.object);
   out.original = shown(change.original);
-  publish(out);
+  take(out, true);
 }
 
 void event_hub::publish_changes(const msg::changes_ptr& batch) {
@@ -201,7 +220,8 @@ void event_hub::publish_changes(const msg::changes_ptr& batch) {
             .key = change.key,
             .source = batch,
             .make_text = [of = &change](bool blank) { return to_json(*of, blank); },
-            .job = change.prefix == "jobs" ? change.object.get() : nullptr});
+            .job = change.prefix == "jobs" ? change.object.get() : nullptr,
+            .applied = true});
   }
 }
 

@@ -41,6 +41,8 @@ public:
     /// Acts on one message and answers it with exactly one event of Type `websocket`, after it took effect.
     /// False: the message is no registration and the connection should close.
     bool handle(std::string_view message, msg::log_time now);
+    /// For a member, which applies the changes of objects itself (event_relay.hpp).
+    void leave_out_changes() { wants_changes_ = false; }
 
   private:
     friend class event_hub;
@@ -52,6 +54,7 @@ public:
     const std::optional<event>& kept_;
     registration_table::stream registered_;
     bool closed_ = false;
+    bool wants_changes_ = true;
   };
   using session_ptr = std::shared_ptr<session>;
 
@@ -60,6 +63,10 @@ public:
 
   /// Hands out an event that is not a change of an object (posted ones, log lines, logins).
   void publish(const event& e);
+  /// False: publish() drops its events, because those of the active node take their place.
+  void hear_own_events(bool hear) { hears_own_ = hear; }
+  /// Hands out such an event of the active node, as the text that it came in.
+  void publish_relayed(std::string text);
 
   /// Whoever registers for it within 10 s gets it too: it tells of a change that ended all streams.
   void keep(event e) { kept_ = std::move(e); }
@@ -82,6 +89,7 @@ private:
     std::function<std::string(bool blank)> make_text;
     const msg::object_record* job = nullptr; ///< the changed job; `source` keeps it alive
     std::optional<std::string> machine = {}; ///< the job's machine; read when a machine's token listens
+    bool applied = false;                    ///< a change of the store
     std::uint64_t number = 0;
     std::size_t next = 0; ///< the session to look at next
     /// Made when the first client needs them: the whole text, and the text without the object's `Secret`.
@@ -95,6 +103,7 @@ private:
   static bool is_hidden_job(news& one, const identity* from);
   void publish_changes(const msg::changes_ptr& batch);
   void publish_file(const msg::change& change);
+  void take(const event& e, bool applied);
   void take(news one);
   void hand_out();
   /// False: the turn is over before all sessions were looked at.
@@ -108,6 +117,7 @@ private:
   std::uint64_t last_number_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); ///< asked by turns that were posted
   bool turn_posted_ = false;
+  bool hears_own_ = true;
   change_hub::subscription following_;
 };
 

@@ -3,6 +3,7 @@
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/http/etag.hpp"
+#include "actors/api/objects/object_records.hpp"
 #include "messages/file_path.hpp"
 #include "messages/json_text.hpp"
 #include "messages/work_meter.hpp"
@@ -162,6 +163,7 @@ write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit, con
   }
   if (commit.move && commit.from != commit.names.front().path)
     made.remove(commit.from);
+  settle_references(made.draft()); // bootenvs need files
   write_plan out;
   out.tx = made.draft().take();
   // Written without a look at what is there: every member then has the content again, also one that lost its file.
@@ -184,6 +186,7 @@ write_plan plan_file_delete(const msg::view_ptr& view, std::string_view prefix, 
     made.remove(directory);
   else
     refuse_name(prefix, path, "Unable to delete", http_status::not_found, method);
+  settle_references(made.draft());
   write_plan out;
   out.tx = made.draft().take();
   out.status = http_status::no_content;

@@ -41,7 +41,7 @@ std::string directory_asked(const request_context& ctx) {
 awaitable<http_response> get_file_list(request_context& ctx) {
   const auto prefix = files_prefix_of(ctx);
   const auto directory = directory_asked(ctx);
-  const bool all = ctx.head().query_value("all") == "true";
+  const bool all = ctx.query_flag("all");
   // Without a right to any file there is nothing to look for.
   if (ctx.who && !ctx.who->may_in_part(prefix, "list", ""))
     co_return json_response("[]");
@@ -94,7 +94,7 @@ awaitable<void> post_file(request_context& ctx) {
     co_await name_again(ctx, prefix, path, *from);
     co_return;
   }
-  const bool explode = head.query_value("explode") == "true";
+  const bool explode = ctx.query_flag("explode");
   received_upload what{std::move(prefix), std::move(path), explode};
   co_await receive_upload(ctx, std::move(what));
 }

@@ -33,8 +33,15 @@ awaitable<http_response> list_providers(request_context& ctx) {
   co_return json_response(co_await ctx.made(std::move(list)));
 }
 
+/// The name in the path; 404 when the asker's tenant hides that provider.
+std::string provider_asked(const request_context& ctx) {
+  if (ctx.who->hidden(providers, ctx.param("name")))
+    throw api_error(not_found(ctx.head().method_name, providers, ctx.param("name")));
+  return std::string(ctx.param("name"));
+}
+
 awaitable<http_response> get_provider(request_context& ctx) {
-  const auto name = ctx.param("name");
+  const auto name = provider_asked(ctx);
   const auto view = co_await ctx.view();
   if (!find_file(*view, providers, name))
     throw api_error(not_found(ctx.head().method_name, providers, name));
@@ -42,11 +49,12 @@ awaitable<http_response> get_provider(request_context& ctx) {
 }
 
 awaitable<void> get_program(request_context& ctx) {
-  co_await send_file(ctx, std::string(providers), std::string(ctx.param("name")));
+  auto name = provider_asked(ctx);
+  co_await send_file(ctx, std::string(providers), std::move(name));
 }
 
 awaitable<void> post_provider_program(request_context& ctx) {
-  std::string name(ctx.param("name"));
+  auto name = provider_asked(ctx);
   const auto defect = msg::path_defect(name);
   if (!defect.empty()) {
     const msg::file_refusal why{http_status::unprocessable_content,
@@ -59,7 +67,7 @@ awaitable<void> post_provider_program(request_context& ctx) {
 
 /// Answers with the provider as it was, as for every other object.
 awaitable<http_response> delete_provider(request_context& ctx) {
-  const std::string name(ctx.param("name"));
+  const auto name = provider_asked(ctx);
   const auto& method = ctx.head().method_name;
   planner plan = [&name, &method](const msg::view_ptr& view) {
     if (!find_file(*view, providers, name))

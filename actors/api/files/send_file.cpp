@@ -1,5 +1,6 @@
 #include "actors/api/files/send_file.hpp"
 
+#include "actors/api/access/signed_link.hpp"
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_lists.hpp"
@@ -54,6 +55,8 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
   request.method = "HEAD";
   const bool provider = msg::store_prefix(prefix) == msg::providers_prefix;
   request.target = net::encode_path("/api/v3/" + prefix + '/' + path + (provider ? "/binary" : ""));
+  if (const auto signature = link_signature(ctx.head()))
+    request.target += "?signature=" + net::encode_query(*signature);
   const auto answer = co_await ctx.shared->ask_active(ctx.head(), std::move(request));
   const auto found = record_in(answer);
   if (found)

@@ -55,6 +55,19 @@ void request_forwarder::note_user(net::http_exchange& exchange) {
     static_cast<void>(exchange.belongs_to(user)); // without a place it is closed after this answer
 }
 
+awaitable<socket_ptr> request_forwarder::open_on_active(std::string target) {
+  const auto self = shared_from_this();
+  const auto now = view();
+  const auto where = closed_ || now->active_id.empty() || now->active_silent
+                         ? std::nullopt
+                         : prepare(*now, std::move(target));
+  if (!where)
+    co_return nullptr;
+  const header_list none;
+  const auto opened = co_await client_->connect_websocket(*where, none, open_time);
+  co_return opened.socket;
+}
+
 awaitable<request_forwarder::attempt> request_forwarder::join_sockets(kept_ptr exchange,
                                                                       msg::routing_view_ptr view) {
   const auto where = prepare(*view, exchange->head().target);

@@ -59,6 +59,12 @@ public:
   boost::asio::awaitable<void> handle(std::shared_ptr<net::http_exchange> exchange);
   /// The same for a request of this node itself (inner_exchange), which the active node answers whatever it is.
   boost::asio::awaitable<void> ask_active(std::shared_ptr<net::http_exchange> exchange);
+  /// Answers on this node, also a request that handle() would pass on.
+  boost::asio::awaitable<void> handle_here(std::shared_ptr<net::http_exchange> exchange) {
+    return answer_here(std::move(exchange), view());
+  }
+  /// Opens a websocket of this member's own to the active node. Null when there is none, or it declines.
+  boost::asio::awaitable<std::shared_ptr<net::websocket>> open_on_active(std::string target);
 
 private:
   using clock = std::chrono::steady_clock;

@@ -81,9 +81,9 @@ std::string_view path_params::get(std::string_view name) const {
   return {};
 }
 
-bool request_context::force() const {
-  const auto value = head().query_value("force");
-  return value && *value == "true";
+bool request_context::query_flag(std::string_view name) const {
+  const auto value = head().query_value(name);
+  return value == "true" || value == "True";
 }
 
 std::string request_context::idempotency_key() const {

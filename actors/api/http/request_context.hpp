@@ -186,8 +186,9 @@ struct request_context {
 
   [[nodiscard]] const net::http_head& head() const { return exchange->head(); }
   [[nodiscard]] std::string_view param(std::string_view name) const { return params.get(name); }
-  /// `?force=true`
-  [[nodiscard]] bool force() const;
+  /// `?NAME=true`, also as Python spells it: `True`.
+  [[nodiscard]] bool query_flag(std::string_view name) const;
+  [[nodiscard]] bool force() const { return query_flag("force"); }
   /// Idempotency-Key, checked: at most 200 printable ASCII characters, else api_error 400. "" when absent.
   [[nodiscard]] std::string idempotency_key() const;
   /// The key as it is stored: with the user's name, so that no user gets the answer of another one.

@@ -3,6 +3,7 @@
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/jobs/job_log.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "actors/api/text/text_trim.hpp"
 #include "net/http/http_status.hpp"
 
 #include <algorithm>
@@ -30,21 +31,9 @@ json::document load(const msg::object_view& view, std::string_view prefix, std::
 /// Meta.OS is a comma list; without one the template is for all.
 bool is_for(const json::value& entry, std::string_view os) {
   const auto* meta = json::member(entry, "Meta");
-  auto list = meta ? json::text_at(*meta, "OS") : std::string_view();
-  if (os.empty() || list.empty())
-    return true;
-  while (!list.empty()) {
-    const auto end = std::min(list.find(','), list.size());
-    auto name = list.substr(0, end);
-    while (name.starts_with(' '))
-      name.remove_prefix(1);
-    while (name.ends_with(' '))
-      name.remove_suffix(1);
-    if (name == os || name == "any")
-      return true;
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
-  return false;
+  const auto list = meta ? json::text_at(*meta, "OS") : std::string_view();
+  return os.empty() || list.empty() ||
+         std::ranges::any_of(parts_of(list, ','), [&](auto name) { return name == os || name == "any"; });
 }
 
 std::string plain(const std::string& job, std::string_view label, std::string_view text) {

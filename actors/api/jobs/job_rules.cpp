@@ -2,11 +2,13 @@
 
 #include "actors/api/access/foreign_jobs.hpp"
 #include "actors/api/jobs/job_log.hpp"
+#include "actors/api/jobs/machine_progress.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/prefs.hpp"
 #include "actors/api/text/go_time.hpp"
+#include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/http/http_status.hpp"
@@ -58,26 +60,56 @@ std::int64_t next_index(const json::value& machine, const json::value* last) {
 
 struct step {
   std::int64_t index = 0;
-  std::string task; ///< empty: the list is done
+  std::string task;     ///< empty: there is none to run now
+  bool changed = false; ///< a directive on the way has changed the machine
 };
 
-/// Goes along the list to the next task, applying directives to the machine.
+/// Goes along the list to the next task, applying directives to the machine. It stops at another bootenv,
+/// because the tasks behind it must wait until the agent has booted into that.
 step advance(json::value& machine, const std::string& key, std::int64_t index, json::allocator& memory) {
   const auto* tasks = json::member(std::as_const(machine), "Tasks");
   const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
+  bool changed = false;
   for (; index < size; ++index) {
     const std::string entry(json::text((*tasks)[static_cast<rapidjson::SizeType>(index)]));
     if (entry.find(':') == std::string::npos)
-      return {index, entry};
+      return {index, entry, changed};
     const auto known = std::find_if(directives.begin(), directives.end(),
                                     [&](const directive& d) { return entry.starts_with(d.head); });
     if (known == directives.end())
       conflict(key, "has the task '" + entry + "' next, which this server cannot run");
-    json::set_member(machine, known->field, json::make_text(entry.substr(known->head.size()), memory),
-                     memory);
+    const auto wanted = entry.substr(known->head.size());
+    if (json::text_at(machine, known->field) == wanted)
+      continue;
+    changed = true;
+    json::set_text(machine, known->field, wanted, memory);
+    if (known->field == "BootEnv" && index + 1 < size)
+      return {index, {}, changed};
     tasks = json::member(std::as_const(machine), "Tasks");
   }
-  return {size, {}};
+  return {size, {}, changed};
+}
+
+/// True while the machine's list stands at this job. A list that began anew has left it behind.
+bool stands_at(const json::value& machine, const json::value& job) {
+  return number_at(machine, "CurrentTask") == number_at(job, "CurrentIndex");
+}
+
+/// The answer when there is no task to run now. What the directives on the way did is stored all the same.
+write_plan plan_no_job(transaction_draft& draft, const std::string& key, json::document& machine,
+                       const step& reached) {
+  write_plan plan;
+  plan.status = http_status::no_content;
+  if (!reached.changed && json::flag_at(machine, "WorkflowComplete"))
+    return plan;
+  auto& memory = machine.GetAllocator();
+  const bool at_end = reached.index == json::member(machine, "Tasks")->Size();
+  json::set_member(machine, "CurrentTask", json::value(reached.index), memory);
+  json::set_member(machine, "WorkflowComplete", json::value(at_end), memory);
+  follow_pool_status(draft.base(), machine, memory);
+  put_object(draft, *find_kind("machines"), key, machine, memory, get_server_fields(machine).bundle);
+  plan.tx = draft.take();
+  return plan;
 }
 
 void fill_job(json::document& job, const json::value& machine, const step& next, std::string_view previous) {
@@ -184,7 +216,8 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
     conflict(machine_key, "is not available");
   write_plan plan;
   // An incomplete job goes on before a new one is made.
-  if (last && json::text_at(*last, "State") == "incomplete") {
+  const bool incomplete = last && json::text_at(*last, "State") == "incomplete";
+  if (incomplete && stands_at(*machine, *last)) {
     plan.status = http_status::accepted;
     plan.body = std::string(*last_text);
     return plan;
@@ -193,13 +226,15 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   const auto server = get_server_fields(*machine);
   const auto next =
       advance(*machine, machine_key, next_index(*machine, last ? &*last : nullptr), machine->GetAllocator());
-  if (next.task.empty()) {
-    plan.status = http_status::no_content;
-    return plan;
-  }
+  if (next.task.empty())
+    return plan_no_job(draft, machine_key, *machine, next);
   fill_job(job, *machine, next, previous);
   put_object(draft, *request.desc, job_key, job, job.GetAllocator());
   if (last) {
+    if (incomplete) { // it can never go on
+      json::set_text(*last, "State", "failed", last->GetAllocator());
+      json::set_text(*last, "EndTime", to_text(request.now), last->GetAllocator());
+    }
     json::set_member(*last, "Current", json::value(false), last->GetAllocator());
     put_plain(draft, "jobs", previous, *last);
   }
@@ -214,9 +249,10 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   return plan;
 }
 
-void follow_job_state(transaction_draft& draft, const json::value& before, json::value& after,
-                      json::allocator& memory, msg::log_time now) {
-  const std::string was(json::text_at(before, "State"));
+void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,
+                      json::value& after, json::allocator& memory) {
+  const auto now = request.now;
+  const std::string was(json::text_at(*before, "State")); // plan_new_job() makes the new ones
   const std::string is(json::text_at(after, "State"));
   if (was == is)
     return;
@@ -240,10 +276,11 @@ void follow_job_state(transaction_draft& draft, const json::value& before, json:
   } else {
     const auto* tasks = json::member(std::as_const(*machine), "Tasks");
     const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
-    if (number_at(after, "NextIndex") < size)
+    if (!stands_at(*machine, after) || number_at(after, "NextIndex") < size)
       return;
     json::set_member(*machine, "WorkflowComplete", json::value(true), machine->GetAllocator());
   }
+  follow_pool_status(draft.base(), *machine, machine->GetAllocator());
   put_plain(draft, "machines", machine_key, *machine);
 }
 

@@ -19,7 +19,7 @@ namespace holdfast::api {
 /// here:
 ///   201  a new job for the machine's next task, which becomes the machine's current one
 ///   202  the machine's current job is `incomplete`: that job goes on, nothing changes
-///   204  no task is left
+///   204  no task is left, or the machine has got another bootenv and must boot first
 /// Throws 422 without such a machine, 409 when it is not runnable or available, is busy, or its next task is
 /// a directive that this server cannot carry out. `stage:`, `bootenv:` and `context:` entries of the task
 /// list change the machine and are passed over.
@@ -28,8 +28,8 @@ namespace holdfast::api {
 
 /// What a changed State brings with it: StartTime and EndTime in the job; a failed job makes its machine not
 /// Runnable, the end of the last task completes the machine's workflow.
-void follow_job_state(transaction_draft& draft, const json::value& before, json::value& after,
-                      json::allocator& memory, msg::log_time now);
+void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,
+                      json::value& after, json::allocator& memory);
 
 /// kind_rules::defects of jobs: the machine, State and ExitState.
 [[nodiscard]] std::vector<std::string> job_defects(std::string_view key, const json::value& job,

@@ -2,8 +2,12 @@
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/http/error_body.hpp"
+#include "actors/api/objects/object_records.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "net/http/http_status.hpp"
+
+#include <algorithm>
+#include <map>
 
 namespace holdfast::api {
 namespace {
@@ -34,6 +38,26 @@ void refuse_preferred(const transaction_draft& draft, const kind& desc, std::str
   }
 }
 
+/// Takes the users out of their tenants. A tenant of a content pack stays as the pack has it.
+void leave_tenants(transaction_draft& draft, const std::vector<std::string>& sorted_users) {
+  std::map<std::string, json::document> changed;
+  draft.scan("tenants", [&](std::string_view key, std::string_view text) {
+    auto tenant = json::parse(text);
+    auto* users = tenant && !json::flag_at(*tenant, "ReadOnly") ? json::member(*tenant, "Users") : nullptr;
+    if (!users || !users->IsArray())
+      return;
+    const auto staying = std::remove_if(users->Begin(), users->End(), [&](const json::value& user) {
+      return std::binary_search(sorted_users.begin(), sorted_users.end(), json::text(user));
+    });
+    if (staying == users->End())
+      return;
+    users->Erase(staying, users->End());
+    changed.emplace(key, std::move(*tenant));
+  });
+  for (auto& [key, tenant] : changed)
+    put_object(draft, *find_kind("tenants"), key, tenant, tenant.GetAllocator());
+}
+
 } // namespace
 
 void refuse_used_role(const transaction_draft& draft, const kind& desc, std::string_view key,
@@ -48,15 +72,17 @@ void refuse_used_role(const transaction_draft& draft, const kind& desc, std::str
     in_use(desc, key, std::move(messages));
 }
 
-void refuse_used_tenant(const transaction_draft&, const kind& desc, std::string_view key,
+void refuse_used_tenant(const transaction_draft& draft, const kind& desc, std::string_view key,
                         const json::value& object) {
   const auto* users = json::member(object, "Users");
   if (!users || !users->IsArray() || users->Empty())
     return;
   std::string names;
   for (const auto& user : users->GetArray())
-    names += (names.empty() ? "" : " ") + std::string(json::text(user));
-  in_use(desc, key, {"Constraining Users: [" + names + "]"});
+    if (draft.exists(users_prefix, json::text(user)))
+      names += (names.empty() ? "" : " ") + std::string(json::text(user));
+  if (!names.empty())
+    in_use(desc, key, {"Constraining Users: [" + names + "]"});
 }
 
 void refuse_preferred_boot_env(const transaction_draft& draft, const kind& desc, std::string_view key,
@@ -87,6 +113,7 @@ void settle_users(transaction_draft& draft) {
     return;
   for (const auto& key : gone)
     draft.remove(passwords_prefix, key);
+  leave_tenants(draft, gone);
   draft.base().scan(users_prefix, "", [&](std::string_view key, const msg::object_ref&) {
     if (one_stays || !draft.exists(users_prefix, key))
       return !one_stays;

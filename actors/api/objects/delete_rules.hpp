@@ -22,7 +22,8 @@ void refuse_used_role(const transaction_draft& draft, const kind& desc, std::str
 void refuse_used_tenant(const transaction_draft& draft, const kind& desc, std::string_view key,
                         const json::value& object);
 
-/// Removes the passwords of users that the draft deletes. Throws StillInUseError when no user would be left.
+/// Removes the passwords of users that the draft deletes, and their names from their tenants (API-10). Throws
+/// StillInUseError when no user would be left.
 /// Call it when all else is in the draft, because a content pack deletes users too.
 void settle_users(transaction_draft& draft);
 

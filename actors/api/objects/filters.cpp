@@ -1,6 +1,7 @@
 #include "actors/api/objects/filters.hpp"
 
 #include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/network/network_rules.hpp"
 #include "messages/limits.hpp"
 #include "messages/uuid.hpp"
 #include "messages/work_meter.hpp"
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <fmt/format.h>
 
 namespace holdfast::api {
 namespace {
@@ -77,6 +79,8 @@ msg::result<filter_value> typed(const index_desc& index, const std::string& text
       return msg::failure("Invalid address: " + text);
     return filter_value(address_key(text).value_or(text));
   }
+  if (index.type == "CIDR Address" && !parse_ipv4_network(text))
+    return msg::failure("Invalid subnet CIDR: " + text);
   if (index.type == "dateTime" || index.type == "Date/Time string") {
     const auto time = parse_time(text);
     if (!time)
@@ -123,6 +127,8 @@ msg::result<filter> build_filter(const index_desc* index, std::string_view name,
   if ((call.op == filter_op::between || call.op == filter_op::except) && call.args.size() != 2)
     return msg::failure(std::string(name) + (call.op == filter_op::between ? ": Between" : ": Except") +
                         " needs two values");
+  if (index && index->type == "list" && (call.op == filter_op::eq || call.op == filter_op::ne))
+    call.args = split(call.args.front(), ',');
   for (const auto& arg : call.args) {
     if (!index) {
       out.args.push_back(loose(arg));
@@ -145,14 +151,18 @@ std::optional<std::int64_t> whole_number(std::string_view text) {
 /// Fills `out` from a key that is a meta-filter. False when the key is none; a refusal goes to `why`.
 bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, list_query& out,
                std::string& why) {
-  if (key == "sort") {
+  if (key == "sort" || key == "group-by") {
     out.sort = desc.index(wanted);
     if (!out.sort)
       why = "Not an index: " + std::string(wanted);
-    else if (out.sort->unordered)
+    else if (key == "sort" ? out.sort->unordered : out.sort->type == "list")
       why = "Not sortable: " + std::string(wanted);
   } else if (key == "reverse") {
     out.reverse = lower(wanted) == "true";
+  } else if (key == "reduced") {
+    out.reduced = lower(wanted) == "true";
+  } else if (key == "range-only") {
+    out.counts_only = lower(wanted) == "true";
   } else if (key == "offset" || key == "limit") {
     const bool limit = key == "limit";
     const auto n = whole_number(wanted);
@@ -179,7 +189,9 @@ bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, 
 }
 
 bool is_transport_key(std::string_view key) {
-  return key == "decode" || key == "consistency" || key == "force" || key == "aggregate" || key == "token";
+  constexpr std::array<std::string_view, 8> keys = {"decode", "consistency", "force",     "aggregate",
+                                                    "token",  "expand",      "commented", "exclude-self"};
+  return std::find(keys.begin(), keys.end(), key) != keys.end();
 }
 
 const json::value* at_path(const json::value& object, std::string_view path) {
@@ -236,18 +248,43 @@ bool matches_one(const filter& f, filter_op op, const filter_value& v) {
   return text && text->size() <= 4096 && f.pattern->found_in(*text);
 }
 
-/// Lists match when any element does; negative operators when none does. Maps stand for their keys.
+/// A list matches when any element does; Eq wants all of its values there (API-12). Negative operators say the
+/// opposite. Maps stand for their keys.
 bool matches_list(const filter& f, const json::value* found) {
   const bool inverted = negative(f.op);
   const filter_op op = inverted ? positive(f.op) : f.op;
-  bool any = false;
+  std::vector<filter_value> elements;
   if (found && found->IsArray())
     for (const auto& item : found->GetArray())
-      any = any || matches_one(f, op, filter_value(std::string(json::text(item))));
+      elements.emplace_back(std::string(json::text(item)));
   if (found && found->IsObject())
     for (auto m = found->MemberBegin(); m != found->MemberEnd(); ++m)
-      any = any || matches_one(f, op, filter_value(std::string(json::text(m->name))));
-  return any != inverted;
+      elements.emplace_back(std::string(json::text(m->name)));
+  msg::work_meter::spend(elements.size() * f.args.size());
+  const auto is_there = [&](const filter_value& v) {
+    return std::ranges::find(elements, v) != elements.end();
+  };
+  const auto fits = [&](const filter_value& v) { return matches_one(f, op, v); };
+  return (op == filter_op::eq ? std::ranges::all_of(f.args, is_there)
+                              : std::ranges::any_of(elements, fits)) != inverted;
+}
+
+/// A range of addresses equals each address in it. Requirement: API-28.
+bool matches_range(const filter& f, const json::value& object) {
+  const auto start = json::text_at(object, f.index->path);
+  auto first = address_key(start);
+  auto last = address_key(json::text_at(object, f.index->range_end));
+  if (const auto network = parse_ipv4_network(start)) {
+    first = fmt::format("{:08X}", network->first);
+    last = fmt::format("{:08X}", network->last);
+  }
+  if (!first || !last)
+    return negative(f.op);
+  const auto inside = std::ranges::find_if(f.args, [&](const filter_value& v) {
+    const auto& key = std::get<std::string>(v);
+    return key.size() == first->size() && *first <= key && key <= *last;
+  });
+  return matches_one(f, f.op, inside == f.args.end() ? filter_value(*first) : *inside);
 }
 
 bool matches(const filter& f, const json::value& object) {
@@ -256,6 +293,8 @@ bool matches(const filter& f, const json::value& object) {
     const auto* found = params ? json::member(*params, f.param) : nullptr;
     return found ? matches_one(f, f.op, param_value(*found)) : negative(f.op);
   }
+  if (!f.index->range_end.empty())
+    return matches_range(f, object);
   if (f.index->type == "list")
     return matches_list(f, at_path(object, f.index->path));
   return matches_one(f, f.op, index_value(*f.index, object));
@@ -277,8 +316,7 @@ filter_call parse_filter_value(std::string_view text) {
 }
 
 msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pairs query,
-                                                     std::string_view method,
-                                                     const std::function<bool(std::string_view)>& is_param) {
+                                                     std::string_view method) {
   list_query out;
   std::size_t patterns = 0;
   for (const auto& [key, value] : query) {
@@ -292,9 +330,10 @@ msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pai
     }
     if (!index && is_transport_key(key))
       continue;
-    if (!index && !(desc.has_params && is_param(key)))
+    if (!index && !desc.has_params)
       return refused(desc, method, "Filter not found: " + key);
-    auto made = build_filter(index, key, value);
+    constexpr std::string_view of_params = "Params.";
+    auto made = build_filter(index, key.starts_with(of_params) ? key.substr(of_params.size()) : key, value);
     if (!made)
       return refused(desc, method, made.error());
     out.filters.push_back(std::move(*made));
@@ -351,6 +390,11 @@ void reshape(const list_query& query, const kind& desc, json::value& object, jso
   }
   if (touched && desc.has(partialed))
     json::set_member(object, "Partial", json::value(true), memory);
+  if (query.decode)
+    query.decode(object, memory);
+  if (query.reduced)
+    for (const char* name : {"Validated", "Available", "Errors", "ReadOnly", "Endpoint", "Bundle"})
+      object.EraseMember(name);
 }
 
 } // namespace holdfast::api

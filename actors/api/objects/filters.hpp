@@ -49,22 +49,25 @@ struct list_query {
   std::optional<std::size_t> limit;
   bool slim_meta = false;
   bool slim_params = false;
+  bool reduced = false;     ///< without the fields that the server owns
+  bool counts_only = false; ///< `range-only`: the answer is an empty list with the counts
+  /// Changes each object before it is shown: opens its sealed values. Empty: none is changed.
+  std::function<void(json::value& object, json::allocator& memory)> decode;
   bool only_params = false;        ///< `params=` was given
   std::vector<std::string> params; ///< keep these alone
 
   /// No object has to be decoded: the answer is stored text in key order.
   [[nodiscard]] bool plain() const { return filters.empty() && !sort && !reshapes(); }
-  [[nodiscard]] bool reshapes() const { return slim_meta || slim_params || only_params; }
+  [[nodiscard]] bool reshapes() const { return slim_meta || slim_params || only_params || reduced || decode; }
 };
 
 using query_pairs = std::span<const std::pair<std::string, std::string>>;
 
-/// Reads the query of a list. `is_param` says whether a name is a known param (it may then filter prefixes
-/// that have Params). Throws nothing: an error is the contract's 406 body. A key that is neither index,
-/// meta-filter nor param is an error too, because a misspelt filter must not list everything.
-[[nodiscard]] msg::result<list_query, error_body>
-parse_list_query(const kind& desc, query_pairs query, std::string_view method,
-                 const std::function<bool(std::string_view)>& is_param);
+/// Reads the query of a list. Throws nothing: an error is the contract's 406 body. A key that is neither index
+/// nor meta-filter names a param, with or without `Params.` in front (API-11). For kinds without params it is an
+/// error, because a misspelt filter must not list everything.
+[[nodiscard]] msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pairs query,
+                                                                   std::string_view method);
 
 /// True when the object passes every filter.
 [[nodiscard]] bool passes(const std::vector<filter>& filters, const json::value& object);

@@ -149,10 +149,10 @@ inline constexpr field version_sets[] = {{"Id"},
                                          {"DRPVersion"},
                                          {"DRPUXVersion"},
                                          {"Components", k::record_list, false, endpoint_element},
-                                         {"Plugins", k::any, true},
+                                         {"Plugins", k::any_list},
                                          {"Prefs", k::text_map},
                                          {"Global", k::any_map},
-                                         {"Files", k::any, true}};
+                                         {"Files", k::any_list}};
 inline constexpr field catalog_items[] = {{"Id"},
                                           {"Type"},
                                           {"Name"},
@@ -174,7 +174,7 @@ inline constexpr field leases[] = {{"Addr", k::address},
                                    {"NextServer", k::address},
                                    {"Via", k::address},
                                    {"SkipBoot", k::boolean},
-                                   {"ProvidedOptions", k::any, true}};
+                                   {"ProvidedOptions", k::record_list, false, dhcp_option}};
 inline constexpr field reservations[] = {{"Addr", k::address},
                                          {"Token"},
                                          {"Description"},
@@ -185,7 +185,8 @@ inline constexpr field reservations[] = {{"Addr", k::address},
                                          {"Strategy"},
                                          {"Subnet"},
                                          {"Duration", k::integer},
-                                         {"SkipDAD", k::boolean}};
+                                         {"SkipDAD", k::boolean},
+                                         {"Params", k::any_map, true}};
 inline constexpr field subnets[] = {{"Name"},
                                     {"Description"},
                                     {"Documentation"},
@@ -202,7 +203,8 @@ inline constexpr field subnets[] = {{"Name"},
                                     {"Strategy"},
                                     {"Pickers", k::text_list},
                                     {"Unmanaged", k::boolean},
-                                    {"SkipDAD", k::boolean}};
+                                    {"SkipDAD", k::boolean},
+                                    {"Params", k::any_map, true}};
 
 inline constexpr reference machine_refs[] = {
     {.path = "Stage", .target = "stages", .label = "Stage", .strict_label = "Stage"},

@@ -23,6 +23,11 @@ struct kind;
 struct write_plan;
 struct write_request;
 
+struct needed_file {
+  std::string_view prefix; ///< msg::files_prefix or msg::isos_prefix
+  std::string path;
+};
+
 struct kind_rules {
   // A new object, in this order.
   /// Gives the decoded object what its client left out.
@@ -32,10 +37,11 @@ struct kind_rules {
   write_plan (*create)(transaction_draft draft, const write_request& request,
                        json::document& object) = nullptr;
 
-  // A changed object.
-  /// Makes what follows from the change, in the object and in others.
-  void (*changed)(transaction_draft& draft, const json::value& before, json::value& after,
-                  json::allocator& memory, msg::log_time now) = nullptr;
+  // An object that a client creates or changes by itself, not in a content pack.
+  /// Makes what follows from the write, in the object and in others; throws api_error to refuse it. `before`
+  /// is null for a new object.
+  void (*written)(transaction_draft& draft, const write_request& request, const json::value* before,
+                  json::value& after, json::allocator& memory) = nullptr;
 
   // Whatever is stored, new or changed.
   /// Adds what all stored objects of the kind have.
@@ -43,6 +49,9 @@ struct kind_rules {
   /// Finds mistakes in the object that its description cannot express. Any text refuses the write.
   std::vector<std::string> (*defects)(std::string_view key, const json::value& object,
                                       const transaction_draft& draft) = nullptr;
+  /// The files that the object needs. It is Available when all files of one of the sets are there, or when
+  /// there is no set.
+  std::vector<std::vector<needed_file>> (*files)(const json::value& object) = nullptr;
 
   // An object that is deleted, in this order.
   /// Throws api_error when the object must stay.

@@ -2,6 +2,7 @@
 
 #include "actors/api/objects/kind_fields.hpp"
 #include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/newer_kinds.hpp"
 
 #include <algorithm>
 
@@ -202,7 +203,8 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::reservations,
        .indexes = {address_index("Addr", true), string_index("Token"), string_index("Strategy"),
-                   address_index("NextServer"), string_index("Subnet")}},
+                   address_index("NextServer"), string_index("Subnet")},
+       .has_params = true},
       {.name = "roles",
        .singular = "Role",
        .key_field = "Name",
@@ -226,14 +228,18 @@ std::vector<kind> build() {
        .rule = name,
        .groups = vamob,
        .fields = f::subnets,
-       .indexes = {key_index("Name"),
-                   string_index("Strategy"),
-                   address_index("NextServer"),
-                   {.name = "Subnet", .path = "Subnet", .type = "CIDR Address", .unique = true},
-                   address_index("ActiveStart"),
-                   address_index("ActiveEnd"),
-                   boolean_index("Enabled"),
-                   boolean_index("Proxy")}},
+       .indexes =
+           {key_index("Name"),
+            string_index("Strategy"),
+            address_index("NextServer"),
+            {.name = "Subnet", .path = "Subnet", .type = "CIDR Address", .unique = true},
+            address_index("ActiveStart"),
+            address_index("ActiveEnd"),
+            {.name = "ActiveAddress", .path = "ActiveStart", .type = "IP Address", .range_end = "ActiveEnd"},
+            {.name = "Address", .path = "Subnet", .type = "IP Address", .range_end = "Subnet"},
+            boolean_index("Enabled"),
+            boolean_index("Proxy")},
+       .has_params = true},
       {.name = "tasks",
        .singular = "Task",
        .key_field = "Name",
@@ -283,6 +289,9 @@ std::vector<kind> build() {
        .indexes = {key_index("Name"), list_index("Stages")},
        .references = f::workflow_refs},
   };
+  for (auto& desc : newer_kinds())
+    table.push_back(std::move(desc));
+  std::sort(table.begin(), table.end(), [](const kind& a, const kind& b) { return a.name < b.name; });
   for (auto& desc : table) {
     desc = with_common_indexes(std::move(desc));
     desc.rules = &rules_of(desc.name);

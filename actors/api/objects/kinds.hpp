@@ -18,6 +18,7 @@ enum class field_kind : std::uint8_t {
   text_list,
   text_map,    ///< string → string
   any_map,     ///< string → any JSON
+  any_list,    ///< array of any JSON
   any,         ///< any JSON, null when unset
   time,        ///< RFC 3339
   uuid,        ///< "" or a uuid; anything else is refused
@@ -64,6 +65,9 @@ struct index_desc {
   bool unique = false;
   bool unordered = false;
   bool regex = false;
+  /// Of an index that stands for a range of addresses: the field with the last one. It is `path` itself when
+  /// that holds a network. Empty: the index has one value.
+  std::string_view range_end{};
 };
 
 /// A field that names objects of another prefix.
@@ -98,6 +102,8 @@ struct kind {
   /// The write is refused when an object that it refers to is missing. Objects of other kinds are saved then,
   /// but not Available.
   bool strict = false;
+  /// Its objects order work that this server does not do. They are kept, and never Available.
+  bool never_run = false;
   std::string_view actions = "actions"; ///< where its plugin actions are; those of a job are its task list
   const kind_rules* rules = nullptr;    ///< never null in the table
 

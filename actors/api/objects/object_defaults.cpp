@@ -1,6 +1,7 @@
 #include "actors/api/objects/object_defaults.hpp"
 
 #include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/network/network_rules.hpp"
 #include "actors/api/text/stored_json.hpp"
 
 namespace holdfast::api {
@@ -15,7 +16,8 @@ void fill_text(json::value& object, std::string_view name, std::string_view text
 
 void fill_new_machine(json::value& object, json::allocator& memory, const fresh_values& fresh,
                       const msg::object_view& view) {
-  fill_text(object, "Uuid", fresh.uuid, memory);
+  if (json::text_at(object, "Stage").empty() && json::member(object, "Tasks")->Empty())
+    fill_text(object, "Workflow", pref_value(view, "defaultWorkflow", ""), memory);
   fill_text(object, "Secret", fresh.secret, memory);
   fill_text(object, "Arch", "amd64", memory);
   fill_text(object, "Stage", pref_value(view, "defaultStage", "none"), memory);
@@ -23,10 +25,6 @@ void fill_new_machine(json::value& object, json::allocator& memory, const fresh_
   fill_text(object, "Pool", "default", memory);
   fill_text(object, "PoolStatus", "Free", memory);
   json::set_member(object, "Runnable", json::value(true), memory);
-  const auto* tasks = json::member(object, "Tasks");
-  const bool idle = !tasks || !tasks->IsArray() || tasks->Empty();
-  json::set_member(object, "WorkflowComplete", json::value(idle), memory);
-  json::set_member(object, "CurrentTask", json::value(idle ? 0 : -1), memory);
 }
 
 void fill_new_user(json::value& object, json::allocator& memory, const fresh_values& fresh,
@@ -39,9 +37,25 @@ void fill_new_stage(json::value& object, json::allocator& memory, const fresh_va
   json::set_member(object, "RunnerWait", json::value(true), memory);
 }
 
-void fill_new_job(json::value& object, json::allocator& memory, const fresh_values& fresh,
-                  const msg::object_view&) {
-  fill_text(object, "Uuid", fresh.uuid, memory);
+void complete_subnet(std::string_view, json::value& object, json::allocator& memory) {
+  const auto fill_seconds = [&](std::string_view name, int seconds) {
+    if (auto* given = json::member(object, name); given->GetDouble() == 0)
+      given->SetInt(seconds);
+  };
+  fill_text(object, "Strategy", "MAC", memory);
+  fill_seconds("ActiveLeaseTime", least_active_lease_s);
+  fill_seconds("ReservedLeaseTime", least_reserved_lease_s);
+  auto& pickers = *json::member(object, "Pickers");
+  if (!pickers.Empty())
+    return;
+  if (json::flag_at(object, "OnlyReservations"))
+    pickers.PushBack("none", memory);
+  else
+    pickers.PushBack("hint", memory).PushBack("nextFree", memory).PushBack("mostExpired", memory);
+}
+
+void complete_reservation(std::string_view, json::value& object, json::allocator& memory) {
+  fill_text(object, "Strategy", "MAC", memory);
 }
 
 void keep_secrets(const json::value& stored, json::value& object, json::allocator& memory) {

@@ -7,6 +7,7 @@
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "messages/file_records.hpp"
 #include "messages/work_meter.hpp"
 #include "net/http/http_status.hpp"
 
@@ -40,6 +41,11 @@ index_rows rows_of(const kind& desc, std::string_view key, const json::value& ob
     for (const auto& name : referred(ref, object))
       rows.emplace(refs_prefix,
                    ref_head(ref.target, name) + std::string(desc.name) + separator + std::string(key));
+  if (desc.rules->files)
+    for (const auto& set : desc.rules->files(object))
+      for (const auto& file : set)
+        rows.emplace(refs_prefix, ref_head(file.prefix, file.path) + std::string(desc.name) + separator +
+                                      std::string(key));
   return rows;
 }
 
@@ -64,7 +70,8 @@ void replace_rows(transaction_draft& draft, const kind& desc, std::string_view k
     if (!after.contains({prefix, row}))
       draft.remove(prefix, row);
   for (const auto& [prefix, row] : after) {
-    if (before.contains({prefix, row}))
+    // Release 0.1.0 wrote no rows for the files that an object needs.
+    if (before.contains({prefix, row}) && (!desc.rules->files || draft.exists(prefix, row)))
       continue;
     if (prefix == unique_prefix && draft.exists(prefix, row)) {
       const auto taken = row.substr(row.rfind('/') + 1);
@@ -206,12 +213,14 @@ void remove_object(transaction_draft& draft, const kind& desc, std::string_view 
 void settle_references(transaction_draft& draft) {
   std::deque<name_pair> work;
   draft.each_change([&](std::string_view prefix, std::string_view key, bool) {
-    if (!is_hidden_prefix(prefix))
+    if (!is_hidden_prefix(prefix) || !msg::public_name(prefix).empty())
       work.push_back({std::string(prefix), std::string(key)});
   });
   std::map<std::pair<std::string, std::string>, standing> told;
   std::size_t judged = 0;
   while (!work.empty() && judged < most_settled) {
+    constexpr std::uint64_t a_target = 32;
+    msg::work_meter::spend(a_target);
     const auto target = std::move(work.front());
     work.pop_front();
     const auto now = standing_of(draft.get(target.prefix, target.key));

@@ -2,12 +2,15 @@
 
 #include "actors/api/access/foreign_jobs.hpp"
 #include "actors/api/http/etag.hpp"
+#include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/long_poll.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_list.hpp"
 #include "actors/api/objects/object_records.hpp"
+#include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
 
@@ -20,11 +23,19 @@ using net::http_response;
 
 constexpr std::size_t objects_a_step = 256;
 
+/// `view` outlives the result.
 list_query decode_query(const request_context& ctx, const kind& desc, const msg::object_view& view) {
-  auto decoded = parse_list_query(desc, ctx.head().query, ctx.head().method_name,
-                                  [&](std::string_view name) { return view.get("params", name) != nullptr; });
+  const auto pairs = spelled_out(desc, ctx.head().query, view, *ctx.who);
+  auto decoded = parse_list_query(desc, pairs, ctx.head().method_name);
   if (!decoded)
     throw api_error(decoded.error());
+  if (desc.has_params && ctx.query_flag("decode"))
+    decoded->decode = [&desc, who = ctx.who, opener = value_opener(view)](json::value& object,
+                                                                          json::allocator& memory) {
+      // The right to list an object gives no right to its secrets.
+      if (const auto key = key_of(desc, object); who->may(desc.name, "getSecure", key))
+        opener.open_all(desc, object, memory);
+    };
   return std::move(*decoded);
 }
 
@@ -50,8 +61,10 @@ awaitable<http_response> list_objects(request_context& ctx) {
   const auto view = co_await ctx.view();
   const bool head = ctx.head().method == http_method::head;
   auto make = [&] {
-    list_maker maker(view, desc, decode_query(ctx, desc, *view), {visibility(ctx, desc), blanked(ctx, desc)},
-                     head);
+    auto query = decode_query(ctx, desc, *view);
+    if (query.counts_only)
+      query.limit = 0;
+    list_maker maker(view, desc, std::move(query), {visibility(ctx, desc), blanked(ctx, desc)}, head);
     while (!maker.step(objects_a_step)) {
     }
     return maker.take();
@@ -71,6 +84,8 @@ awaitable<http_response> get_object(request_context& ctx) {
   if (!state.object || (ctx.who && ctx.who->hidden(desc.name, state.key)))
     throw api_error(not_found(ctx.head().method_name, desc.name, stored_key(desc, asked)));
   ctx.require(desc.name, "get", state.key); // by now the index may name another object
+  if (desc.has_params && ctx.query_flag("decode"))
+    ctx.require(desc.name, "getSecure", state.key);
   if (desc.of_machine)
     refuse_foreign_job(ctx.who.get(), *state.object);
   const auto etag = etag_of(state.object->rev);

@@ -27,6 +27,7 @@ value empty_value(const field& f, allocator& memory) {
   case field_kind::integer:
     return value(0);
   case field_kind::text_list:
+  case field_kind::any_list:
   case field_kind::record_list:
     return value(rapidjson::kArrayType);
   case field_kind::text_map:
@@ -130,6 +131,8 @@ failure shape_value(const field& f, value& v, allocator& memory) {
   case field_kind::any_map:
   case field_kind::record_map:
     return shape_map(f, v, memory);
+  case field_kind::any_list:
+    return v.IsArray() ? failure() : mismatch(v, f.name, "array");
   case field_kind::any:
     return std::nullopt;
   case field_kind::record:

@@ -11,11 +11,23 @@ constexpr int most_write_attempts = 16;
 
 using attempt = std::variant<write_plan, error_body>;
 
-attempt try_plan(const planner& plan, const msg::view_ptr& view) {
+/// A client that asked for `Name:bob` finds that in the refusal, not the object's key. The texts of a
+/// ValidationError name the key, so it keeps it. Requirement: API-27.
+error_body with_key_as_asked(const request_context& ctx, error_body refusal) {
+  const auto asked = ctx.param("key");
+  const auto prefix =
+      ctx.param("prefix").empty() ? ctx.path.substr(0, ctx.path.find('/')) : ctx.param("prefix");
+  if (asked.find(':') != std::string_view::npos && refusal.model == prefix &&
+      refusal.type != "ValidationError")
+    refusal.key = asked;
+  return refusal;
+}
+
+attempt try_plan(const request_context& ctx, const planner& plan, const msg::view_ptr& view) {
   try {
     return plan(view);
   } catch (const api_error& refused) {
-    return refused.body();
+    return with_key_as_asked(ctx, refused.body());
   }
 }
 
@@ -35,7 +47,7 @@ boost::asio::awaitable<net::http_response> run_write(request_context& ctx, plann
   for (int n = 0; n < most_write_attempts; ++n) {
     const auto view = co_await ctx.view(how);
     attempt tried;
-    const auto work = [&tried, &plan, &view] { tried = try_plan(plan, view); };
+    const auto work = [&tried, &ctx, &plan, &view] { tried = try_plan(ctx, plan, view); };
     if (!ctx.done_here(work)) {
       std::function<void()> again = work;
       co_await ctx.do_elsewhere(std::move(again));

@@ -15,6 +15,8 @@ scope_map build_scopes() {
   for (const auto& desc : all_kinds()) {
     auto& actions = out[std::string(desc.name)];
     actions = {"list", "get", "create", "delete", "actions", "update", "action"};
+    if (desc.has_params)
+      actions.insert({"getSecure", "updateSecure"});
     actions.insert(desc.rules->actions.begin(), desc.rules->actions.end());
   }
   out["plugin_providers"] = out["plugins"];

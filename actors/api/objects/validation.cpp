@@ -5,6 +5,7 @@
 #include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "messages/file_records.hpp"
 #include "messages/work_meter.hpp"
 
 #include <map>
@@ -50,6 +51,9 @@ public:
       for (auto& text : desc_.rules->defects(key_, object_, draft_))
         refuse(std::move(text));
     check_references();
+    check_files();
+    if (desc_.never_run)
+      missing("This server keeps " + std::string(desc_.name) + " and does not act on them", true);
     return std::move(out_);
   }
 
@@ -119,6 +123,26 @@ private:
       else
         check_scalar(ref, json::text_at(object_, ref.path));
     }
+  }
+
+  void check_files() {
+    if (!desc_.rules->files)
+      return;
+    std::vector<std::string> lacking;
+    bool one_is_whole = false;
+    for (auto& set : desc_.rules->files(object_)) {
+      const auto lacked = lacking.size();
+      for (auto& file : set) {
+        msg::work_meter::spend();
+        if (!draft_.exists(file.prefix, file.path))
+          lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " does not exist");
+        out_.relied.push_back({file.prefix, std::move(file.path)});
+      }
+      one_is_whole = one_is_whole || lacking.size() == lacked;
+    }
+    if (!one_is_whole)
+      for (auto& text : lacking)
+        missing(std::move(text), true);
   }
 
   void check_list(const reference& ref) {
@@ -201,7 +225,8 @@ std::vector<std::string> referred(const reference& ref, const value& object) {
 
 std::string param_violation(std::string_view name, const value& v, const transaction_draft& draft) {
   const auto param = json::parse_stored(draft.get("params", name));
-  const auto* schema = param ? json::member(*param, "Schema") : nullptr;
+  // A secure value is sealed, and no error may show it: check_secure_values() judges it.
+  const auto* schema = param && !json::flag_at(*param, "Secure") ? json::member(*param, "Schema") : nullptr;
   const auto why = schema ? schema_violation(*schema, v) : std::nullopt;
   if (!why)
     return {};

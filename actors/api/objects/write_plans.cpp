@@ -8,6 +8,7 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "net/base64.hpp"
 #include "net/http/http_status.hpp"
@@ -88,8 +89,7 @@ write_plan put_changed(transaction_draft& draft, const write_request& request, c
   refuse_locked(request, found, &object);
   if (desc.of_machine)
     refuse_foreign_job(request.asker, json::text_at(object, "Machine"));
-  if (desc.rules->changed)
-    desc.rules->changed(draft, found.doc, object, memory, request.now);
+  follow_write(draft, request, key, &found.doc, object, memory);
   put_over(draft, desc, key, object, memory, found.server.bundle, found.doc);
   draft.forget_if_unchanged(desc.name, key);
   return finish(draft, request, key, http_status::ok);
@@ -111,6 +111,23 @@ void check_patch_rights(const write_request& request, const std::string& key,
 }
 
 } // namespace
+
+void follow_write(transaction_draft& draft, const write_request& request, std::string_view key,
+                  const json::value* before, json::value& after, json::allocator& memory) {
+  const auto& desc = *request.desc;
+  if (desc.has_params)
+    check_secure_values(draft, request, key, before ? json::member(*before, "Params") : nullptr,
+                        json::member(after, "Params"));
+  if (desc.rules->written)
+    desc.rules->written(draft, request, before, after, memory);
+}
+
+void refuse_invalid(const kind& desc, std::string_view key, std::vector<std::string> reasons) {
+  if (reasons.empty())
+    return;
+  throw api_error({std::string(desc.name), std::string(key), "ValidationError", std::move(reasons),
+                   http_status::unprocessable_content});
+}
 
 void check_patch_reads(const write_request& request, std::string_view key,
                        const std::vector<patch_step>& steps) {
@@ -140,6 +157,8 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
   const auto& desc = *request.desc;
   json::allocator memory(memory_step);
   auto doc = decode_object(desc, request.method, request.body, &memory);
+  if (desc.rule == key_rule::uuid && key_of(desc, doc).empty())
+    json::set_member(doc, desc.key_field, json::make_text(request.fresh.uuid, memory), memory);
   if (desc.rules->fill)
     desc.rules->fill(doc, doc.GetAllocator(), request.fresh, *view);
   const auto key = key_of(desc, doc);
@@ -152,6 +171,7 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
     refuse(request, key, "CREATE", {"already exists"}, http_status::conflict);
   if (desc.rules->create)
     return desc.rules->create(std::move(draft), request, doc);
+  follow_write(draft, request, key, nullptr, doc, doc.GetAllocator());
   put_object(draft, desc, key, doc, doc.GetAllocator());
   return finish(draft, request, key, http_status::created);
 }

@@ -54,6 +54,14 @@ struct write_plan {
 [[nodiscard]] write_plan plan_patch(const msg::view_ptr& view, const write_request& request);
 [[nodiscard]] write_plan plan_delete(const msg::view_ptr& view, const write_request& request);
 
+/// Judges what a client changes in the object and makes what follows from it (kind_rules::written), before the
+/// object is put into the draft. `before` is null for a new object. Throws the refusal.
+void follow_write(transaction_draft& draft, const write_request& request, std::string_view key,
+                  const json::value* before, json::value& after, json::allocator& memory);
+
+/// Throws a ValidationError (422) with these texts, unless there are none.
+void refuse_invalid(const kind& desc, std::string_view key, std::vector<std::string> reasons);
+
 /// Requires the right `get` when a step reads the object (test, copy, move), so that no patch serves to read.
 void check_patch_reads(const write_request& request, std::string_view key,
                        const std::vector<patch_step>& steps);

@@ -1,12 +1,19 @@
 #include "actors/api/params/param_routes.hpp"
 
 #include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/identity.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_routes.hpp"
+#include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/params/param_values.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "messages/log_line.hpp"
+#include "messages/param_secret.hpp"
+#include "messages/system_secrets.hpp"
 #include "net/http/http_status.hpp"
+#include "net/random.hpp"
 
 namespace holdfast::api {
 namespace {
@@ -29,15 +36,13 @@ json::document load_object(const request_context& ctx, const kind& desc, const m
   return std::move(*doc);
 }
 
-bool is_true(const request_context& ctx, std::string_view name) {
-  const auto found = ctx.head().query_value(name);
-  return found && *found == "true";
-}
-
-param_query query_of(const request_context& ctx) {
+param_query query_of(const request_context& ctx, const kind& desc, const json::value& object) {
   param_query out;
-  out.aggregate = is_true(ctx, "aggregate");
-  out.compose = is_true(ctx, "compose");
+  out.aggregate = ctx.query_flag("aggregate");
+  out.compose = ctx.query_flag("compose");
+  out.decode = ctx.query_flag("decode");
+  if (out.decode)
+    ctx.require(desc.name, "getSecure", key_of(desc, object));
   if (const auto names = ctx.head().query_value("params")) {
     out.only = true;
     std::string_view rest = *names;
@@ -55,7 +60,7 @@ awaitable<http_response> get_params(request_context& ctx) {
   const auto view = co_await ctx.view();
   auto merge = [&] {
     const auto object = load_object(ctx, desc, *view);
-    return json::compact(params_of(*view, desc, object, query_of(ctx), ctx.who.get()).values);
+    return json::compact(params_of(*view, desc, object, query_of(ctx, desc, object), ctx.who.get()).values);
   };
   co_return json_response(co_await ctx.made(std::move(merge)));
 }
@@ -65,11 +70,15 @@ awaitable<http_response> get_param(request_context& ctx) {
   const auto view = co_await ctx.view();
   auto merge = [&] {
     const auto object = load_object(ctx, desc, *view);
-    auto query = query_of(ctx);
+    auto query = query_of(ctx, desc, object);
+    query.only = true;
+    query.names = {std::string(ctx.param("param"))};
     query.aggregate = query.aggregate || query.compose;
     const auto params = params_of(*view, desc, object, query, ctx.who.get());
     if (const auto from = params.withheld.find(ctx.param("param")); from != params.withheld.end())
       throw api_error(claim_missing(ctx.head().target, from->second.prefix, "get", from->second.key));
+    if (const auto from = params.left_sealed.find(ctx.param("param")); from != params.left_sealed.end())
+      throw api_error(claim_missing(ctx.head().target, from->second.prefix, "getSecure", from->second.key));
     const auto* found = json::member(params.values, ctx.param("param"));
     return found ? json::compact(*found) : std::string("null");
   };
@@ -112,6 +121,72 @@ awaitable<http_response> patch_meta(request_context& ctx) {
 awaitable<void> check_object(request_context& ctx, const kind& desc, const msg::object_view& view) {
   auto read = [&] { return load_object(ctx, desc, view).IsObject(); };
   co_await ctx.made(std::move(read));
+}
+
+/// The secret of secure params. The first who needs it has it made, in the server's name.
+awaitable<std::string> param_secret(request_context& ctx) {
+  constexpr std::size_t size = 32;
+  const auto view = co_await ctx.view();
+  if (auto known = read_param_secret(*view); !known.empty())
+    co_return known;
+  auto tx = std::make_shared<msg::transaction>();
+  const std::string prefix(secrets_prefix), key(msg::secure_param_secret);
+  tx->preconditions.push_back({prefix, key, msg::expectation::absent, {}});
+  tx->mutations.push_back({prefix, key, msg::secret_json(net::random_text(size))});
+  tx->principal = "system";
+  tx->time = ctx.shared->now();
+  msg::transaction_ptr proposal = std::move(tx);
+  co_await ctx.shared->store.write(std::move(proposal));
+  const auto later = co_await ctx.view(); // whoever came first has made it
+  auto made = read_param_secret(*later);
+  if (made.empty())
+    throw api_error(
+        unavailable(ctx.head().method_name, "The secret of secure params is not there yet; try again"));
+  co_return made;
+}
+
+awaitable<http_response> get_public_key(request_context& ctx) {
+  const auto& desc = kind_of(ctx);
+  const auto view = co_await ctx.view();
+  const auto key = locate(desc, ctx.param("key"), *view);
+  if (!key || ctx.who->hidden(desc.name, *key))
+    throw api_error(not_found(ctx.head().method_name, desc.name, ctx.param("key")));
+  const auto secret = co_await param_secret(ctx);
+  co_return json_response(json::quoted(public_key_of(secret, desc.name, *key)));
+}
+
+awaitable<http_response> get_param_secret(request_context& ctx) {
+  const auto secret = co_await param_secret(ctx);
+  msg::log_line("param_secret_read").with("principal", ctx.who->name()).warn();
+  co_return json_response(json::quoted(secret));
+}
+
+write_plan plan_param_secret(const msg::view_ptr& view, const std::string& body, bool force) {
+  constexpr std::size_t least = 32;
+  const auto refuse = [](const char* text, unsigned code) {
+    throw api_error({"system", "param-secret", "PUT", {text}, code});
+  };
+  const auto given = json::parse(body);
+  if (!given || json::text(*given).size() < least)
+    refuse("The secret is a JSON text of 32 bytes at least, as GET gave it",
+           http_status::unprocessable_content);
+  const auto known = read_param_secret(*view);
+  if (!known.empty() && known != json::text(*given) && !force)
+    refuse("There is another secret. ?force=true replaces it: values that were sealed under it cannot be "
+           "opened then",
+           http_status::conflict);
+  transaction_draft draft(view);
+  draft.put(secrets_prefix, msg::secure_param_secret, msg::secret_json(json::text(*given)));
+  draft.forget_if_unchanged(secrets_prefix, msg::secure_param_secret);
+  return {draft.take(), http_status::no_content, {}};
+}
+
+awaitable<http_response> put_param_secret(request_context& ctx) {
+  constexpr std::size_t longest = 1024;
+  const auto body = co_await ctx.json_body(longest);
+  planner plan = [&](const msg::view_ptr& view) { return plan_param_secret(view, body, ctx.force()); };
+  auto answer = co_await run_write(ctx, std::move(plan));
+  co_return answer;
 }
 
 /// Without plugins no object has actions.
@@ -175,14 +250,19 @@ void add_param_routes(router& routes) {
   routes.add(http_method::get, "meta/{prefix}/{key*}", admit::right("", "get", "key"), get_meta);
   routes.add(http_method::patch, "meta/{prefix}/{key*}", admit::part_of_right("", "update", "key"),
              patch_meta);
+  routes.add(http_method::get, "system/param-secret", admit::superuser(), get_param_secret);
+  routes.add(http_method::put, "system/param-secret", admit::superuser(), put_param_secret);
   for (const auto& desc : all_kinds()) {
     if (!desc.generic)
       continue;
     const std::string prefix(desc.name);
     const auto one = prefix + "/{key*}";
     add_actions(routes, prefix, one + "/" + std::string(desc.actions));
-    if (desc.has_params)
-      add_params(routes, prefix, one + "/params");
+    if (!desc.has_params)
+      continue;
+    add_params(routes, prefix, one + "/params");
+    routes.add(http_method::get, one + "/pubkey", admit::right(prefix, "updateSecure", "key"),
+               get_public_key);
   }
 }
 

@@ -5,6 +5,7 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -31,8 +32,10 @@ struct layer {
 /// value of the layer beneath would look as if it were in force.
 class aggregation {
 public:
-  aggregation(const msg::object_view& view, merged_params& out, bool compose, const identity* asker)
-      : view_(view), out_(out.values), withheld_(out.withheld), compose_(compose), asker_(asker) {}
+  aggregation(const msg::object_view& view, merged_params& out, bool compose, const identity* asker,
+              const value_opener* opener)
+      : view_(view), out_(out.values), withheld_(out.withheld), sealed_(out.left_sealed), compose_(compose),
+        asker_(asker), opener_(opener) {}
 
   /// Its params, then those of its profiles in order, each followed by what it refers to itself.
   void add_object(const value& object, const layer& from) {
@@ -117,14 +120,21 @@ private:
     }
     value copy;
     copy.CopyFrom(v, memory);
-    if (known)
-      merge(*known, copy);
-    else
+    if (opener_ != nullptr && is_sealed(v)) {
+      if (asker_ != nullptr && asker_->may(from.prefix, "getSecure", from.key))
+        opener_->open(from.prefix, from.key, name, copy, memory);
+      else
+        sealed_.emplace(name, object_name{std::string(from.prefix), std::string(from.key)});
+    }
+    if (!known)
       out_.AddMember(json::make_text(name, memory), copy, memory);
+    else if (!is_sealed(copy))
+      merge(*known, copy);
   }
 
   static bool can_merge(const value& upper, const value& lower) {
-    return (upper.IsArray() && lower.IsArray()) || (upper.IsObject() && lower.IsObject());
+    return (upper.IsArray() && lower.IsArray()) ||
+           (upper.IsObject() && lower.IsObject() && !is_sealed(upper));
   }
 
   void merge(value& upper, value& lower) {
@@ -147,8 +157,10 @@ private:
   const msg::object_view& view_;
   json::document& out_;
   withheld_params& withheld_;
+  withheld_params& sealed_;
   bool compose_;
   const identity* asker_;
+  const value_opener* opener_; ///< null: sealed values stay sealed
   std::set<std::pair<std::string, std::string>> seen_;
   std::vector<std::string> waiting_; ///< names of profiles, the next one last
   std::uint64_t references_ = 0;
@@ -245,15 +257,20 @@ merged_params params_of(const msg::object_view& view, const kind& desc, const va
                         const param_query& query, const identity* asker) {
   merged_params out;
   auto& memory = out.values.GetAllocator();
+  const auto key = key_of(desc, object);
+  const auto opener = query.decode ? std::optional<value_opener>(view) : std::nullopt;
   if (query.aggregate) {
-    aggregation sum(view, out, query.compose, asker);
-    sum.add_object(object, {});  // the asker may get the object itself
+    aggregation sum(view, out, query.compose, asker, opener ? &*opener : nullptr);
+    sum.add_object(object, {desc.name, key}); // the asker may get the object itself
     if (desc.name == "machines") // only machines take the params of their stage
       sum.add_stored("stages", json::text_at(object, "Stage"));
     sum.add_stored("profiles", "global");
     sum.add_defaults();
   } else if (const auto* params = json::member(object, "Params"); params && params->IsObject()) {
     out.values.CopyFrom(*params, memory);
+    for (auto& [name, v] : out.values.GetObject())
+      if (opener && (!query.only || std::ranges::count(query.names, json::text(name)) != 0))
+        opener->open(desc.name, key, json::text(name), v, memory);
   }
   if (!query.only)
     return out;
@@ -279,6 +296,8 @@ write_plan plan_params(const msg::view_ptr& view, const write_request& request, 
                                 : "/Params";
   if (request.check)
     request.check("update:" + field, t.key);
+  value before;
+  before.CopyFrom(map_of(t, "Params"), memory);
   std::string answer;
   if (what == param_change::patch_all) {
     patch_map(request, t, "Params");
@@ -290,7 +309,9 @@ write_plan plan_params(const msg::view_ptr& view, const write_request& request, 
     answer = part_after_change(request.asker, *request.desc, t.key, json::compact(*found));
     map_of(t, "Params").RemoveMember(json::make_text(param, memory));
   } else {
-    const auto body = decode_body(request);
+    // Clients send null as an empty body. Requirement: API-07.
+    const auto body =
+        what == param_change::set_one && request.body.empty() ? json::document() : decode_body(request);
     if (what == param_change::replace_all && !body.IsObject())
       throw api_error(undecodable(request.method, "params must be an object"));
     answer = json::compact(body);
@@ -301,6 +322,7 @@ write_plan plan_params(const msg::view_ptr& view, const write_request& request, 
     else
       json::set_member(map_of(t, "Params"), param, std::move(copy), memory);
   }
+  check_secure_values(draft, request, t.key, &before, &map_of(t, "Params"));
   check_values(request, t, draft);
   return store_back(draft, request, t, std::move(answer));
 }

@@ -17,6 +17,7 @@ namespace holdfast::api {
 struct param_query {
   bool aggregate = false; ///< merge profiles, stage, global and defaults beneath
   bool compose = false;   ///< merge maps and append lists on the way
+  bool decode = false;    ///< open sealed values; the caller has checked `getSecure` for the object itself
   bool only = false;      ///< keep just `names`
   std::vector<std::string> names;
 };
@@ -31,6 +32,7 @@ using withheld_params = std::map<std::string, object_name, std::less<>>;
 struct merged_params {
   json::document values{rapidjson::kObjectType};
   withheld_params withheld;
+  withheld_params left_sealed; ///< for want of `getSecure` for the object that holds them
 };
 
 /// The params of a stored object that the asker may get. Aggregation order, first one wins: the object, its

@@ -44,6 +44,39 @@ awaitable<http_response> no_upgrade(request_context& ctx) {
   co_return http_response{};
 }
 
+/// A route of the original that belongs to provisioning proper.
+struct absent_route {
+  http_method method;
+  const char* pattern;
+  const char* scope;
+  const char* action;
+  const char* sentence;
+};
+
+constexpr const char* renders_nothing = "This server renders no templates";
+constexpr const char* leases_nothing = "This server keeps subnets and hands out no addresses from them";
+constexpr absent_route provisioning_routes[] = {
+    {http_method::post, "machines/{key}/render", "machines", "get", renders_nothing},
+    {http_method::post, "clusters/{key}/render", "clusters", "get", renders_nothing},
+    {http_method::post, "resource_brokers/{key}/render", "resource_brokers", "get", renders_nothing},
+    {http_method::get, "templates/{key}/render/{machine}", "templates", "get", renders_nothing},
+    {http_method::post, "subnets/{key}/allocate", "subnets", "update", leases_nothing},
+    {http_method::del, "subnets/{key}/release/{address}", "subnets", "update", leases_nothing},
+    {http_method::del, "bootenvs/{key}/purgeLocal", "bootenvs", "update",
+     "This server installs nothing from ISOs, so a bootenv has no unpacked files to purge"},
+    {http_method::post, "machines/{key}/pick/{agent}", "machines", "update",
+     "This server keeps work_orders and does not act on them"},
+};
+
+awaitable<http_response> refuse_provisioning(request_context& ctx, const absent_route& asked) {
+  throw api_error({asked.scope,
+                   std::string(ctx.param("key")),
+                   ctx.head().method_name,
+                   {asked.sentence},
+                   http_status::not_implemented});
+  co_return http_response{};
+}
+
 } // namespace
 
 void add_absent_routes(router& routes) {
@@ -52,6 +85,9 @@ void add_absent_routes(router& routes) {
   routes.add(http_method::get, "system/actions/{command}", act, no_system_action);
   routes.add(http_method::post, "system/actions/{command}", act, run_system_action);
   routes.add(http_method::post, "system/upgrade", admit::right("system", "upgrade"), no_upgrade);
+  for (const auto& one : provisioning_routes) // Requirement: API-36.
+    routes.add(one.method, one.pattern, admit::right(one.scope, one.action, "key"),
+               [&one](request_context& ctx) { return refuse_provisioning(ctx, one); });
 }
 
 } // namespace holdfast::api

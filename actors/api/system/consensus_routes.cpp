@@ -48,7 +48,7 @@ awaitable<net::http_response> get_peers(request_context&, system_services& with)
 }
 
 awaitable<net::http_response> get_state(request_context&, system_services& with) {
-  co_return json_response(msg::to_json(*with.node.ha_state(), msg::secrets::blank));
+  co_return json_response(state_json(with.node.facts(), *with.node.ha_state()));
 }
 
 awaitable<net::http_response> get_fullstate(request_context&, system_services& with) {

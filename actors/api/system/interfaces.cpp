@@ -49,14 +49,15 @@ awaitable<http_response> list_interfaces(request_context& ctx) {
   std::string body = "[";
   if (ctx.may("interfaces", "list", ""))
     for (const auto& row : read_interfaces())
-      body += (body.size() == 1 ? "" : ",") + to_json(row);
+      if (!ctx.who->hidden("interfaces", row.name))
+        body += (body.size() == 1 ? "" : ",") + to_json(row);
   co_return json_response(body + "]");
 }
 
 awaitable<http_response> get_interface(request_context& ctx) {
   const auto name = ctx.param("name");
   for (const auto& row : read_interfaces())
-    if (row.name == name)
+    if (row.name == name && !ctx.who->hidden("interfaces", name))
       co_return json_response(to_json(row));
   throw api_error(
       {"interfaces", std::string(name), ctx.head().method_name, {"No interface"}, http_status::not_found});

@@ -24,7 +24,8 @@ inline constexpr route_name open_routes[] = {
     {net::http_method::post, "system/consensus/members"},
     {net::http_method::post, "system/consensus/member"},
     {net::http_method::post, "system/consensus/redeem"},
-    // Content for members alone: proven by their certificate.
+    // Content and events for members alone: proven by their certificate.
+    {net::http_method::get, "system/consensus/events"},
     {net::http_method::get, "system/consensus/files/{id}"},
     {net::http_method::get, "system/consensus/files/in/{id}"},
     // Nodes of a synchronous pair, which may never have met: what they send proves them.
@@ -43,6 +44,7 @@ inline constexpr route_name account_routes[] = {
     // How a client finds out whether its token is good, and what this server can do.
     {net::http_method::get, "info"},
     {net::http_method::get, "/metrics"},
+    {net::http_method::get, "/swagger.json"},
     {net::http_method::get, "objects"},
     {net::http_method::get, "indexes"},
     {net::http_method::get, "indexes/{prefix}"},

@@ -1,6 +1,7 @@
 #include "actors/api/content/builtin_objects.hpp"
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/system/metrics.hpp"
+#include "actors/api/system/openapi_text.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "messages/enrolment_state.hpp"
@@ -65,6 +66,13 @@ awaitable<net::http_response> get_metrics(request_context&, system_services& wit
   co_return answer;
 }
 
+awaitable<net::http_response> get_openapi(request_context&) {
+  static const auto text = std::make_shared<const std::string>(openapi_json());
+  auto answer = json_response({});
+  answer.shared = text;
+  co_return answer;
+}
+
 } // namespace
 
 awaitable<std::string> collect_metrics(system_services& with) {
@@ -102,6 +110,7 @@ awaitable<msg::standby_status_ptr> pair_status(system_services& with) {
 void add_status_routes(router& into, system_services& with) {
   using net::http_method;
   into.add(http_method::get, "info", admit::every_account(), bind_handler(get_info, with));
+  into.add(http_method::get, "/swagger.json", admit::every_account(), get_openapi);
   into.add(http_method::get, "/metrics", admit::every_account(), bind_handler(get_metrics, with));
   into.add(http_method::get, "/health/ready", admit::anybody(), bind_handler(get_ready, with));
   into.add(http_method::get, "/health/active", admit::anybody(), bind_handler(get_active, with));

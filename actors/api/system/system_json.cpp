@@ -18,7 +18,7 @@ using msg::object_writer;
 std::string server_hostname(const node_facts& facts, const msg::ha_state& state) {
   // The state file is older than this key, so the key is kept among the unknown ones, as its JSON text.
   for (const auto& [name, value] : state.unknown) {
-    if (name == "ServerHostname" && value.size() >= 2 && value.front() == '"' &&
+    if (name == "ServerHostname" && value.size() > 2 && value.front() == '"' &&
         value.find('\\') == std::string::npos)
       return value.substr(1, value.size() - 2);
   }
@@ -147,7 +147,7 @@ void write_active_part(object_writer& out, bool active, const msg::object_view* 
   out.key("stats");
   out.raw().StartArray();
   if (active && view != nullptr) {
-    for (const char* prefix : {"machines", "subnets"}) {
+    for (const char* prefix : {"machines", "subnets", "contexts"}) {
       out.raw().StartObject();
       out.text("name", std::string(prefix) + ".count");
       out.number("count", view->count(prefix));
@@ -327,10 +327,11 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   out.text("local_id", facts.local_id);
   out.text("ha_id", state.ha_id.empty() ? facts.id : state.ha_id);
   out.number("api_port", facts.api_port);
-  for (const char* port : {"file_port", "secure_file_port", "dhcp_port", "binl_port", "tftp_port"})
+  for (const char* port :
+       {"file_port", "secure_file_port", "dhcp_port", "binl_port", "tftp_port", "dns_port"})
     out.number(port, 0);
   for (const char* service :
-       {"tftp_enabled", "dhcp_enabled", "binl_enabled", "prov_enabled", "secure_prov_enabled"})
+       {"tftp_enabled", "dhcp_enabled", "binl_enabled", "prov_enabled", "secure_prov_enabled", "dns_enabled"})
     out.flag(service, false);
   out.text("address", facts.address);
   out.text("server_hostname", server_hostname(facts, state));
@@ -352,7 +353,10 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   out.text("ha_virtual_address", state.virt_addr);
   out.flag("ha_is_active", active);
   out.text("ha_status", follows ? to_string(pair->state) : status_word(status));
-  out.text("ha_active_id", follows ? pair->active_id : status.active_id);
+  const bool alone = active && pair == nullptr && !state.consensus_enabled;
+  out.text("ha_active_id", alone ? facts.id : follows ? pair->active_id : status.active_id);
+  out.text("ha_consensus_id", state.consensus_id);
+  out.text("uuid", state.consensus_id);
   write_passives(out, state, status, active ? pair : nullptr);
   write_vip(out, state, status, vip, pair);
   write_limits(out);
@@ -362,6 +366,14 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   out.raw().EndObject();
   out.raw().EndObject();
   return out.take();
+}
+
+std::string state_json(const node_facts& facts, msg::ha_state state) {
+  if (const auto name = server_hostname(facts, state); !name.empty()) {
+    std::erase_if(state.unknown, [](const auto& one) { return one.first == "ServerHostname"; });
+    state.unknown.emplace_back("ServerHostname", msg::json_string(name));
+  }
+  return msg::to_json(state, msg::secrets::blank);
 }
 
 std::string peers_json(const msg::ha_state& state, const msg::consensus_status& status) {

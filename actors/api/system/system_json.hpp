@@ -25,6 +25,9 @@ namespace holdfast::api {
                                     const std::optional<msg::license_facts>& license,
                                     const msg::standby_status* pair = nullptr);
 
+/// CurrentHAState without secrets, with the ServerHostname that the other answers have. Requirement: API-31.
+[[nodiscard]] std::string state_json(const node_facts& facts, msg::ha_state state);
+
 /// Array of NodeInfo: every known member (STA-04).
 [[nodiscard]] std::string peers_json(const msg::ha_state& state, const msg::consensus_status& status);
 /// ClusterState plus Warnings (PRE-14), without secrets (STA-06).

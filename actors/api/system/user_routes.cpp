@@ -1,16 +1,20 @@
 #include "actors/api/access/grants.hpp"
 #include "actors/api/access/password_hash.hpp"
+#include "actors/api/access/signed_link.hpp"
+#include "actors/api/files/file_lists.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/prefs.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "messages/limits.hpp"
 #include "messages/work_meter.hpp"
 #include "net/http/http_status.hpp"
+#include "net/http/http_target.hpp"
 #include "net/random.hpp"
 
 #include <algorithm>
@@ -130,9 +134,9 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   const auto status = co_await with.node.status();
   const auto vip = co_await with.node.vip();
   const auto pair = co_await pair_status(with);
-  const auto info =
-      info_json(with.node.facts(), *with.node.ha_state(), status.value_or(msg::consensus_status{}), vip,
-                view.get(), with.node.license(*view), pair.get());
+  const auto info = info_json(with.node.facts(), *with.node.ha_state(),
+                              status.value_or(msg::consensus_status{}), vip, view.get(),
+                              with.node.license(*view), pair.get());
   co_return json_response("{\"Token\":" + json::quoted(net::issue_token(secrets, claims)) +
                           ",\"Info\":" + info + "}");
 }
@@ -163,6 +167,33 @@ awaitable<net::http_response> get_machine_token(request_context& ctx, system_ser
     throw api_error(not_found(ctx.head().method_name, "machines", id));
   auto limits = wanted_restriction(ctx);
   co_return co_await issue(ctx, with, std::move(view), std::move(*machine), std::move(limits));
+}
+
+/// A link is a small token, so it needs the right to a token of one's own. Contract §4.
+awaitable<net::http_response> get_signed_link(request_context& ctx, std::string prefix) {
+  constexpr std::int64_t longest_life_s = 7 * 24 * 3600;
+  const std::string file(ctx.param("path"));
+  const auto& asker = ctx.who->name();
+  ctx.require(prefix, "get", shown_key(prefix, file));
+  ctx.require(users_prefix, "token", asker);
+  const auto view = co_await ctx.view();
+  const auto user = read_user(*view, asker);
+  const auto secrets = msg::read_system_secrets(*view);
+  if (!user || secrets.base_token.empty())
+    throw api_error(claim_missing(ctx.head().target, users_prefix, "token", asker));
+  net::token_claims claims;
+  claims.user = claims.grantor = asker;
+  claims.issued_s = ctx.shared->now().ms / ms_per_s;
+  claims.expires_s = claims.issued_s + std::min(life_seconds(ctx, *view), longest_life_s);
+  claims.user_ref = net::secret_reference(secrets, asker, user->secret);
+  claims.grantor_ref = net::grantor_reference(secrets, asker, user->secret);
+  claims.scope = prefix;
+  claims.action = "get";
+  const auto path = "/api/v3/" + prefix + '/' + file;
+  const auto link =
+      net::encode_path(path) + "?signature=" + net::issue_token(link_secrets(secrets, path), claims);
+  co_return json_response("{\"Path\":" + json::quoted(link) + ",\"Expires\":" +
+                          json::quoted(to_text(msg::log_time{claims.expires_s * ms_per_s})) + "}");
 }
 
 std::string read_password(const request_context& ctx, std::string_view body) {
@@ -265,6 +296,10 @@ void add_user_routes(router& into, system_services& with) {
            bind_handler(get_machine_token, with));
   into.add(http_method::put, "users/{id}/password", admit::right("users", "password", "id"),
            bind_handler(put_password, with));
+  for (const std::string prefix : {"files", "isos"})
+    into.add(net::http_method::get, "system/signurl/" + prefix + "/{path*}",
+             admit::part_of_right(prefix, "get"),
+             [prefix](request_context& ctx) { return get_signed_link(ctx, prefix); });
 }
 
 } // namespace holdfast::api

@@ -1,6 +1,6 @@
 // Names, times, tags, JSON values and their limits.
 #include "actors/api/access/foreign_page.hpp"
-#include "actors/api/content/content_meta.hpp"
+#include "actors/api/content/pack_versions.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_shape.hpp"
@@ -203,10 +203,22 @@ TEST_CASE("contract 2: a param's value is held against its schema") {
   CHECK_FALSE(schema_defect(parsed("null")));
 }
 
-TEST_CASE("contract 5.2: versions compare number by number") {
-  CHECK(version_meets("v1.10.0", ">=1.9"));
-  CHECK_FALSE(version_meets("1.2.3", ">=2.0.0"));
-  CHECK(version_meets("v1.2.3-alpha5", "1.2.3"));
-  CHECK(version_meets("1.5", ">=1.0 <2.0.0"));
-  CHECK_FALSE(version_meets("2.0", ">=1.0 <2.0.0"));
+TEST_CASE("API-08 versions compare number by number, and what does not parse is told apart") {
+  CHECK(version_meets("v1.10.0", ">=1.9") == true);
+  CHECK(version_meets("1.2.3", ">=2.0.0") == false);
+  CHECK(version_meets("v1.2.3-alpha5", "1.2.3") == true);
+  CHECK(version_meets("1.5", ">=1.0 <2.0.0") == true);
+  CHECK(version_meets("2.0", ">=1.0 <2.0.0") == false);
+  CHECK(version_meets("3.12.0", ">= 3.12.x") == true);
+  CHECK(version_meets("3.12.9", ">3.12.x") == false);
+  CHECK(version_meets("3.12.9", "<2 || 3.x") == true);
+  CHECK(version_meets("1.0.0", "!1.0.0") == false);
+  CHECK(version_meets("odd", "") == true);
+  CHECK(version_meets("odd", ">=0") == false);
+  for (const auto* range : {">=3.12.foo", ">=", "=>1", "1.2.3.4", "1..2", "1 || ~2"})
+    CHECK_FALSE(version_meets("1.0.0", range).has_value());
+  for (const auto* version : {"", "Unspecified", "3", "v4.8.0-beta.1+g12"})
+    CHECK(is_pack_version(version));
+  for (const auto* version : {"1.2.foo", "1.x", "v", "1.2."})
+    CHECK_FALSE(is_pack_version(version));
 }

@@ -119,7 +119,8 @@ TEST_CASE("every route: a machine's token opens its machine, jobs and what they 
                                                        "templates", "workflows", "isos"};
   world.call_each(with_rights, [&](const route& one, const net::http_response& answer) {
     const auto first = one.pattern.substr(0, one.pattern.find('/'));
-    const bool reads = one.method == net::http_method::get && readable.contains(first);
+    const bool reads =
+        one.method == net::http_method::get && readable.contains(first) && !one.pattern.ends_with("/pubkey");
     const bool works = (first == "jobs" && one.who.action() != "delete") || one.pattern == "events";
     if (!reads && !works)
       CHECK(answer.status == 403);

@@ -1,6 +1,8 @@
 // Params, meta, actions, contents.
 #include "tests/unit/api/api_world.hpp"
 
+#include "net/sealed_value.hpp"
+
 #include <raft/limits.hpp>
 
 using namespace holdfast::api;
@@ -133,7 +135,7 @@ TEST_CASE("contract 2: refusals of contents") {
       "contents", "BarkingStore", "PUT",
       {"profiles:global in layer dynamic-BarkingStore would override layer writable-BackingStore"}, 422);
   CHECK(w.post("contents", R"({"meta":{"Name":"needy","RequiredFeatures":"no-such-thing"}})").status == 422);
-  CHECK(w.post("contents", R"({"meta":{"Name":"needy","Prerequisites":"BarkingStore: >=1.0"}})").status ==
+  CHECK(w.post("contents", R"({"meta":{"Name":"needy","Prerequisites":"BarkingStore: >=1.foo"}})").status ==
         422);
   CHECK(w.post("contents", R"({"meta":{"Name":"bad"},"sections":{"stages":{"x":{"Name":"y"}}}})").status ==
         422);
@@ -274,13 +276,18 @@ TEST_CASE("contract 2, 8.2: the server itself has no actions either") {
   CHECK(w.post("system/upgrade", "x").status == 501);
 }
 
-TEST_CASE("contract 3.8: without secure params none is ever called secure, and no key is given out") {
+TEST_CASE("API-06 a secure value is taken when it is sealed for its object, and no other") {
   world w;
-  check_error(w.post("params", R"({"Name":"pw","Secure":true})"), "params", "pw", "ValidationError",
-              {"pw: Secure params are not supported"}, 422);
-  CHECK(w.post("params", R"({"Name":"pw"})").status == 201);
-  CHECK(w.patch("params/pw", R"([{"op":"replace","path":"/Secure","value":true}])").status == 422);
-  CHECK(w.get("params?Secure=true").body == "[]");
+  CHECK(w.post("params", R"({"Name":"pw","Secure":true})").status == 201);
   w.post("profiles", R"({"Name":"bob"})");
-  CHECK(w.get("profiles/bob/pubkey").status == 404);
+  w.post("profiles", R"({"Name":"jill"})");
+  const auto key = parsed(w.get("profiles/bob/pubkey").body);
+  auto sealed = holdfast::net::seal_value(json::text(key), R"({"a":[1]})").value();
+  CHECK(w.post("profiles/jill/params/pw", sealed.json()).status == 422);
+  CHECK(w.post("profiles/bob/params/pw", sealed.json()).body == sealed.json());
+  CHECK(w.get("profiles/bob/params/pw?decode=true").body == R"({"a":[1]})");
+  sealed.payload[0] = sealed.payload[0] == 'A' ? 'B' : 'A';
+  CHECK(w.post("profiles/bob/params/pw", sealed.json()).status == 422);
+  CHECK(w.post("profiles/bob/params/pw", R"({"Key":"AA==","Nonce":"AA==","Payload":"AA=="})").status == 422);
+  CHECK(w.get("profiles/nobody/pubkey").status == 404);
 }

@@ -233,7 +233,8 @@ TEST_CASE("VER-05 an upgrade is finished only when that is said") {
 
 TEST_CASE("params verbs: set posts the value, words out of place print usage") {
   CHECK(cli({"profiles", "set", "bob", "param", "a/b", "to", "[1]"},
-            {{"POST /api/v3/profiles/bob/params/a/b [1]", {200, {}, "[1]"}}})
+            {{"GET /api/v3/params/a/b", {404, {}, "{}"}},
+             {"POST /api/v3/profiles/bob/params/a/b [1]", {200, {}, "[1]"}}})
             .code == 0);
   const auto bad = cli({"profiles", "set", "bob", "parm", "a", "to", "1"});
   CHECK(bad.code == 1);

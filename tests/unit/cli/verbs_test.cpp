@@ -115,7 +115,8 @@ TEST_CASE("contract 9: params are shown, replaced, got, added and removed") {
       cli({"profiles", "remove", "bob", "param", "a"}, {{"DELETE " + params + "/a ", {200, {}, "1"}}}).out ==
       "1\n");
   CHECK(cli({"profiles", "add", "bob", "param", "a", "to", "red"},
-            {{"GET " + params, {200, {}, "{}"}},
+            {{"GET /api/v3/params/a", {200, {}, R"({"Secure":false})"}},
+             {"GET " + params, {200, {}, "{}"}},
              {"PATCH " + params + R"( [{"op":"add","path":"/a","from":"","value":"red"}])",
               {200, {}, R"({"a":"red"})"}}})
             .out == "\"red\"\n");

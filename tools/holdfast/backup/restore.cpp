@@ -2,6 +2,7 @@
 
 #include "actors/replay/log/base_payload.hpp"
 #include "messages/cluster_records.hpp"
+#include "messages/param_secret.hpp"
 #include "net/random.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
 #include "tools/holdfast/backup/moment.hpp"
@@ -42,8 +43,10 @@ void require(const wal::status& done) {
 void forget_cluster(replay::object_store& store) {
   for (const auto prefix : {msg::cluster_prefix, msg::cluster_secrets_prefix}) {
     std::vector<std::string> keys;
-    store.snapshot()->scan(prefix, {}, [&keys](std::string_view key, const msg::object_ref&) {
-      keys.emplace_back(key);
+    store.snapshot()->scan(prefix, {}, [&keys](std::string_view key, const msg::object_ref& object) {
+      // The secret of secure params belongs to the data. It stays, unless the cluster's roots sealed it.
+      if (key != msg::secure_param_secret || !object->json.starts_with("{\"Val\""))
+        keys.emplace_back(key);
       return true;
     });
     for (std::size_t at = 0; at < keys.size(); at += deletes_at_once) {

@@ -1,4 +1,6 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
+#include "net/http/http_status.hpp"
+#include "net/sealed_value.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <algorithm>
@@ -67,6 +69,24 @@ void add_get_verb(CLI::App& group, const std::string& prefix, context& c) {
   });
 }
 
+/// The value that the words give; sealed for that object when the param is a secure one.
+document value_to_send(context& c, const std::string& prefix, const param_words& w) {
+  document plain = word_to_json(w.rest[3]);
+  request look;
+  look.path = join("params", w.rest[1]);
+  const reply param = c.server().call_any(std::move(look));
+  if (param.status != http_status::ok)
+    return plain;
+  const document known = parse_json(param.body, "the answer");
+  if (!known.IsObject() || !known.HasMember("Secure") || !known["Secure"].IsTrue())
+    return plain;
+  const document key = c.server().get(join(prefix, join(w.id, "pubkey")));
+  const auto sealed = net::seal_value(key.IsString() ? key.GetString() : "", to_compact(plain));
+  if (!sealed)
+    throw failure{"the server gave no usable key for the secure param " + w.rest[1] + "; nothing was sent"};
+  return parse_json(sealed->json(), "the sealed value");
+}
+
 /// `set` posts the value; `add` patches the map, so that --ref can guard it.
 void add_set_verbs(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<param_words>();
@@ -76,7 +96,7 @@ void add_set_verbs(CLI::App& group, const std::string& prefix, context& c) {
   set->callback([w, prefix, &c] {
     expect(*w, true);
     const std::string path = join(prefix, join(w->id, join("params", w->rest[1])));
-    c.print(c.server().send("POST", path, to_compact(word_to_json(w->rest[3]))));
+    c.print(c.server().send("POST", path, to_compact(value_to_send(c, prefix, *w))));
   });
   auto a = std::make_shared<param_words>();
   auto* add = group.add_subcommand("add", "add a param: ID param NAME to VALUE");
@@ -84,7 +104,7 @@ void add_set_verbs(CLI::App& group, const std::string& prefix, context& c) {
   add->add_option("words", a->rest, "param NAME to VALUE")->required();
   add->callback([a, prefix, &c] {
     expect(*a, true);
-    const document fresh = word_to_json(a->rest[3]);
+    const document fresh = value_to_send(c, prefix, *a);
     const document map = edit_object(c, join(prefix, join(a->id, "params")), [&a, &fresh](document& params) {
       auto& alloc = params.GetAllocator();
       params.RemoveMember(a->rest[1].c_str());

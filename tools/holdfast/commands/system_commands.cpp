@@ -1,4 +1,5 @@
 // system: actions, active/passive, certs, upgrade; and `ha` and `vip`.
+#include "messages/json_text.hpp"
 #include "net/base64.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
@@ -14,6 +15,28 @@ struct system_words {
   std::string first;
   std::string second;
 };
+
+void add_signurl_command(CLI::App& system, context& c) {
+  auto w = std::make_shared<system_words>();
+  auto* verb =
+      system.add_subcommand("signurl", "print a link that gives one file to whoever has it, for a time");
+  verb->add_option("file", w->first, "files/PATH or isos/NAME; a URL of another server is printed as it is")
+      ->required();
+  verb->add_option("--ttl", w->second,
+                   "how long it is good, such as 30m; 7 days at most (default: as a token)");
+  verb->callback([w, &c] {
+    const std::string root = c.server().endpoint() + "/api/v3/";
+    const std::string file = w->first.starts_with(root) ? w->first.substr(root.size()) : w->first;
+    if (file.find("://") != std::string::npos) {
+      *c.out << file << '\n';
+      return;
+    }
+    if (!file.starts_with("files/") && !file.starts_with("isos/"))
+      throw failure{"`" + file + "` names no file: write files/PATH or isos/NAME"};
+    const auto link = c.server().get(join("system/signurl", file), {{"ttl", w->second}});
+    *c.out << c.server().endpoint() << msg::text_at(link, "Path") << '\n';
+  });
+}
 
 } // namespace
 
@@ -76,6 +99,7 @@ void add_system_commands(CLI::App& app, context& c) {
     const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second));
     c.print(c.server().send("POST", join("system/actions", r->first), body));
   });
+  add_signurl_command(*system, c);
   auto u = std::make_shared<system_words>();
   auto* upgrade = system->add_subcommand("upgrade", "upload a new release");
   upgrade->add_option("zip", u->first)->required();

@@ -1,0 +1,11 @@
+# What existing clients of the API rely on, against real daemons. None judges a short time, so they run beside others.
+if is_variable('holdfastd_exe')
+foreach t : [
+  ['clients: objects, lists and packs', 'one_node.py', [holdfast_exe]],
+  ['clients: task lists, pools, whoami', 'machines.py', []],
+  ['clients: members, links, watches', 'members.py', [holdfast_exe]],
+  ['clients: a day with the Python client', 'python_client.py', [meson.current_build_dir() / 'venv']],
+]
+  test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: 'integration', timeout: 240)
+endforeach
+endif
