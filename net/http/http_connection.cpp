@@ -299,6 +299,7 @@ asio::awaitable<bool> http_connection::read_head() {
   if (!exchange_ || exchange_.use_count() > 1) { // a handler still holds the last one
     exchange_ = std::make_shared<connection_exchange>(shared_->executor);
     exchange_->head_.peer = peer_;
+    exchange_->head_.local_ip = local_ip_;
     exchange_->head_.peer_node = peer_node_;
     exchange_->head_.peer_key = peer_key_;
   }

@@ -32,6 +32,7 @@ struct http_head {
   std::vector<std::pair<std::string, std::string>> query;
   std::vector<std::pair<std::string, std::string>> headers; ///< names in lower case
   std::string peer;                                         ///< remote "ip:port"
+  std::string local_ip;                                     ///< where the connection arrived
   std::string
       peer_node; ///< node id of the fellow member that calls, proven by its cluster certificate; else empty
   std::string peer_key; ///< the 32 bytes of the public key in that certificate

@@ -9,7 +9,7 @@ import sys
 from asking import Asker, cases_in, finish, run_cases, same, unbase64
 
 from cluster_tools import Cli
-from harness import Workplace
+from harness import Client, Node, Workplace
 
 
 def test_24_default_pool_is_built_in(api, cli):
@@ -25,6 +25,15 @@ def test_23_info(api, cli):
     same([row["name"] for row in info["stats"]], ["machines.count", "subnets.count", "contexts.count"])
     own = api.get("system/consensus/id")
     same([info[key] for key in ("dns_enabled", "dns_port", "ha_consensus_id", "uuid")], [False, 0, own, own])
+    wide = Node(api.node.daemon, api.node.root.parent / "wide", address="0.0.0.0")
+    try:
+        wide.start()
+        for address in ("127.0.0.1", "127.0.0.9"):
+            client = Client(address, wide.api_port, timeout=30)
+            same(client.call("GET", "info")["address"], address)
+            same(client.call("GET", "users/rocketskates/token")["Info"]["address"], address)
+    finally:
+        wide.kill()
 
 
 def set_secret(api, cli, prefix, key, value, param="word"):

@@ -19,13 +19,13 @@ awaitable<msg::view_ptr> local_view(system_services& with) {
   co_return std::move(result.view);
 }
 
-awaitable<net::http_response> get_info(request_context&, system_services& with) {
+awaitable<net::http_response> get_info(request_context& ctx, system_services& with) {
   const auto view = co_await local_view(with);
   const auto status = co_await with.node.status();
   const auto vip = co_await with.node.vip();
   const auto pair = co_await pair_status(with);
   const auto license = view ? with.node.license(*view) : std::nullopt;
-  co_return json_response(info_json(with.node.facts(), *with.node.ha_state(),
+  co_return json_response(info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
                                     status.value_or(msg::consensus_status{}), vip, view.get(), license,
                                     pair.get()));
 }

@@ -368,6 +368,13 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   return out.take();
 }
 
+node_facts as_reached(node_facts facts, const net::http_head& head) {
+  constexpr std::string_view mapped = "::ffff:"; // IPv4 on a socket that listens for both
+  if (!head.local_ip.empty())
+    facts.address = head.local_ip.substr(head.local_ip.starts_with(mapped) ? mapped.size() : 0);
+  return facts;
+}
+
 std::string state_json(const node_facts& facts, msg::ha_state state) {
   if (const auto name = server_hostname(facts, state); !name.empty()) {
     std::erase_if(state.unknown, [](const auto& one) { return one.first == "ServerHostname"; });

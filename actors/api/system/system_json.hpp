@@ -7,6 +7,7 @@
 #include "messages/ha_state.hpp"
 #include "messages/object_view.hpp"
 #include "messages/vip.hpp"
+#include "net/http/http_exchange.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -25,6 +26,8 @@ namespace holdfast::api {
                                     const std::optional<msg::license_facts>& license,
                                     const msg::standby_status* pair = nullptr);
 
+/// The facts with the address that this client has reached. Requirement: API-23.
+[[nodiscard]] node_facts as_reached(node_facts facts, const net::http_head& head);
 /// CurrentHAState without secrets, with the ServerHostname that the other answers have. Requirement: API-31.
 [[nodiscard]] std::string state_json(const node_facts& facts, msg::ha_state state);
 
