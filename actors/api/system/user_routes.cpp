@@ -175,7 +175,8 @@ awaitable<net::http_response> get_signed_link(request_context& ctx, std::string 
   const std::string file(ctx.param("path"));
   const auto& asker = ctx.who->name();
   ctx.require(prefix, "get", shown_key(prefix, file));
-  ctx.require(users_prefix, "token", asker);
+  if (asker.starts_with(machine_holder) || !ctx.may(users_prefix, "token", asker))
+    throw api_error(claim_missing(ctx.head().target, users_prefix, "token", asker));
   const auto view = co_await ctx.view();
   const auto user = read_user(*view, asker);
   const auto secrets = msg::read_system_secrets(*view);

@@ -81,7 +81,7 @@ public:
     answer->node_id = answer->leader_id = answer->active_id = made->consensus_id;
     answer->members = {made->consensus_id};
     answer->role = "leader";
-    rows.push_back({"replay", "node", "running", 3, 10, 0, 1500000000, 20, 0, 2, 1, 5, "was killed"});
+    rows.push_back({"replay", "node", "running", 3, 10, 0, 1500000000, 20, 0, 2, 1, 5, "was killed", {}, {}});
   }
   const node_facts& facts() const override { return known; }
   asio::awaitable<std::optional<msg::consensus_status>> status() override { co_return answer; }
