@@ -102,10 +102,13 @@ std::string health::members_json(const msg::consensus_status& status) const {
         .text("ApiUrl", member.api_url)
         .flag("Observer", member.observer)
         .flag("Votes", member.votes);
+    const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
+    // Members that tell their name also send digests. A consensus that does not answer has heard none.
     if (const auto* record = known_.records.by_raft_id(member.raft_id))
-      row.text("Version", record->version);
-    if (const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
-        heard != status.digests.end())
+      row.text("Version", record->version)
+          .flag("Silent", !record->name.empty() && member.raft_id != status.node_id &&
+                              !status.node_id.empty() && heard == status.digests.end());
+    if (heard != status.digests.end())
       row.raw("ClockOffsetUs", std::to_string(heard->clock_offset_us))
           .raw("ClockErrorUs", std::to_string(heard->clock_error_us));
     out.push_back(row.take());

@@ -191,7 +191,7 @@ awaitable<void> root_rotation::renew_token() {
       {std::string(msg::cluster_secrets_prefix), std::string(msg::token_key), to_json(*next)});
   const auto trouble = co_await write(std::move(tx));
   if (trouble.empty())
-    msg::log_line("cluster_token_changed").info();
+    msg::log_line("cluster_token_changed").journal("the cluster has a new token").info();
 }
 
 /// Whoever holds a root from before is no longer believed for it alone, and the roots go at once.

@@ -89,6 +89,7 @@ void rotation_news::stepped(const planned_step& step, const std::vector<root_dat
       .with("root", step.number)
       .with("rank", to_string(rank))
       .with("why", to_text(step.cause))
+      .journal("trust root " + std::to_string(step.number) + ": " + action + " (" + to_text(step.cause) + ")")
       .info();
   tell(action.c_str(), std::to_string(step.number), to_text(step.cause));
 }

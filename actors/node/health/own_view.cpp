@@ -9,8 +9,9 @@ namespace {
 
 constexpr std::uint64_t silent_for_too_long_ms = 2000;
 
-/// Empty when it is heard. A member that hangs keeps its link for a while, and the leader alone misses its answers.
-std::string why_unheard(const value& health, const std::string& id) {
+/// Empty when it is heard. A member that hangs keeps its link for a while: its digests stop, and the leader misses its answers.
+std::string why_unheard(const value& health, const value& member) {
+  const auto id = text(member, "ConsensusID");
   const auto own = text(health, "Name");
   std::string why = own + " has no link to it";
   for_each_in(health, "Links", [&](const value& row) {
@@ -19,11 +20,11 @@ std::string why_unheard(const value& health, const std::string& id) {
     const auto trouble = text(row, "Trouble");
     why = flag(row, "Up") ? std::string() : trouble.empty() ? why : why + " (" + trouble + ")";
   });
+  bool silent = flag(member, "Silent");
   for_each_in(health, "Progress", [&](const value& row) {
-    if (why.empty() && text(row, "ConsensusID") == id && number(row, "SilentMs") > silent_for_too_long_ms)
-      why = own + " hears nothing of it";
+    silent = silent || (text(row, "ConsensusID") == id && number(row, "SilentMs") > silent_for_too_long_ms);
   });
-  return why;
+  return why.empty() && silent ? own + " hears nothing of it" : why;
 }
 
 examined_member known_of(const value& row, const value& health) {
@@ -33,7 +34,7 @@ examined_member known_of(const value& row, const value& health) {
   out.address = text(row, "ApiUrl");
   out.observer = flag(row, "Observer");
   out.second_hand = true;
-  out.error = why_unheard(health, out.id);
+  out.error = why_unheard(health, row);
   auto& alloc = out.health.GetAllocator();
   out.health.SetObject();
   out.health.AddMember("Role", rapidjson::StringRef(flag(row, "Votes") ? "follower" : "learner"), alloc);
