@@ -90,6 +90,10 @@ def test_rights(cluster):
         expect(stream.hello["You"] == "onlooker" and not stream.hello["MayControl"], stream.hello)
         lines = stream.do(Do="watch", Kinds=["node", "log"], EveryMs=250)
         expect({line["Name"] for line in lines} == NAMES, "a browser's token opens all members")
+        began = time.monotonic()
+        for _ in range(16):
+            stream.do(Do="history", Kinds=["journal"], Members=[own_id(passive)], Last=1)
+        expect(time.monotonic() - began >= 1.5, "who may only look has the journal's files read ten times a second at most")
         expect("superuser" in stream.ask(Do="trace", Slow=True)[0].get("Why", ""), "only a superuser traces")
         for node in (passive, other):
             status = node.client(authorization=onlooker).request("POST", f"/api/v3/system/actors/vip/kill?member={name_of(cluster, other)}")[0]

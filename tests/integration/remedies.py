@@ -1,4 +1,4 @@
-"""Every remedy that is a command works as it is printed, and ends its finding or its cause. Each case provokes findings on real daemons, takes
+"""Every remedy that is a command works as it is printed, and ends its finding. Each case provokes findings on real daemons, takes
 the command from the text of the remedy, fills in its placeholders and runs it. A command in the sources of the findings that no case
 has run fails the test.
 
@@ -53,9 +53,9 @@ def commands_in_sources():
     return found
 
 
-def findings_of(node, query=""):
+def findings_of(node):
     """The node may be starting."""
-    stream = wait_for(lambda: quietly(lambda: Stream(node, node.authorization, query=query)), LIMIT, "a console", step=0.1)
+    stream = wait_for(lambda: quietly(lambda: Stream(node, node.authorization)), LIMIT, "a console", step=0.1)
     stream.do(Do="watch", Kinds=["finding"])
     return stream
 
@@ -146,7 +146,10 @@ def test_members_lost(place, operator):
     rotation = operator.sees(target, "stranger-refused")
     expect(operator.sees(target, "member-distrusted", name_of(impersonated))[1:] == rotation, "one remedy serves both")
     operator.run(target, *rotation)
-    wait_for(lambda: min(numbers_of(target)) > signs, LIMIT, "the root that the thief has to be gone")
+    for shown in ("nobody", "a living member"):
+        thief.call(target, shown)
+    operator.sees_end(target, "stranger-refused")
+    operator.sees_end(target, "member-distrusted")
 
     active.kill()
     recovery = operator.sees(other, "no-quorum")
@@ -160,7 +163,7 @@ def test_members_lost(place, operator):
 def restart(node, meanwhile):
     node.terminate()
     meanwhile()
-    return node.start(wait=False)
+    node.start(wait=False)
 
 
 def test_key_and_files(place, operator):
@@ -172,8 +175,7 @@ def test_key_and_files(place, operator):
     expect(operator.sees(passive, "member-distrusted", name) == [enrolment], "the member itself knows which of the two it is")
     operator.run(active, enrolment, URL=url_of(passive), USER=USER, PASSWORD=PASSWORD)
     wait_for(lambda: serves_all(passive), LIMIT, "the member to be back")
-    with findings_of(passive, "?members=self") as stream:
-        stream.no_finding("member-distrusted", name)
+    operator.sees_end(active, "member-distrusted")
 
     adopted, uploaded = (node.root / "tftpboot/files" / f"of-{node.root.name}" for node in (passive, other))
     for node, file in ((passive, adopted), (other, uploaded)):
@@ -184,11 +186,8 @@ def test_key_and_files(place, operator):
     with findings_of(passive) as stream:
         stream.until(lambda: "adopt" in stream.finding("tree-strangers", name)["Remedy"], "the remedy for an active member")
     operator.run(active, *operator.sees(passive, "tree-strangers", name), PATH=adopted.name)
-    wait_for(lambda: list(other.root.glob("tftpboot/.holdfast/aside/*/files/*")), LIMIT, "the upload to take the stranger's place")
-    serve(restart(other, lambda: None))  # it counts its tree at its start
-    operator.run(other, *operator.sees(other, "files-aside", name_of(other)))
     operator.sees_end(active, "tree-strangers")
-    serve(restart(other, lambda: None))
+    operator.run(other, *operator.sees(other, "files-aside", name_of(other)))  # the upload took the stranger's place
     operator.sees_end(active, "files-aside")
 
     # A member that is alone cannot copy, so the finding lasts. The wait must not end before it does.
@@ -228,9 +227,10 @@ def test_one_node(place, operator):
     name = name_of(node)
     short_lived = operator.shell(node, "holdfast system certs set {CERTFILE} {KEYFILE}".format(**certificate(place.path, 5)))
     expect(short_lived.returncode == 0, short_lived)
-    node.client().call("POST", "system/actors/rotation/suspend")
-    operator.run(node, *operator.sees(node, "actor-suspended", name))
-    operator.sees_end(node, "actor-suspended")
+    for actor in ("rotation", "cluster"):  # the second is who tells how the member is
+        node.client().call("POST", f"system/actors/{actor}/suspend")
+        operator.run(node, *operator.sees(node, "actor-suspended", name))
+        operator.sees_end(node, "actor-suspended")
     fail_for_good(node, "rotation")
     operator.run(node, *operator.sees(node, "actor-failed", name))
     operator.sees_end(node, "actor-failed")
@@ -292,8 +292,7 @@ def test_pair(place, operator):
     operator.run(second, writing, FILE=file)
     first.client().call("GET", "profiles/lost-alone")
     operator.run(second, deleting, FILE=file)
-    operator.sees_end(restart(second, lambda: None), "log-diverged")  # it counts them at its start, and twice a minute
-    wait_whole(first, second)
+    operator.sees_end(second, "log-diverged")
 
     second.kill()
     operator.run(first, *operator.sees(first, "standby-away", name_of(first)))

@@ -17,6 +17,8 @@ struct console_services {
   std::shared_ptr<log_ring> ring; ///< may be null
   member_dialler members{};
   std::size_t open = 0; ///< streams, those that other members relay included
+  std::size_t histories = 0; ///< of the journal, under way for users who are no superusers
+  std::chrono::steady_clock::time_point next_history{}; ///< … and when the next may begin
 };
 
 /// system/console and system/console/probe.

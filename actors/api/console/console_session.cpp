@@ -17,6 +17,10 @@ constexpr auto command_pace = std::chrono::milliseconds(50);
 constexpr std::size_t commands_at_once = 8;
 /// The store may be starting anew. Without it, nobody can tell for long that a user still has his rights.
 constexpr auto unjudged_at_most = std::chrono::seconds(5);
+/// A history parses both files of the journal, and its answer holds megabytes. These bound all users together who may only look.
+constexpr std::size_t histories_at_once = 4;
+constexpr auto history_pace = std::chrono::milliseconds(100);
+constexpr auto history_time = std::chrono::seconds(8);
 constexpr std::uint16_t policy_violation = 1008; // RFC 6455 §7.4.1
 constexpr std::uint16_t service_restart = 1012;
 constexpr const char* no_health = "the actor health does not answer";
@@ -337,12 +341,28 @@ awaitable<std::string> console_session::tell_history(const console_command& comm
   query.history = command.wants("node");
   query.past_entries = command.wants("journal") ? command.last : 0;
   query.past_since_ms = command.since_ms;
+  const bool bounded = query.past_entries > 0 && !who_->superuser();
+  const auto until = bounded ? steady::now() + history_time : steady::time_point::max();
+  std::shared_ptr<void> counted;
+  if (bounded) {
+    while (with_.histories >= histories_at_once || steady::now() < with_.next_history) {
+      if (ended_ || steady::now() >= until)
+        co_return "too many clients read the journal of " + out_.self.name + ": try again";
+      co_await rest(history_pace / 4);
+    }
+    ++with_.histories;
+    with_.next_history = steady::now() + history_pace;
+    counted = {nullptr, [this](void*) { --with_.histories; }};
+  }
   const auto past = co_await with_.system.node.health(query);
   if (!past)
     co_return no_health;
   for (const auto& line : past->lines) {
-    while (!ended_ && out_.congested())
+    while (!ended_ && out_.congested()) {
+      if (steady::now() >= until)
+        co_return "the history was not read within 8 s: ask for less with Last or SinceMs";
       co_await rest(std::chrono::milliseconds(5));
+    }
     out_.send(line.kind, line.json);
   }
   co_return std::string();

@@ -1,5 +1,6 @@
 #include "actors/api/http/error_body.hpp"
 
+#include "messages/utf8_repair.hpp"
 #include "net/http/http_status.hpp"
 
 #include <rapidjson/stringbuffer.h>
@@ -8,36 +9,6 @@
 namespace holdfast::api {
 
 namespace {
-
-/// Keys and messages echo what a client sent; the reply must be UTF-8 whatever that was.
-std::string clean(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<unsigned char>(text[i]);
-    const std::size_t size = lead < 0x80                   ? 1
-                             : lead >= 0xc2 && lead < 0xe0 ? 2
-                             : lead >= 0xe0 && lead < 0xf0 ? 3
-                             : lead >= 0xf0 && lead < 0xf5 ? 4
-                                                           : 0;
-    bool good = size > 0 && i + size <= text.size();
-    for (std::size_t k = 1; good && k < size; ++k)
-      good = (static_cast<unsigned char>(text[i + k]) & 0xc0) == 0x80;
-    if (good && size == 3) {
-      const auto second = static_cast<unsigned char>(text[i + 1]);
-      good = !(lead == 0xe0 && second < 0xa0) && !(lead == 0xed && second >= 0xa0);
-    } else if (good && size == 4) {
-      const auto second = static_cast<unsigned char>(text[i + 1]);
-      good = !(lead == 0xf0 && second < 0x90) && !(lead == 0xf4 && second >= 0x90);
-    }
-    if (good)
-      out.append(text.substr(i, size));
-    else
-      out += "\xef\xbf\xbd";
-    i += good ? size : 1;
-  }
-  return out;
-}
 
 error_body simple(std::string_view model, std::string_view key, std::string_view type, std::string message,
                   unsigned code) {
@@ -50,7 +21,7 @@ std::string to_json(const error_body& error) {
   rapidjson::StringBuffer buffer;
   rapidjson::Writer<rapidjson::StringBuffer> out(buffer);
   const auto text = [&](const std::string& value) {
-    const auto good = clean(value);
+    const auto good = msg::as_utf8(value); // keys and messages echo what a client sent
     out.String(good.data(), static_cast<rapidjson::SizeType>(good.size()));
   };
   out.StartObject();

@@ -4,6 +4,7 @@
 #include "messages/wall_clock.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace holdfast::cluster {
@@ -35,6 +36,14 @@ std::string plain_text(std::string text) {
   return text;
 }
 
+/// What a refusal is filed under. It names what made the certificate matter: the root that signed it, and the key by which the
+/// member whose name it used is known.
+std::string cause_of_refusal(const known_facts& known, const std::string& member, std::uint64_t root) {
+  const auto found = known.records.members.find(member);
+  return member + ' ' + std::to_string(root) + ' ' +
+         (found == known.records.members.end() ? std::string() : found->second.public_key);
+}
+
 } // namespace
 
 void trust_watch::look() {
@@ -45,13 +54,26 @@ void trust_watch::look() {
 
 void trust_watch::look_at_refusals(std::chrono::steady_clock::time_point now) {
   std::erase_if(refused_, [now](const auto& row) { return now - row.second.last > shown_for; });
+  // A refusal is settled when its root opens nothing any more, or its member was enrolled anew.
+  std::set<std::string> settled;
+  std::erase_if(refused_, [&](const auto& row) {
+    const auto still_holds = [&](const net::certificate& root) {
+      return cause_of_refusal(known_, row.second.member, root.info().root_number) == row.first;
+    };
+    const bool gone = known_.credentials && std::ranges::none_of(known_.credentials->roots, still_holds);
+    if (gone)
+      settled.insert(row.second.member);
+    return gone;
+  });
   for (const auto& seen : known_.refusals->take()) {
     const bool of_member = seen.why == net::refusal::wrong_key;
     const auto member = of_member ? known_.to_consensus_id(seen.node_id) : std::string();
     const auto key = of_member ? member : std::to_string(seen.root);
     const auto why = plain_text(seen.reason);
-    if (refused_.contains(key) || refused_.size() < most_refused)
-      refused_[key] = {member, why, now};
+    const auto cause = cause_of_refusal(known_, member, seen.root);
+    // What was noted since the last look may be from before it was settled.
+    if (!settled.contains(member) && (refused_.contains(cause) || refused_.size() < most_refused))
+      refused_[cause] = {member, why, now};
     if (told_.allow("refused " + key, now))
       tell({"refused", key, why});
   }

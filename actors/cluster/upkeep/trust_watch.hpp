@@ -37,7 +37,7 @@ private:
     std::string key; ///< a ConsensusID, or the number of a root
     std::string why;
   };
-  /// Shown in health for an hour.
+  /// Shown in health for an hour, or until its cause is gone.
   struct refused_one {
     std::string member; ///< ConsensusID whose name was used; empty: one that is not known here
     std::string why;
@@ -52,7 +52,7 @@ private:
   bool sending_ = false;
   std::chrono::steady_clock::time_point next_try_;
   net::log_limiter told_{std::chrono::minutes(10)};
-  std::map<std::string, refused_one> refused_; ///< by the key of its event
+  std::map<std::string, refused_one> refused_; ///< by its cause
   std::uint64_t renewed_ = 0;
 };
 

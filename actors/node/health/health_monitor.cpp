@@ -3,6 +3,7 @@
 #include "actors/node/health/health_fields.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
+#include "messages/utf8_repair.hpp"
 #include "messages/wall_clock.hpp"
 
 #include <boost/asio/post.hpp>
@@ -51,6 +52,27 @@ void note_in_journal(const findings::told_finding& told) {
       .info();
 }
 
+/// An earlier health, with the actors as they are now.
+rapidjson::Document with_present_actors(const rapidjson::Value& earlier,
+                                        const std::vector<actor_counters>& actors) {
+  rapidjson::Document out;
+  auto& memory = out.GetAllocator();
+  out.CopyFrom(earlier, memory);
+  rapidjson::Value rows{rapidjson::kArrayType};
+  for (const auto& one : actors) {
+    rapidjson::Value row{rapidjson::kObjectType};
+    row.AddMember("Name", rapidjson::Value{one.row.name.c_str(), memory}, memory);
+    row.AddMember("State", rapidjson::Value{one.row.state.c_str(), memory}, memory);
+    row.AddMember("Restarts", std::uint64_t{one.row.restarts}, memory);
+    row.AddMember("LastError", rapidjson::Value{msg::as_utf8(one.row.last_error).c_str(), memory}, memory);
+    rows.PushBack(row, memory);
+  }
+  out.RemoveMember("Trends");
+  out.RemoveMember("Actors");
+  out.AddMember("Actors", rows, memory);
+  return out;
+}
+
 } // namespace
 
 health_monitor::health_monitor(monitor_config config)
@@ -76,11 +98,30 @@ boost::asio::awaitable<void> health_monitor::look_unless_younger(std::chrono::mi
 }
 
 void health_monitor::take(const msg::api_report& report) {
+  const auto keep = [this](member_counters newest) {
+    counters_.push_back(std::move(newest));
+    while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
+      counters_.pop_front();
+  };
   rapidjson::Document health;
-  if (!msg::parse_object(report.health, health))
+  const bool reported = msg::parse_object(report.health, health);
+  if (!reported && members_.empty())
     return;
   looked_ = steady::now();
   sample_.clear();
+  // The actor `cluster` makes the report, and may itself be suspended, stuck or failed. The cards still tell that. Other findings
+  // stay as they were, and no other line of a sample is told as new.
+  if (!reported) {
+    msg::api_report unchanged;
+    unchanged.reads = counters_.back().reads;
+    unchanged.write_times = counters_.back().write_times;
+    keep(count(unchanged, this->health()));
+    judge(with_present_actors(this->health(), counters_.back().actors),
+          msg::json_of(members_.front().standby));
+    sample_ = sample_lines(this->health(), counters_.front(), counters_.back());
+    std::erase_if(sample_, [](const msg::console_line& line) { return line.kind != "actor"; });
+    return;
+  }
   if (auto active = findings::text(health, "Active"); !active.empty() && active != active_) {
     active_ = std::move(active);
     active_since_ms_ = msg::wall_ms();
@@ -90,9 +131,7 @@ void health_monitor::take(const msg::api_report& report) {
     clock_ = clock;
     config_.entries->correct_by(std::chrono::milliseconds(clock.offset_us / 1000));
   }
-  counters_.push_back(count(report, health));
-  while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
-    counters_.pop_front();
+  keep(count(report, health));
   history_.offer(health, counters_.back(), msg::wall_ms());
   judge(std::move(health), report.standby);
 }

@@ -28,6 +28,7 @@ using steady = std::chrono::steady_clock;
 constexpr std::chrono::seconds log_answer_limit{10};
 constexpr std::chrono::seconds between_tries{5};
 constexpr std::chrono::seconds between_counts{30};
+constexpr std::chrono::seconds between_counts_of_some{2}; ///< a finding ends when somebody deletes them
 constexpr std::chrono::milliseconds between_questions{100};
 constexpr std::uint64_t entries_bytes = std::uint64_t{1} << 20;
 
@@ -109,6 +110,8 @@ void fork_healer::count_files() {
     };
     co_await on_disk(std::move(count));
     facts_.diverged_files = *found;
+    if (*found > 0)
+      state_->next_count = steady::now() + between_counts_of_some;
   });
 }
 

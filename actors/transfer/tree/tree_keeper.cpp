@@ -91,9 +91,12 @@ awaitable<void> tree_keeper::draw(std::vector<file_table::name> changed) {
                  names = part_of(changed, at, names_drawn_together)] {
       const auto [wanted, present] = tree_reader(disk, blobs, *view).read(names);
       const auto picture = plan_tree(wanted, present);
-      return tree_drawer(disk, blobs, self, msg::wall_ms()).carry_out(picture.steps);
+      return std::pair(tree_drawer(disk, blobs, self, msg::wall_ms()).carry_out(picture.steps),
+                       std::ranges::count(picture.steps, tree_step::kind::set_aside, &tree_step::what) > 0);
     };
-    tell(co_await worker_.run(work_lane::urgent, std::move(work)));
+    const auto done = co_await worker_.run(work_lane::urgent, std::move(work));
+    tell(done.first);
+    count_anew_ = count_anew_ || (done.second && facts_.status.strangers > 0); // a name took the place of one
   }
   if (std::ranges::find(changed, msg::providers_prefix, &file_table::name::prefix) != changed.end())
     co_await copy_plugins(view);
@@ -218,7 +221,17 @@ awaitable<bool> tree_keeper::look() {
     if (member != setup->members.end())
       shared_with = member->consensus_id;
   }
-  if (now >= aside_again_ && draws_here()) {
+  const bool due = now >= aside_again_;
+  if (due && aside_again_ != std::chrono::steady_clock::time_point{} && facts_.status.strangers > 0 &&
+      draws_here())
+    count_anew_ = true; // somebody may have deleted them
+  // A count reads the whole folder. That somebody has deleted the folder is cheap to see, and is seen at once.
+  bool deleted = false;
+  if (!due && facts_.status.aside > 0) {
+    auto is_gone = [&disk = disk_] { return !disk.look(std::string(aside_directory)); };
+    deleted = co_await worker_.run(work_lane::urgent, std::move(is_gone));
+  }
+  if ((due || deleted) && draws_here()) {
     aside_again_ = now + aside_interval;
     auto count = [&disk = disk_] { return look_at_aside(disk, msg::wall_ms()); };
     facts_.status.aside = co_await worker_.run(work_lane::urgent, std::move(count));
