@@ -911,6 +911,36 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/restart:
+    post:
+      summary: "End this node in order, for its service manager to start the installed program."
+      responses:
+        "202": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/address:
+    post:
+      summary: "Give the cluster the virtual address in VirtAddr."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/leave:
+    post:
+      summary: "Have this member hand over and remove itself."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/dissolve:
+    post:
+      summary: "Make this node, the last member, one that stands alone."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/backup:
+    post:
+      summary: "Ask whether this node's backup timer is the one to act; with Made, tell that it has."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/finishUpgrade:
     post:
       summary: "Move the cluster's log to the newest format, once all members run the new version."

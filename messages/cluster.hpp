@@ -87,6 +87,34 @@ struct is_fail_over_safe {
   static constexpr std::string_view name = "safe";
   std::chrono::milliseconds wait{0};
 };
+/// This node ends in order, for its service manager to start it again.
+struct restart_node {
+  static constexpr std::string_view name = "restart";
+  bool force = false; ///< also when writes stop meanwhile
+  std::string principal;
+};
+struct change_address {
+  static constexpr std::string_view name = "address";
+  std::string address; ///< the new VirtAddr
+  bool force = false;  ///< also when another host answers for it
+  std::string principal;
+};
+/// This node has itself removed.
+struct leave_cluster {
+  static constexpr std::string_view name = "leave";
+  bool force = false; ///< as that of remove_member
+  std::string principal;
+};
+/// This node, the last member, stands alone from now on.
+struct dissolve_cluster {
+  static constexpr std::string_view name = "dissolve";
+  std::string principal;
+};
+/// The backup timer of this node asks whether it is the one to act (messages/backup_record.hpp).
+struct take_backup_turn {
+  static constexpr std::string_view name = "backup";
+  bool made = false; ///< it has just completed a backup
+};
 struct get_vip_status {
   static constexpr std::string_view name = "vip";
 };
@@ -97,7 +125,8 @@ struct get_health {
 using cluster_call =
     std::variant<enrol_node, get_introduction, make_ticket, redeem_ticket, prove_cluster, exchange_trust,
                  admit_node, member_call, set_certificate, remove_member, finish_upgrade, hand_over_role,
-                 take_role, is_fail_over_safe, get_vip_status, get_health>;
+                 take_role, is_fail_over_safe, restart_node, change_address, leave_cluster, dissolve_cluster,
+                 take_backup_turn, get_vip_status, get_health>;
 using cluster_call_ptr = std::shared_ptr<const cluster_call>;
 
 /// For logs and errors.

@@ -19,6 +19,7 @@ enum class exit_code : int {
   disk_full = 75,     ///< no room for the log for too long
   locked = 73,        ///< another process runs on this base root
   unhealthy = 76,     ///< a critical actor failed for good
+  restart = 77, ///< an operator asked for a restart: an orderly end, after which it is to be started again
 };
 
 struct fatal_report {

@@ -98,7 +98,7 @@ closing() {
   done
   [ -z "$unreached_slopes" ] || echo "$unreached_slopes"
   [ "${#never[@]}" -eq 0 ] || echo "not reached: ${#never[@]} scenarios: ${never[*]}"
-  for kind in mutants slopes operating pairs simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
+  for kind in mutants slopes operating pairs upgrades simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
     counts+=("$kind ${passed[$kind]:-0} passed ${skipped[$kind]:-0} skipped,")
   done
   [ -z "$failed" ] || echo "FAILED: $failed"
@@ -128,6 +128,9 @@ if [ "$(left)" -ge 3600 ]; then
   echo "== synchronous pairs"
   step pairs python3 tests/soak/pairs.py "$daemon" build/test/tools/holdfast/holdfast
   step pairs python3 tests/integration/standby_kills.py "$daemon" --kills 1000 --seed "$(date +%s)"
+  echo "== upgrades"
+  step upgrades python3 tests/integration/rolling_upgrade.py "$daemon" build/test/tools/holdfast/holdfast --quiet-machine
+  step upgrades python3 tests/integration/mixed_versions.py "$daemon" --every-mix build/test/tools/holdfast/holdfast
 fi
 base=$(date +%s)
 while [ "$round" -eq 0 ] || [ "$(left)" -ge "$least" ]; do

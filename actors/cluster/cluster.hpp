@@ -4,6 +4,7 @@
 //   enrolment, join      this node is enrolled, as the first one or into a cluster
 //   admission            others are admitted here
 //   format_gate          the end of an upgrade
+//   restarts, …          what an operator does to a running cluster (operation/)
 //   upkeep               ha-state.json, links and records follow the replicated facts (HST-05, CON-07,
 //   CON-08) state_repair, …      what upkeep looks after (upkeep/) removal, hand_over   changes of a running
 //   cluster
@@ -16,6 +17,10 @@
 #include "actors/cluster/format_gate.hpp"
 #include "actors/cluster/hand_over.hpp"
 #include "actors/cluster/health.hpp"
+#include "actors/cluster/operation/address_change.hpp"
+#include "actors/cluster/operation/backup_turn.hpp"
+#include "actors/cluster/operation/departure.hpp"
+#include "actors/cluster/operation/restarts.hpp"
 #include "actors/cluster/removal.hpp"
 #include "actors/cluster/trust_exchange.hpp"
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
@@ -97,10 +102,16 @@ private:
   answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call.to)); }
   answer_t hand_on(msg::take_role) { return hand_over_.take_role(); }
   answer_t hand_on(msg::is_fail_over_safe call) { return hand_over_.fail_over_safe(call.wait); }
+  answer_t hand_on(msg::restart_node call) { return restarts_.restart(std::move(call)); }
+  answer_t hand_on(msg::change_address call) { return address_.change(std::move(call)); }
+  answer_t hand_on(msg::leave_cluster call) { return departure_.leave(std::move(call)); }
+  answer_t hand_on(msg::dissolve_cluster call) { return departure_.dissolve(std::move(call)); }
+  answer_t hand_on(msg::take_backup_turn call) { return backup_turn_.ask(call); }
   answer_t hand_on(msg::get_vip_status) { return vip_.status(); }
   answer_t hand_on(msg::get_health) { return health_.report(); }
   answer_t hand_on(msg::member_call call) { return from_member(std::move(call)); }
   answer_t from_member(msg::member_call call);
+  answer_t relayed(std::string verb, std::string argument, std::string caller);
   void watch_trust();
   [[nodiscard]] std::string joined_json(const std::string& raft_id, const msg::consensus_status& raw) const;
 
@@ -132,6 +143,10 @@ private:
   join_tickets tickets_{tools_};
   join join_{tools_, links_, records_, repair_, backups_};
   enrolment enrolment_{tools_, links_, entitlement_, tickets_, join_};
+  restarts restarts_{tools_};
+  address_change address_{tools_, enrolment_, gate_};
+  departure departure_{tools_, hand_over_, removal_, gate_};
+  backup_turn backup_turn_{tools_};
   upkeep upkeep_{tools_,
                  {links_, routing_, vip_, held_, join_, admission_, records_, certificate_, repair_, copies_,
                   backups_, [this] {

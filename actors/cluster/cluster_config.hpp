@@ -6,6 +6,7 @@
 #include "actors/cluster/files/state_repairs.hpp"
 #include "messages/cluster.hpp"
 #include "messages/files.hpp"
+#include "messages/installed_program.hpp"
 #include "messages/notice.hpp"
 #include "messages/routing_view.hpp"
 #include "messages/standby_records.hpp"
@@ -76,6 +77,10 @@ struct cluster_config {
   std::function<std::string()> own_fingerprint;
   /// Shows this certificate where clients meet the cluster as a whole; an empty one: this node's everywhere.
   std::function<void(const net::pem_pair&, const net::cluster_front&)> show_cluster;
+  /// Never waits.
+  std::function<msg::installed_program()> installed = [] { return msg::installed_program{}; };
+  /// Begins the orderly end of the process. Empty: nobody would start it again.
+  std::function<void()> restart;
   std::string base_root;
   std::string wal;  ///< directory of the log
   std::string tree; ///< directory of files/ and isos/; empty: no files are kept

@@ -38,6 +38,13 @@ std::vector<std::string> format_gate::reasons_against() const {
   });
 }
 
+std::shared_ptr<void> format_gate::keep_newcomers_out() {
+  if (known_.newcomers_wait || admits_.under_way() || !known_.members() || known_.members()->joint)
+    return nullptr;
+  known_.newcomers_wait = true;
+  return {this, [this](void*) { known_.newcomers_wait = false; }};
+}
+
 awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   if (!known_.records.global || !known_.members())
     co_return refused(409, "This node is in no cluster: a new one begins with the newest format by itself");
@@ -49,11 +56,9 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   const auto raw = co_await node_.status();
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay_to_active("finish", call.principal, finish_limit);
-  if (known_.gate_opens || admits_.under_way() || known_.members()->joint)
-    co_return refused(409, "The cluster takes a node in, or changes its members right now: try again when "
-                           "that is done");
-  known_.gate_opens = true;
-  const std::shared_ptr<void> done(nullptr, [this](void*) { known_.gate_opens = false; });
+  const auto closed = keep_newcomers_out();
+  if (!closed)
+    co_return refused(409, std::string(busy_text));
   co_await node_.rest(second_look);
   if (known_.closed || !known_.members())
     co_return refused(503, "the node is ending");

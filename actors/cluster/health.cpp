@@ -4,6 +4,8 @@
 #include "messages/json_text.hpp"
 #include "messages/wall_clock.hpp"
 
+#include <sys/utsname.h>
+
 #include <algorithm>
 
 namespace holdfast::cluster {
@@ -93,6 +95,25 @@ std::string health::progress_json(const msg::consensus_status& status) const {
   return msg::json_list(out);
 }
 
+/// What `ha upgrade` and the support archive need, and the age of the last backup.
+void health::write_upkeep(msg::json_object& out) const {
+  const auto installed = config_.installed();
+  utsname host{};
+  ::uname(&host);
+  out.text("Installed", installed.version)
+      .flag("Replaced", installed.replaced)
+      .text("InstalledTrouble", installed.trouble)
+      .number("InstalledFormat", installed.format)
+      .number("InstalledOldestProtocol", installed.oldest_protocol)
+      .number("InstalledProtocol", installed.newest_protocol)
+      .number("OldestProtocol", net::oldest_protocol)
+      .flag("Supervised", config_.restart != nullptr)
+      .text("Kernel", std::string(host.release) + " " + host.machine);
+  const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
+  if (known_.backup_made_ms != 0)
+    out.number("BackupAgeS", (now_ms - std::min(now_ms, known_.backup_made_ms)) / 1000);
+}
+
 std::string health::members_json(const msg::consensus_status& status) const {
   std::vector<std::string> out;
   for (const auto& member : known_members(known_, config_)) {
@@ -178,6 +199,7 @@ awaitable<msg::cluster_answer> health::report() {
   if (files)
     out.raw("Files", files_json(*files));
   out.text("VoteWaits", known_.vote_waits);
+  write_upkeep(out);
   write_vitals(seen, out);
   trust_.write_health(out);
   out.raw("Progress", progress_json(seen))

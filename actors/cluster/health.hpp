@@ -5,6 +5,7 @@
 #include "actors/cluster/upkeep/backup_care.hpp"
 #include "actors/cluster/upkeep/trust_watch.hpp"
 #include "actors/cluster/vip_calls.hpp"
+#include "messages/json_text.hpp"
 
 namespace holdfast::cluster {
 
@@ -17,6 +18,7 @@ public:
   answer_t report();
 
 private:
+  void write_upkeep(msg::json_object& out) const;
   [[nodiscard]] std::string links_json(const std::vector<msg::link_row>& rows) const;
   [[nodiscard]] std::string progress_json(const msg::consensus_status& status) const;
   [[nodiscard]] std::string members_json(const msg::consensus_status& status) const;

@@ -46,7 +46,8 @@ struct known_facts {
   bool starts_settled = false;    ///< the cluster may hear of this start (start_comparison)
   bool copied = false;            ///< no vote yet, for this disk is a copy (copies, start_comparison)
   enrolment_progress enrolment;   ///< (enrolment, join)
-  bool gate_opens = false;        ///< the log moves to a newer format: nobody is taken in (format_gate)
+  bool newcomers_wait = false; ///< what they would be judged by is changing: nobody is taken in (format_gate)
+  std::uint64_t backup_made_ms = 0; ///< see backup_record (upkeep)
   bool closed = false;            ///< nothing more begins (cluster)
 
   /// The configuration in effect; null while consensus has not spoken in its present life.

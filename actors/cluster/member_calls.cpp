@@ -5,6 +5,7 @@
 #include "messages/json_text.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace holdfast::cluster {
 
@@ -64,6 +65,8 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
     const auto error = co_await admission_.reach(msg::text_at(doc, "Node"), msg::text_at(doc, "Address"));
     co_return error.empty() ? out : refused(422, error);
   }
+  if (verb == "carry")
+    co_return co_await address_.judge(msg::text_at(doc, "Argument"));
   if (!active)
     co_return refused(503, "This node is not the active one (any more)");
   if (verb == "record") {
@@ -75,7 +78,18 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
   }
   if (verb == "event")
     co_return trust_watch_.take(doc, call.raft_id);
-  const auto argument = msg::text_at(doc, "Argument");
+  auto argument = msg::text_at(doc, "Argument");
+  co_return co_await relayed(verb, std::move(argument), call.raft_id);
+}
+
+/// What member_client::relay_to_active() brings to the active member; `caller` is a raft id.
+awaitable<msg::cluster_answer> cluster::relayed(std::string verb, std::string argument, std::string caller) {
+  if (verb == "restart")
+    co_return co_await restarts_.allow(caller, std::strtoull(argument.c_str(), nullptr, 10));
+  if (verb == "address")
+    co_return co_await address_.take(argument);
+  if (verb == "backup")
+    co_return co_await backup_turn_.decide(known_.to_consensus_id(caller), argument == "made");
   if (verb == "remove") {
     auto removal = from_argument(argument);
     co_return co_await removal_.remove(std::move(removal));

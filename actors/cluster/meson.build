@@ -23,6 +23,8 @@ cluster_pure_sources = files(
   'files/tree_backup.cpp',
   'enrolment/founding.cpp',
   'trust_view.cpp',
+  'operation/dissolution.cpp',
+  'operation/turn_rules.cpp',
 )
 # Built in actors/.
 cluster_actor_sources = files(
@@ -59,6 +61,10 @@ cluster_actor_sources = files(
   'upkeep/trust_watch.cpp',
   'upkeep/upkeep.cpp',
   'vip_calls.cpp',
+  'operation/address_change.cpp',
+  'operation/backup_turn.cpp',
+  'operation/departure.cpp',
+  'operation/restarts.cpp',
 )
 
 # The command line reads these files too.

@@ -15,12 +15,28 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto status_limit = 800ms;
+constexpr auto own_view_limit = 2s;
 constexpr auto change_limit = 10s;
 constexpr auto life_limit = 20s;
 /// For finding out what became of a change of members; whoever asked for it waits no longer than 15 s.
 constexpr auto fate_limit = 12s;
 
 } // namespace
+
+msg::precondition unchanged_since(const msg::object_view& view, std::string_view prefix,
+                                  std::string_view key) {
+  msg::precondition out{std::string(prefix), std::string(key), msg::expectation::absent, {}};
+  if (const auto object = view.get(prefix, key)) {
+    out.expect = msg::expectation::revision;
+    out.rev = object->rev;
+  }
+  return out;
+}
+
+awaitable<msg::view_ptr> own_node::view(msg::consistency how) {
+  const auto read = co_await config_.ask->ask(config_.replay, own_view_limit, msg::read_atom::value, how);
+  co_return read ? read.value->view : nullptr;
+}
 
 awaitable<msg::consensus_status> own_node::status() {
   const auto asked = co_await config_.ask->ask(config_.consensus, status_limit, msg::status_atom::value);

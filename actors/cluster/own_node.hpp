@@ -9,6 +9,10 @@
 
 namespace holdfast::cluster {
 
+/// As the object stands in `view`.
+[[nodiscard]] msg::precondition unchanged_since(const msg::object_view& view, std::string_view prefix,
+                                                std::string_view key);
+
 class own_node {
 public:
   /// Both are borrowed.
@@ -16,6 +20,8 @@ public:
 
   /// Empty when consensus does not answer.
   boost::asio::awaitable<msg::consensus_status> status();
+  /// Null when the store does not answer, or cannot prove that it is current.
+  boost::asio::awaitable<msg::view_ptr> view(msg::consistency how);
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx);
   /// Moves the log to the newest format. From then on no older program can read it.
   boost::asio::awaitable<msg::write_result> open_gate();

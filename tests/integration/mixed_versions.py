@@ -2,17 +2,23 @@
 elect and fail over in both directions, and each may be upgraded and taken back by itself. Clients notice nothing of an
 upgrade of one after the other.
 
-usage: mixed_versions.py HOLDFASTD [DAEMON_OF_THE_LAST_RELEASE]
+With --every-mix instead: each mix of three with each version as the active one fails over, takes in nodes of both versions,
+feeds members by snapshot and keeps equal files. Then `holdfast ha upgrade` takes the cluster back and leads it forward again.
+
+usage: mixed_versions.py HOLDFASTD [DAEMON_OF_THE_LAST_RELEASE] [--every-mix HOLDFAST]
 """
+import argparse
+import os
 import pathlib
 import signal
 import subprocess
-import sys
 
+from catch_up import Load, expect_equal
 from cluster_harness import Cluster, node_serves
-from cluster_tools import expect, own_id, quietly, wait_member
+from cluster_tools import Cli, expect, own_id, quietly, wait_member
 from harness import SKIP, Workplace, skip, wait_for
 from trust_tools import Writers
+from upgrade_tools import Services
 
 
 def last_release(daemon):
@@ -27,8 +33,8 @@ def last_release(daemon):
 
 
 class Mixed:
-    def __init__(self, workplace, old, new):
-        self.cluster, self.old, self.new = Cluster(workplace, count=2), old, new
+    def __init__(self, workplace, old, new, extra=()):
+        self.cluster, self.old, self.new = Cluster(workplace, count=2, extra=extra), old, new
         self.written = []
 
     def write_everywhere(self):
@@ -99,9 +105,92 @@ def files_work(cluster):
     wait_for(lambda: quietly(sent), 30, "an upload once all members are upgraded")
 
 
+def feed_by_snapshot(mixed, load, active, away):
+    away.terminate()
+    marked = len(away.log_text())
+    mixed.give_role(active)
+    load.until_cut(times=2)
+    mixed.start(away, away.daemon)
+    wait_for(lambda: "snapshot_receiving" in away.log_text()[marked:], 30, f"a snapshot for {away.address}")
+
+
+def come_and_go(mixed, active, daemon):
+    cluster = mixed.cluster
+    mixed.give_role(active)
+    guest = cluster.workplace.node(f"guest-{len(cluster.workplace.nodes)}", address=f"{cluster.net}.{len(cluster.workplace.nodes) + 1}",
+                                   api_port=cluster.api_port, consensus_port=cluster.consensus_port,
+                                   extra=["--drp-id", f"guest-{len(cluster.workplace.nodes)}", *cluster.extra])
+    guest.daemon = daemon
+    guest.start()
+    # The removal before this one has the cluster's token replaced, which an introduction may still name.
+    wait_for(lambda: quietly(lambda: cluster.enroll(guest, via=active)), 60, f"{guest.address} to be enrolled", step=0.5)
+    wait_member(cluster, guest)
+    wait_for(lambda: cluster.local(guest, mixed.written[-1]) == "x", 20, "the newcomer to have the data")
+    wait_for(lambda: quietly(lambda: active.client(timeout=40).call("DELETE", f"system/consensus/node/{own_id(guest)}")), 60,
+             "its removal", step=0.2)
+    guest.kill()
+
+
+def try_mix(mixed, load):
+    """VER-01: one member of each version is the active one in turn."""
+    cluster = mixed.cluster
+    for active in {node.daemon: node for node in cluster.nodes}.values():
+        for away in {node.daemon: node for node in cluster.nodes if node is not active}.values():
+            feed_by_snapshot(mixed, load, active, away)
+        mixed.kill_active(active)
+        for daemon in (mixed.old, mixed.new):
+            come_and_go(mixed, active, daemon)
+        load.until_cut()
+        expect_equal(cluster, f"of {[os.path.basename(node.daemon) for node in cluster.nodes]}")
+
+
+def back_and_forth(mixed, cli):
+    """VER-05: `ha upgrade` goes back before --finish. Members of the last release are restarted by hand, as it says."""
+    cluster = mixed.cluster
+    services = Services(cluster)
+    for node in cluster.nodes:
+        node.extra.append("--supervised")
+        mixed.change_program(node, node.daemon)
+        node.extra.remove("--supervised")  # which the last release does not know
+    with services:
+        services.install(mixed.old)
+        code, out, err = cli.run(cluster.nodes[0], "ha", "upgrade")
+        expect(code == 0 and len(services.restarted()) == 3, f"going back: {code}: {out}{err}")
+    mixed.write_everywhere()
+    services.install(mixed.new)
+    for _ in cluster.nodes:
+        error = cli.refused(cluster.nodes[0], "upgrade")
+        (named,) = (node for node in cluster.nodes if f"{own_id(node)} is next" in error or f"{node.extra[1]} is next" in error)
+        mixed.change_program(named, named.daemon)
+    expect("--finish" in cli.run(cluster.nodes[0], "ha", "upgrade")[1], "it names the last step")
+    cli.ha(cluster.nodes[0], "upgrade", "--finish")
+
+
+def every_mix(old, new, binary):
+    with Workplace(new) as workplace:
+        mixed = Mixed(workplace, old, new, extra=["--log-limit", "128KiB"])
+        cluster = mixed.cluster
+        cluster.add_node()
+        for node in cluster.nodes:
+            node.daemon = old
+        load = Load(cluster.form(), 20_000)
+        for count, node in enumerate(cluster.nodes, 1):
+            mixed.change_program(node, new)
+            try_mix(mixed, load)
+            print(f"VER-01: {count} of 3 members run this version", flush=True)
+        back_and_forth(mixed, Cli(binary, workplace.path / "home"))
+
+
 def main():
-    new = sys.argv[1]
-    old = sys.argv[2] if len(sys.argv) > 2 else last_release(new)
+    parser = argparse.ArgumentParser()
+    parser.add_argument("new", type=os.path.abspath)
+    parser.add_argument("old", type=os.path.abspath, nargs="?")
+    parser.add_argument("--every-mix", metavar="HOLDFAST")
+    given = parser.parse_args()
+    new, old = given.new, given.old or last_release(given.new)
+    if given.every_mix:
+        every_mix(old, new, given.every_mix)
+        return
     with Workplace(new) as workplace:
         mixed = Mixed(workplace, old, new)
         cluster = mixed.cluster

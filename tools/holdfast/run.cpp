@@ -2,6 +2,7 @@
 
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 
 #include <algorithm>
 #include <ostream>
@@ -56,6 +57,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     add_console_commands(app, c);
     add_local_commands(app, c);
     add_backup_commands(app, c);
+    add_support_command(app, c);
     add_completion_command(app, c);
     app.parse(prepared(arguments));
     out.flush();

@@ -72,7 +72,7 @@ private:
   /// False when something still waits for the disk.
   bool wait_for_instances();
   boost::asio::awaitable<void> take_address_off();
-  void end(std::thread& loop_thread);
+  void end(std::thread& loop_thread, msg::exit_code code);
 
   const settings& settings_;
   const prepared& with_;

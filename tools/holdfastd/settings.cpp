@@ -8,6 +8,8 @@
 #include "tools/holdfastd/program_watch.hpp"
 #include "tools/holdfastd/settings_table.hpp"
 
+#include <unistd.h>
+
 #include <cstdlib>
 #include <filesystem>
 
@@ -138,6 +140,7 @@ settings_outcome parse_settings(int argc, const char* const* argv, const environ
     return out;
   }
   settings values;
+  values.supervised = env("SYSTEMD_EXEC_PID") == std::to_string(::getpid()); // children inherit the variable
   out.error = read_all(values, words, env);
   if (out.error.empty())
     out.error = check_together(values);

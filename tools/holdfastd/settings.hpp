@@ -33,6 +33,7 @@ struct settings : cluster::ha_options {
   std::string metrics_ip;         ///< empty: every address
   std::uint16_t metrics_port = 0; ///< of metrics without a password; 0: there are none
   bool log_json = false;
+  bool supervised = false; ///< it is started again whenever it ends
 
   bool no_ui = false;    ///< the web page is not served
   std::string ui_origin; ///< of a portal that may call the API, as browsers write it; empty: none

@@ -296,6 +296,9 @@ constexpr auto rows = std::to_array<option_row>({
      "user the daemon becomes when started as root; the guard of the virtual address keeps the rights it "
      "needs",
      take_id<&settings::user>},
+    {"--supervised", "", "RS_SUPERVISED", kind::flag, "", "true as a service of systemd", "Node",
+     "something starts the daemon again whenever it ends, so that it may be asked to restart",
+     take_flag<&settings::supervised>},
     {"--dial-map", "", "RS_DIAL_MAP", kind::text, "FILE", "", "Node",
      "for tests on one host: pairs of addresses, of which the second is dialled when the first is meant",
      take_path<&settings::dial_map>},

@@ -9,6 +9,8 @@ namespace holdfast::daemon {
 
 /// No signal: this process hands over and ends, for a service manager to start it again.
 inline constexpr int start_again = -1;
+/// The same because an operator asked for it.
+inline constexpr int restart_asked = -2;
 
 class signal_inbox {
 public:

@@ -24,7 +24,7 @@ void ignore_signals_until_served() {
 int service::wait_for_end() {
   for (;;) {
     const int number = signals_.take();
-    if (number == SIGTERM || number == SIGINT || number == start_again)
+    if (number == SIGTERM || number == SIGINT || number == start_again || number == restart_asked)
       return number;
     if (number == SIGHUP)
       renew_certificate();

@@ -113,7 +113,7 @@ bool answered_here(const net::http_head& head) {
   if (path == "system/cert" || path == "static/cert") // shown by everybody, changed for all
     return only_reads(head);
   for (const auto what : {"system/consensus", "system/active", "system/passive", "system/actors",
-                          "system/vip", "system/standby", "system/drain"}) {
+                          "system/vip", "system/standby", "system/drain", "system/restart"}) {
     if (is_or_under(path, what))
       return true;
   }

@@ -35,12 +35,12 @@ awaitable<http_response> run_system_action(request_context& ctx) {
 }
 
 awaitable<http_response> no_upgrade(request_context& ctx) {
-  throw api_error(
-      {"system",
-       "upgrade",
-       ctx.head().method_name,
-       {"This server is upgraded with its packages, one member after the other; nothing was kept"},
-       http_status::not_implemented});
+  throw api_error({"system",
+                   "upgrade",
+                   ctx.head().method_name,
+                   {"This server is upgraded with its packages: install the package holdfastd on all "
+                    "members, then run holdfast ha upgrade. Nothing was kept"},
+                   http_status::not_implemented});
   co_return http_response{};
 }
 

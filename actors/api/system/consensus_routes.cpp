@@ -71,6 +71,7 @@ std::string caller_of(const request_context& ctx) {
 }
 
 constexpr std::size_t operator_body = std::size_t{1} << 20;
+constexpr std::size_t short_wish_body = 1024;
 /// For the open routes: a member, or a node that is to become one, proves itself with what it sends.
 constexpr std::size_t member_body = msg::limit("member-call-bytes");
 
@@ -216,6 +217,42 @@ awaitable<net::http_response> post_finish_upgrade(request_context& ctx, system_s
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 
+awaitable<net::http_response> post_restart(request_context& ctx, system_services& with) {
+  co_await ctx.json_body(operator_body); // nothing in it is asked for
+  msg::restart_node call{ctx.force(), caller_of(ctx)};
+  co_return co_await ask_cluster(ctx, with, std::move(call));
+}
+
+awaitable<net::http_response> post_address(request_context& ctx, system_services& with) {
+  const auto body = co_await ctx.json_body(short_wish_body);
+  const auto wish = json::parse(body);
+  if (!wish)
+    throw api_error(undecodable(ctx.head().method_name, wish.error()));
+  msg::change_address call{std::string(json::text_at(*wish, "VirtAddr")), ctx.force(), caller_of(ctx)};
+  co_return co_await ask_cluster(ctx, with, std::move(call));
+}
+
+awaitable<net::http_response> post_leave(request_context& ctx, system_services& with) {
+  co_await ctx.json_body(operator_body); // nothing in it is asked for
+  msg::leave_cluster call{ctx.force(), caller_of(ctx)};
+  co_return co_await ask_cluster(ctx, with, std::move(call));
+}
+
+awaitable<net::http_response> post_dissolve(request_context& ctx, system_services& with) {
+  co_await ctx.json_body(operator_body); // nothing in it is asked for
+  msg::dissolve_cluster call{caller_of(ctx)};
+  co_return co_await ask_cluster(ctx, with, std::move(call));
+}
+
+awaitable<net::http_response> post_backup_turn(request_context& ctx, system_services& with) {
+  const auto body = co_await ctx.json_body(short_wish_body);
+  const auto wish = json::parse(body);
+  if (!wish)
+    throw api_error(undecodable(ctx.head().method_name, wish.error()));
+  const msg::take_backup_turn call{json::flag_at(*wish, "Made")};
+  co_return co_await ask_cluster(ctx, with, call);
+}
+
 awaitable<net::http_response> delete_node(request_context& ctx, system_services& with) {
   msg::remove_member call{std::string(ctx.param("id")), ctx.force(), caller_of(ctx)};
   return ask_cluster(ctx, with, std::move(call));
@@ -334,6 +371,11 @@ void add_consensus_routes(router& into, system_services& with) {
   add(http_method::post, "system/consensus/transfer/{id}", control, post_transfer);
   add(http_method::del, "system/consensus/node/{id}", control, delete_node);
   add(http_method::post, "system/consensus/finishUpgrade", control, post_finish_upgrade);
+  add(http_method::post, "system/consensus/address", control, post_address);
+  add(http_method::post, "system/consensus/leave", control, post_leave);
+  add(http_method::post, "system/consensus/dissolve", control, post_dissolve);
+  add(http_method::post, "system/consensus/backup", admit::right("system", "backup"), post_backup_turn);
+  add(http_method::post, "system/restart", control, post_restart);
   add(http_method::post, "system/drain", control, post_drain);
   add(http_method::post, "system/active", admit::right("system", "active"), switch_role);
   add(http_method::post, "system/passive", admit::right("system", "passive"), switch_role);

@@ -2,6 +2,8 @@
 
 #include "actors/api/jobs/job_log.hpp"
 #include "actors/api/objects/kinds.hpp"
+#include "messages/backup_record.hpp"
+#include "messages/wall_clock.hpp"
 
 #include <unistd.h>
 
@@ -13,7 +15,7 @@ namespace holdfast::api {
 
 namespace {
 
-void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows, const member_labels& labels) {
+void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows) {
   struct column {
     const char* name;
     const char* kind;
@@ -37,7 +39,7 @@ void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows, con
   for (const auto& one : columns) {
     out.head(one.name, one.kind, one.help);
     for (const auto& row : rows)
-      out.value(one.name, "actor", labels.actor(row.name), one.read(row));
+      out.value(one.name, "actor", row.name, one.read(row));
   }
 }
 
@@ -145,6 +147,11 @@ void write_store(text_writer& out, const msg::object_view& view) {
     out.value("holdfast_objects", "prefix", desc.name, std::to_string(view.count(desc.name)));
   out.single("holdfast_job_log_bytes", "gauge", "Room that the logs of all jobs take.", job_log_room(view));
   out.single("holdfast_job_log_limit_bytes", "gauge", "Room that they may take.", most_logged_by_all);
+  if (const auto made_ms = static_cast<std::int64_t>(msg::read_backup_record(view).made_ms); made_ms != 0) {
+    out.head("holdfast_backup_age_seconds", "gauge", "Time since the backup timer last completed a backup.");
+    out.value("holdfast_backup_age_seconds", {},
+              signed_seconds(std::max<std::int64_t>(msg::wall_ms() - made_ms, 0)));
+  }
   const auto* measured = dynamic_cast<const msg::measured_view*>(&view);
   if (measured == nullptr)
     return;
@@ -309,7 +316,7 @@ std::string metrics_text(const metrics_input& input) {
   out.single("holdfast_auth_scrypt_total", "counter", "Password hashes computed.", input.auth.scrypts);
   if (input.view != nullptr)
     write_store(out, *input.view);
-  write_actors(out, input.actors, labels);
+  write_actors(out, input.actors);
   return out.take();
 }
 

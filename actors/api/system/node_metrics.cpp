@@ -79,11 +79,6 @@ std::string member_labels::member(const std::string& id) const {
   return found == labels_.end() ? id : found->second;
 }
 
-std::string member_labels::actor(const std::string& name) const {
-  const std::string peer = "peer:";
-  return name.starts_with(peer) ? peer + member(name.substr(peer.size())) : name;
-}
-
 void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests) {
   out.head("holdfast_build_info", "gauge",
            "The version that runs, the one that a restart would run, and the format of the log.");

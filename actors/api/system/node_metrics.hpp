@@ -38,8 +38,6 @@ public:
   /// The name of the member with that ConsensusID or raft id. The ConsensusID stands in for a name that is not known, or that
   /// another member has too: Prometheus drops a second sample with the same labels.
   [[nodiscard]] std::string member(const std::string& id) const;
-  /// An actor's name, with the member's in place of the id in that of a peer.
-  [[nodiscard]] std::string actor(const std::string& name) const;
 
 private:
   std::map<std::string, std::string> labels_;

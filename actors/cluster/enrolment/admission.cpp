@@ -139,8 +139,9 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   }
   if (phase == "renew") // it is a member, and stays the same one
     co_return co_await records_.renew_key(std::move(who.record));
-  if (known_.gate_opens)
-    co_return refused(409, "The cluster ends an upgrade right now: try again in a moment");
+  if (known_.newcomers_wait)
+    co_return refused(409,
+                      "The cluster ends an upgrade or changes its settings right now: try again in a moment");
   const auto now = std::chrono::steady_clock::now();
   const bool taken = under_way_ && now < ends_ && consensus_id_ != who.record.consensus_id;
   if (taken)

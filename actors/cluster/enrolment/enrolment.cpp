@@ -2,6 +2,7 @@
 #include "actors/cluster/enrolment/enrolment.hpp"
 
 #include "actors/cluster/enrolment/founding.hpp"
+#include "actors/cluster/operation/dissolution.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "messages/enrolment_state.hpp"
 #include "messages/json_text.hpp"
@@ -109,17 +110,23 @@ awaitable<std::string> enrolment::script_defect(std::string path) {
   co_return asked ? *asked.value : "cannot be looked at: " + asked.error;
 }
 
+awaitable<std::string> enrolment::owner_of(msg::ha_state state) {
+  if (!config_.vip || state.load_balanced)
+    co_return std::string{};
+  const auto asked = co_await config_.ask->ask(config_.vip, std::chrono::seconds(3), msg::owner_atom::value,
+                                               state.virt_addr, state.virt_interface);
+  co_return asked ? *asked.value : std::string{};
+}
+
 /// A mistyped address would take another server off the network, and nobody would be told.
 awaitable<std::string> enrolment::in_use(const msg::ha_state& posted) {
-  if (!config_.vip || posted.load_balanced || posted_beside(posted, "Force") == "true")
+  if (posted_beside(posted, "Force") == "true")
     co_return std::string{};
-  const auto cidr = posted.virt_addr;
-  const auto asked = co_await config_.ask->ask(config_.vip, std::chrono::seconds(3), msg::owner_atom::value,
-                                               cidr, posted.virt_interface);
-  if (!asked || asked.value->empty())
+  const auto owner = co_await owner_of(posted);
+  if (owner.empty())
     co_return std::string{};
-  co_return "VirtAddr " + cidr + " is in use: the host with the MAC " + *asked.value + " answers for it on " +
-      posted.virt_interface +
+  co_return "VirtAddr " + posted.virt_addr + " is in use: the host with the MAC " + owner +
+      " answers for it on " + posted.virt_interface +
       ". Choose a free address, or take it off that host. To take it all the same, add Force true";
 }
 
@@ -289,7 +296,10 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
   if (gate.status != msg::write_status::applied)
     co_return refused(503, "This node's log could not be moved to the newest format (" + gate.reason +
                                "): try again in a moment");
-  const auto next = founded_state(posted);
+  const auto view = co_await node_.view(msg::consistency::local);
+  if (!view || !known_.members())
+    co_return refused(503, "This node's store does not answer: try again in a moment");
+  const auto next = founded_state(posted, dissolved_roots(*view));
   auto written = co_await write_founding(next);
   if (written.status >= 400)
     co_return written;
@@ -297,7 +307,8 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
 }
 
 /// What the operator's settings make of this node's own state, with the first root and token of the cluster.
-msg::ha_state enrolment::founded_state(const msg::ha_state& posted) const {
+msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
+                                       const std::vector<msg::trust_root>& earlier) const {
   auto next = enrolled_state(*known_.state, posted, config_.api_port);
   // HST-10: the address clients use.
   next.active_uri = net::https_url(net::without_prefix(posted.virt_addr), config_.api_port);
@@ -305,7 +316,7 @@ msg::ha_state enrolment::founded_state(const msg::ha_state& posted) const {
   const auto cluster = to_string(known_.members()->cluster);
   // The standbys of a pair go on streaming, so they must believe what this node shows from now on (SYN-17).
   if (!msg::synchronous(*known_.state) || next.roots.empty())
-    next.roots = {net::first_root(cluster, {known_.state->roots, known_.records.roots})}; // TLS-13
+    next.roots = {net::first_root(cluster, {known_.state->roots, known_.records.roots, earlier})}; // TLS-13
   next.token = net::random_hex(32);
   next.passive = false;
   return next;

@@ -16,6 +16,9 @@ public:
       : cluster_part(with), links_(links), entitlement_(entitlement), tickets_(tickets), joins_(joins) {}
 
   answer_t enrol(msg::enrol_node call);
+  boost::asio::awaitable<enrolment_ground> ground();
+  /// The MAC of the host that answers for the virtual address of `state` on its link; empty: nobody does.
+  boost::asio::awaitable<std::string> owner_of(msg::ha_state state);
 
 private:
   /// What the cluster says of this node; its own settings and log may be old.
@@ -27,10 +30,10 @@ private:
   /// For a member that no other one knows by what it shows. Nothing: it is none any more, and may be enrolled anew.
   boost::asio::awaitable<std::optional<msg::cluster_answer>> renew(msg::ha_state posted, std::string ticket);
   answer_t found(msg::ha_state posted);
-  [[nodiscard]] msg::ha_state founded_state(const msg::ha_state& posted) const;
+  [[nodiscard]] msg::ha_state founded_state(const msg::ha_state& posted,
+                                            const std::vector<msg::trust_root>& earlier) const;
   answer_t write_founding(const msg::ha_state& next);
   answer_t settle_founding(msg::ha_state next);
-  boost::asio::awaitable<enrolment_ground> ground();
   boost::asio::awaitable<std::string> script_defect(std::string path);
   /// Why the virtual address cannot be taken; empty: the network knows nobody who has it.
   boost::asio::awaitable<std::string> in_use(const msg::ha_state& posted);

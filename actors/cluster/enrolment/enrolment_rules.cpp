@@ -179,6 +179,30 @@ std::vector<std::string> refuse_bootstrap(const msg::ha_state& posted, const enr
   return out;
 }
 
+std::vector<std::string> refuse_address_form(const std::string& address, bool load_balanced) {
+  msg::ha_state wanted;
+  wanted.virt_addr = address;
+  wanted.load_balanced = load_balanced;
+  texts out;
+  check_virt_addr(wanted, {}, out);
+  return out;
+}
+
+std::vector<std::string> refuse_address(const std::string& address, const enrolment_ground& ground) {
+  auto wanted = ground.current;
+  wanted.virt_addr = address;
+  auto out = refuse_address_form(address, wanted.load_balanced);
+  if (!out.empty())
+    return out;
+  const auto ip = net::without_prefix(address);
+  const bool carried = net::same_ip(ip, net::without_prefix(ground.current.virt_addr));
+  if ((ground.host.has_address(ip) && !carried) || net::same_ip(ip, net::without_port(wanted.consensus_addr)))
+    out.push_back(std::string(ip) + " is an address of its host, which would lose it: choose a free one");
+  else if (!wanted.observer)
+    check_virtual_address(wanted, ground, out);
+  return out;
+}
+
 std::vector<std::string> refuse_join(const msg::ha_state& posted, const enrolment_ground& ground) {
   texts out;
   check_identity(posted, ground, out);

@@ -37,6 +37,12 @@ struct enrolment_ground {
 [[nodiscard]] std::vector<std::string> refuse_join(const msg::ha_state& posted,
                                                    const enrolment_ground& ground);
 
+/// Why that text is no VirtAddr of such a cluster.
+[[nodiscard]] std::vector<std::string> refuse_address_form(const std::string& address, bool load_balanced);
+/// Why this member could not go on with that VirtAddr in place of its present one (C-18).
+[[nodiscard]] std::vector<std::string> refuse_address(const std::string& address,
+                                                      const enrolment_ground& ground);
+
 /// What any enrolment makes of the state of a node: `own`, with the settings posted for it. The first member
 /// and one that joins add what differs.
 [[nodiscard]] msg::ha_state enrolled_state(msg::ha_state own, const msg::ha_state& posted,

@@ -13,17 +13,6 @@ using namespace std::chrono_literals;
 
 constexpr auto certificate_read_limit = 2s;
 
-/// As the object stands in `view`.
-msg::precondition unchanged_since(const msg::object_view& view, std::string_view prefix,
-                                  std::string_view key) {
-  msg::precondition out{std::string(prefix), std::string(key), msg::expectation::absent, {}};
-  if (const auto object = view.get(prefix, key)) {
-    out.expect = msg::expectation::revision;
-    out.rev = object->rev;
-  }
-  return out;
-}
-
 } // namespace
 
 void cluster_certificate::show(const msg::cluster_facts& facts) {

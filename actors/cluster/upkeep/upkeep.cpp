@@ -2,6 +2,8 @@
 
 #include "actors/cluster/enrolment/join_tickets.hpp"
 #include "actors/cluster/files/damaged_log.hpp"
+#include "actors/cluster/operation/dissolution.hpp"
+#include "messages/backup_record.hpp"
 #include "messages/log_line.hpp"
 #include "messages/wall_clock.hpp"
 #include "net/ip_text.hpp"
@@ -46,6 +48,7 @@ awaitable<bool> upkeep::look() {
     co_return false;
   if (read && read.value->view) {
     known_.records = msg::read_cluster_facts(*read.value->view);
+    known_.backup_made_ms = msg::read_backup_record(*read.value->view).made_ms;
     expired_tickets_ = find_expired_tickets(*read.value->view, static_cast<std::uint64_t>(msg::wall_ms()));
   }
   const auto view = read ? read.value->view : nullptr;
@@ -60,16 +63,10 @@ awaitable<bool> upkeep::look() {
     if (known_.closed)
       co_return false;
   }
-  auto next = derived_state(seen);
-  if (!seen.node_id.empty() &&
-      (files_.unsaved() || !(next == *known_.state))) { // else consensus did not answer
-    const auto error = co_await files_.keep_state(std::move(next));
-    const auto held = error.empty() ? std::nullopt : state_lines_.allow("", std::chrono::steady_clock::now());
-    if (held)
-      msg::log_line("ha_state_not_kept").with("reason", error).with("held_back", *held).error();
-    if (known_.closed)
-      co_return false;
-  }
+  if (!seen.node_id.empty()) // else consensus did not answer
+    co_await follow_with_state(view, seen);
+  if (known_.closed)
+    co_return false;
   if (const auto error = co_await with_.links.set_up(); !error.empty())
     msg::log_line("links_not_set_up").with("reason", error).error();
   with_.begin_errands();
@@ -99,6 +96,24 @@ awaitable<bool> upkeep::look() {
     co_await with_.certificate.renew();
   co_await with_.records.refresh_own(seen);
   co_return again;
+}
+
+/// Writes ha-state.json when it says something else than the replicated facts. `view` may be null.
+awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consensus_status& status) {
+  const auto dissolved = [this, &view] {
+    return view && known_.state->consensus_enabled && !known_.enrolment.busy() &&
+           is_dissolved(*view, known_.state->consensus_id);
+  };
+  // A log that is replayed passes a dissolution that a later founding has undone, whose roots are in the file alone.
+  if (dissolved())
+    view = co_await node_.view(msg::consistency::linear);
+  auto next = dissolved() ? state_alone(*known_.state) : derived_state(status);
+  if (known_.closed || (!files_.unsaved() && next == *known_.state))
+    co_return;
+  const auto error = co_await files_.keep_state(std::move(next));
+  const auto held = error.empty() ? std::nullopt : state_lines_.allow("", std::chrono::steady_clock::now());
+  if (held)
+    msg::log_line("ha_state_not_kept").with("reason", error).with("held_back", *held).error();
 }
 
 /// The voting members but this one, kept where they can be read when the log cannot. Not while the log is
@@ -144,6 +159,10 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
   const bool outside = known_.members() && (known_.members()->removed || known_.members()->members.empty());
   if (!known_.records.global || !known_.records.global->consensus_enabled ||
       known_.enrolment.join() != nullptr || outside || known_.enrolment.busy())
+    return next;
+  // A node that stands alone may replay the log of a cluster that it has dissolved. A founder has noted its roots first.
+  const bool alone = !next.consensus_enabled && known_.members() && known_.members()->members.size() == 1;
+  if (alone && next.roots.empty() && known_.records.roots.empty())
     return next;
   const auto& global = *known_.records.global;
   next.enabled = global.enabled;

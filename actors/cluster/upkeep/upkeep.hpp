@@ -36,6 +36,7 @@ public:
   boost::asio::awaitable<bool> look();
 
 private:
+  boost::asio::awaitable<void> follow_with_state(msg::view_ptr view, const msg::consensus_status& status);
   boost::asio::awaitable<void> keep_seeds(const msg::consensus_status& status);
   [[nodiscard]] msg::ha_state derived_state(const msg::consensus_status& status) const;
   void take_trust(msg::ha_state& next) const;

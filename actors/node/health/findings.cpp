@@ -97,6 +97,8 @@ public:
     look_at_moves();
     look_at_versions();
     look_at_gate();
+    look_at_installed();
+    look_at_backup();
     look_at_password();
     look_at_job_logs();
     look_at_timing();
@@ -201,7 +203,7 @@ private:
     if (seen.size() > 1)
       add("version-mixed", severity::warning, "",
           fmt::format("members run different versions: {}", fmt::join(seen, ", ")),
-          "upgrade the older ones, passives first");
+          "install the same version on all of them, then: holdfast ha upgrade");
   }
 
   /// An upgrade is finished by hand alone, and then forgotten easily.
@@ -216,6 +218,30 @@ private:
                       "the old one's format",
                       (now_s_ - since) / day_s),
           "when nobody wants to go back: holdfast system ha upgrade --finish");
+  }
+
+  /// A package restarts nothing (VER-05).
+  void look_at_installed() {
+    for (const auto& member : members_) {
+      const auto installed = text(member.health, "Installed");
+      if (const auto trouble = text(member.health, "InstalledTrouble"); !trouble.empty())
+        add("upgrade-waits", severity::warning, member.id, "could not be started again: " + trouble,
+            "install the package holdfastd there again");
+      else if (flag(member.health, "Replaced") && !installed.empty())
+        add("upgrade-waits", severity::note, member.id,
+            fmt::format("{} installed, {} runs", installed, text(member.health, "Version")),
+            "when all members have it installed: holdfast ha upgrade");
+    }
+  }
+
+  /// A cluster whose timer never made a backup tells no age (B-11).
+  void look_at_backup() {
+    std::uint64_t age_s = 0;
+    for (const auto& member : members_)
+      age_s = std::max(age_s, number(member.health, "BackupAgeS"));
+    if (age_s >= 2 * day_s)
+      add("backup-old", severity::warning, "", fmt::format("the last backup is {} days old", age_s / day_s),
+          "look at `systemctl status holdfast-backup` on the members, and that its timer runs on all");
   }
 
   void look_at_password() {

@@ -34,6 +34,8 @@ inline constexpr rule rule_table[] = {
     {"role-moves-often"},
     {"version-mixed"},
     {"gate-open"},
+    {"upgrade-waits", an_election},
+    {"backup-old"},
     {"timing-mixed"},
     {"default-password"},
     {"job-logs-full"},

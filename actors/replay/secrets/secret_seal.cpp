@@ -217,12 +217,26 @@ msg::result<msg::transaction_ptr> secret_seal::seal(const msg::transaction_ptr& 
     const auto roots = roots_after(*wanted);
     // Nobody could open what is sealed for no root.
     const bool begins = stored == nullptr && !roots.empty() && format_after(*wanted, state) >= sealed_format;
-    if (begins || (stored != nullptr && secrets))
+    const auto* listed = change_of(*wanted, msg::cluster_secrets_prefix, msg::roots_key);
+    if (stored != nullptr && listed != nullptr && !listed->json)
+      take_seal_off(*out);
+    else if (begins || (stored != nullptr && secrets))
       add_seal(*out, roots, state);
   } catch (const net::identity_error& failed) {
     return msg::failure(std::string("the cluster's secrets cannot be sealed: ") + failed.what());
   }
   return msg::transaction_ptr(std::move(out));
+}
+
+/// The seal is expected as it was, and so no other secret has changed either.
+void secret_seal::take_seal_off(msg::transaction& tx) const {
+  const std::string prefix(msg::cluster_secrets_prefix);
+  opened_->objects.visit_all([&](const pmap::shared_string& name, const msg::object_ref& readable) {
+    if (name.view() != seal_name && change_of(tx, prefix, name.view()) == nullptr)
+      tx.mutations.push_back({prefix, std::string(name.view()), readable->json});
+    return true;
+  });
+  tx.mutations.push_back({prefix, std::string(seal_name), std::nullopt});
 }
 
 /// Seals what `tx` writes, and with it what is stored in the clear or under a key that is replaced.

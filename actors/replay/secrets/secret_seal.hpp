@@ -15,6 +15,8 @@
 // once never leave an object that the present key does not open: the later one ends in a conflict, and is sealed and
 // proposed once more.
 //
+// A transaction that deletes the roots ends the cluster: the other secrets are stored in the clear again, and `seal` goes.
+//
 // Changes that subscribers are told of (change_feed.hpp) carry the stored objects: whoever needs a secret reads it.
 //
 // One owner; no thread of its own, no clock.
@@ -84,6 +86,7 @@ public:
 private:
   void look(const prefix_table* stored);
   [[nodiscard]] std::vector<msg::trust_root> roots_after(const msg::transaction& tx) const;
+  void take_seal_off(msg::transaction& tx) const;
   void add_seal(msg::transaction& tx, const std::vector<msg::trust_root>& roots,
                 const store_state& state) const;
 

@@ -228,7 +228,9 @@ TEST_CASE("VER-05 an upgrade is finished only when that is said") {
   CHECK(cli({"system", "ha", "upgrade", "--finish"},
             {{"POST /api/v3/system/consensus/finishUpgrade {}", {200, {}, R"({"Format":2})"}}})
             .code == 0);
-  CHECK(cli({"system", "ha", "upgrade"}).code != 0);
+  CHECK(cli({"system", "ha", "upgrade", "--check", "--finish"}).code != 0);
+  CHECK(cli({"system", "ha", "upgrade"}, {{"GET /api/v3/system/consensus/peers", {200, {}, "[]"}}}).code ==
+        0);
 }
 
 TEST_CASE("params verbs: set posts the value, words out of place print usage") {

@@ -72,6 +72,14 @@ TEST_CASE("doctor has nothing to say about three members that are well") {
   CHECK(examine(cluster(), now_s).empty());
 }
 
+TEST_CASE("VER-05, B-11 doctor: a program that is installed and does not run yet, and a backup that is old") {
+  CHECK(severity_of(cluster(R"({"Installed":"2","Replaced":true})"), "2 installed, 1 runs") == "note");
+  CHECK(severity_of(cluster(R"({"Replaced":true,"InstalledTrouble":"no such file"})"), "no such file") ==
+        "warning");
+  CHECK(examine(cluster(R"({"Installed":"1","Replaced":false,"BackupAgeS":100000})"), now_s).empty());
+  CHECK(severity_of(cluster(R"({"BackupAgeS":200000})"), "last backup is 2 days old") == "warning");
+}
+
 TEST_CASE("WAL-06 doctor: a member that is out of service for its state is no member that does not answer") {
   auto members = cluster();
   members[2].error = "Not serving: the state of node c differs from the majority's at index 7";

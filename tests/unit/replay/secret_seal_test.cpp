@@ -242,3 +242,17 @@ TEST_CASE("a record of the seal reads as it was written, and other texts are ref
        {"", "[]", "{}", R"({"Wraps":[]})", R"({"Wraps":{"x":"AAAA"}})", R"({"Wraps":{"7":1}})"})
     CHECK_FALSE(parse_record(text, read));
 }
+
+TEST_CASE("C-18 when the roots are deleted, a node without any reads the other secrets") {
+  member node({make_root(1)});
+  found(node);
+  msg::transaction end;
+  end.mutations.push_back({secrets, std::string(msg::roots_key), std::nullopt});
+  end.mutations.push_back({secrets, std::string(msg::token_key), std::nullopt});
+  node.write(end);
+  member alone;
+  alone.load(node);
+  CHECK_FALSE(alone.seal.locked());
+  CHECK(alone.read(msg::base_token_secret) == base_secret);
+  CHECK(alone.store.view()->count(secrets) == 1);
+}

@@ -282,6 +282,12 @@ private:
     if (!opened.socket)
       co_return opened.failure.message;
     opened.socket->send(std::move(first));
+    asio::steady_timer brief(io_, limit_);
+    if (limit_ != call_time)
+      brief.async_wait([socket = opened.socket](const boost::system::error_code& cancelled) {
+        if (!cancelled)
+          socket->close("too late");
+      });
     for (;;) {
       const auto text = co_await opened.socket->receive();
       if (!text)

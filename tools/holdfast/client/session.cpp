@@ -73,7 +73,7 @@ void session::decorate(request& what) const {
     what.headers.emplace_back("X-Log-Token", settings_.trace_token);
   }
   std::string base = settings_.url_proxy.empty() ? "/api/v3/" : "/" + settings_.url_proxy + "/api/v3/";
-  what.path = base + what.path;
+  what.path = what.path.starts_with('/') ? what.path : base + what.path;
 }
 
 const std::string& session::endpoint() {

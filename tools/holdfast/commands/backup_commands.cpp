@@ -1,6 +1,8 @@
 // backup run, backup verify, restore (B-11).
+#include "tools/holdfast/backup/backup_hooks.hpp"
 #include "tools/holdfast/backup/backup_work.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <chrono>
 #include <fstream>
@@ -19,6 +21,8 @@ struct run_words {
   std::string token_file;
   std::string keep;
   bool once = false;
+  bool if_named = false;
+  std::string hooks = "/etc/holdfast/backup.d";
 };
 
 std::string first_line_of(const std::string& path) {
@@ -27,6 +31,22 @@ std::string first_line_of(const std::string& path) {
   if (!std::getline(file, line) || line.empty())
     throw failure{"cannot read a token from " + path};
   return line;
+}
+
+/// The first server is the member on this host, whose turn it may be.
+void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostream& out) {
+  const std::string path = "system/consensus/backup";
+  const document turn = wish.connect(0)->send("POST", path, "{}");
+  if (!flag(turn, "Named")) {
+    const auto other = text(turn, "Member");
+    out << (other.empty() ? "a passive member, whose timer must run too," : other)
+        << " makes the backups; nothing to do here\n";
+    return;
+  }
+  run_backup(wish, out);
+  static_cast<void>(wish.connect(0)->send("POST", path, R"({"Made":true})"));
+  out.flush(); // before the hooks write
+  run_backup_hooks(hooks, wish.folder);
 }
 
 void start_backup(const run_words& words, context& c) {
@@ -46,7 +66,10 @@ void start_backup(const run_words& words, context& c) {
     one.endpoints = {servers[turn % servers.size()]};
     return std::make_unique<session>(std::move(one), make());
   };
-  run_backup(wish, *c.out);
+  if (words.if_named)
+    run_if_named(wish, words.hooks, *c.out);
+  else
+    run_backup(wish, *c.out);
 }
 
 void add_run(CLI::App& group, context& c) {
@@ -59,7 +82,13 @@ void add_run(CLI::App& group, context& c) {
                   "a server; any member will do. More than one: the next when one does not answer");
   run->add_option("--token-file", w->token_file,
                   "a file with a token that has the right to system, action backup");
-  run->add_flag("--once", w->once, "end when everything is there; without it, go on for ever");
+  auto* once = run->add_flag("--once", w->once, "end when everything is there; without it, go on for ever");
+  auto* named = run->add_flag("--if-named", w->if_named,
+                              "for a timer on every member: act only on the one that the cluster has named");
+  named->needs(once);
+  run->add_option("--hooks", w->hooks,
+                  "programs in this folder get the backup's name afterwards; default: " + w->hooks)
+      ->needs(named);
   run->add_option("--keep", w->keep, "drop what is older, for example 30d; default: nothing");
   run->callback([w, &c] { start_backup(*w, c); });
 }

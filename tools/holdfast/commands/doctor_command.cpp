@@ -2,6 +2,7 @@
 #include "actors/node/health/findings.hpp"
 #include "messages/wall_clock.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <algorithm>
@@ -110,6 +111,12 @@ void print_report(context& c, const document& whole_report) {
 }
 
 } // namespace
+
+document doctor_report(context& c) {
+  const auto members = visit_all(c);
+  const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
+  return report(members, examine(members, now_s), now_s);
+}
 
 document waiting_standby(context& c) {
   settings nobody = c.config;

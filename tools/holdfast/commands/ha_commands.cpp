@@ -1,5 +1,6 @@
 // system ha: status and membership of the cluster (contract §8.2, §8.3).
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <algorithm>
@@ -49,18 +50,6 @@ void add_fail_over_safe(CLI::App& ha, context& c) {
     }
     c.print(c.server().send("POST", "system/consensus/failOverSafe", "", std::move(q)));
   });
-}
-
-void add_upgrade(CLI::App& ha, context& c) {
-  auto finish = std::make_shared<bool>(false);
-  auto* upgrade =
-      ha.add_subcommand("upgrade", "end the upgrade of a cluster whose members all run the new version");
-  upgrade
-      ->add_flag(
-          "--finish", *finish,
-          "let the cluster use what only the new version understands: no member can go back afterwards")
-      ->required();
-  upgrade->callback([&c] { c.print(c.server().send("POST", "system/consensus/finishUpgrade", "{}")); });
 }
 
 /// The digest of one member, asked of the member itself. When it cannot be had, the row says why.
@@ -147,7 +136,8 @@ void add_ha_commands(CLI::App& ha, context& c) {
   add_doctor_command(ha, c);
   add_diverged_command(ha, c);
   add_trust_commands(ha, c);
-  add_upgrade(ha, c);
+  add_upgrade_commands(ha, c);
+  add_change_commands(ha, c);
   ha.add_subcommand("verify", "compare the log of every member at one index, while they run")->callback([&c] {
     verify_members(c);
   });

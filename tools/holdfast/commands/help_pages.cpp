@@ -18,7 +18,7 @@ struct help_section {
 };
 
 constexpr help_section help_sections[] = {
-    {"The cluster", "status console ha journal vip trace actors"},
+    {"The cluster", "status console ha journal vip trace actors support"},
     {"What it keeps", "files isos contents backup restore prefs"},
     {"One server", "info logs events system objects wal completion"},
 };
@@ -41,12 +41,14 @@ constexpr const char* help_examples[] = {
     "ha failOverSafe 3s",
     "ha transfer server-2",
     "ha verify",
+    "ha upgrade --check -F table",
     "ha roots -F table",
     "vip status",
     "actors -F table",
     "actors suspend vip --on server-3 --why 'a drill'",
     "actors resume vip --on server-3",
     "actors kill vip --on server-3 --why 'a drill'",
+    "support",
     "files upload /etc/os-release as notes/os-release",
     "files list notes",
     "files download notes/os-release to os-release",

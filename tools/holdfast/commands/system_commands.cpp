@@ -4,6 +4,7 @@
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 
 #include <ostream>
 
@@ -101,9 +102,14 @@ void add_system_commands(CLI::App& app, context& c) {
   });
   add_signurl_command(*system, c);
   auto u = std::make_shared<system_words>();
-  auto* upgrade = system->add_subcommand("upgrade", "upload a new release");
-  upgrade->add_option("zip", u->first)->required();
-  upgrade->callback([u, &c] {
+  auto* upgrade = system->add_subcommand("upgrade", "upload a new release, to a server that takes one");
+  upgrade->add_option("zip", u->first);
+  add_upgrade_steps(*upgrade, c);
+  upgrade->callback([u, upgrade, &c] {
+    if (!upgrade->get_subcommands().empty())
+      return;
+    if (u->first.empty())
+      throw CLI::RequiredError("zip");
     upload_order order;
     order.file = u->first;
     order.path = "system/upgrade";

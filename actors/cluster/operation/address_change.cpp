@@ -1,0 +1,114 @@
+#include "actors/cluster/operation/address_change.hpp"
+
+#include "actors/cluster/own_record.hpp"
+#include "messages/json_text.hpp"
+#include "messages/log_line.hpp"
+#include "net/ip_text.hpp"
+
+namespace holdfast::cluster {
+
+using boost::asio::awaitable;
+
+namespace {
+
+constexpr std::chrono::seconds carry_answer_limit{3};
+constexpr std::chrono::seconds address_change_limit{45}; ///< what the active may take
+
+} // namespace
+
+awaitable<msg::cluster_answer> address_change::judge(std::string address) {
+  const auto here = co_await enrols_.ground();
+  auto reasons = refuse_address(address, here);
+  msg::cluster_answer out;
+  out.json = "{}";
+  co_return reasons.empty() ? out : refused(422, std::move(reasons));
+}
+
+/// Members without a vote are asked too: a guard takes the address off its host, also when that is the host's own.
+awaitable<std::vector<std::string>> address_change::objections(std::string address, bool force) {
+  std::vector<std::string> out;
+  const auto body = msg::json_object().text("Verb", "carry").text("Argument", address).take();
+  const auto members = known_.records.members;
+  for (const auto& [id, record] : members) {
+    msg::cluster_answer told;
+    if (id == known_.state->consensus_id)
+      told = co_await judge(address);
+    else
+      told = co_await others_.ask(record, body, carry_answer_limit);
+    if (told.status == 422) {
+      for (const auto& reason : told.messages)
+        out.push_back(name_of_member(id, known_, config_) + " cannot carry it: " + reason);
+    } else if (told.status >= 400) {
+      out.push_back(name_of_member(id, known_, config_) +
+                    " does not say whether it can carry it: start it, upgrade it, or remove it first");
+    }
+  }
+  auto wanted = *known_.state;
+  const bool same_host = net::same_ip(net::without_prefix(wanted.virt_addr), net::without_prefix(address));
+  wanted.virt_addr = address;
+  if (!out.empty() || force || same_host)
+    co_return out;
+  const auto owner = co_await enrols_.owner_of(wanted);
+  if (!owner.empty())
+    out.push_back(address + " is in use: the host with the MAC " + owner + " answers for it on " +
+                  wanted.virt_interface +
+                  ". Choose a free address, or repeat with ?force=true to take it all the same");
+  co_return out;
+}
+
+awaitable<msg::cluster_answer> address_change::take(std::string argument) {
+  rapidjson::Document doc;
+  if (!msg::parse_object(argument, doc))
+    co_return refused(400, "The request cannot be read");
+  msg::change_address call{msg::text_at(doc, "VirtAddr"), msg::flag_at(doc, "Force"),
+                           msg::text_at(doc, "Principal")};
+  co_return co_await change(std::move(call));
+}
+
+awaitable<msg::cluster_answer> address_change::change(msg::change_address call) {
+  if (!known_.state->consensus_enabled || !known_.records.global)
+    co_return refused(409, config_.name + " is in no cluster: its address is given when it is enrolled");
+  if (const auto reasons = refuse_address_form(call.address, known_.state->load_balanced); !reasons.empty())
+    co_return refused(422, reasons);
+  const auto raw = co_await node_.status();
+  if (raw.active_id.empty() || raw.active_id != raw.node_id) {
+    const auto argument = msg::json_object()
+                              .text("VirtAddr", call.address)
+                              .flag("Force", call.force)
+                              .text("Principal", call.principal)
+                              .take();
+    co_return co_await others_.relay_to_active("address", argument, address_change_limit);
+  }
+  if (known_.records.has_standbys)
+    co_return refused(409, "Standbys follow this cluster at its address: enroll or remove them first");
+  const auto closed = gate_.keep_newcomers_out();
+  if (!closed || !known_.records.global)
+    co_return refused(409, std::string(format_gate::busy_text));
+  const auto before = known_.records.global->virt_addr;
+  msg::cluster_answer out;
+  out.json = msg::json_object().text("VirtAddr", call.address).text("Before", before).take();
+  if (before == call.address)
+    co_return out;
+  auto reasons = co_await objections(call.address, call.force);
+  if (!reasons.empty())
+    co_return refused(422, std::move(reasons));
+  std::function<void(msg::global_record&)> move_it = [&call](msg::global_record& global) {
+    global.virt_addr = call.address;
+  };
+  const auto written = co_await gate_.change_global(std::move(move_it), call.principal);
+  if (written.status == msg::write_status::unknown)
+    co_return refused(504, "Whether the address was changed is not known (" + written.reason +
+                               "): repeat the command, which does nothing if it was");
+  if (written.status != msg::write_status::applied)
+    co_return refused(503, "The address was not changed (" + written.reason + "): try again in a moment");
+  msg::log_line("address_changed")
+      .with("from", before)
+      .with("to", call.address)
+      .with("principal", call.principal)
+      .with("index", written.index)
+      .journal("The virtual address is " + call.address + " now; it was " + before + ".")
+      .info();
+  co_return out;
+}
+
+} // namespace holdfast::cluster

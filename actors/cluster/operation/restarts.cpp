@@ -1,0 +1,136 @@
+#include "actors/cluster/operation/restarts.hpp"
+
+#include "actors/cluster/operation/turn_rules.hpp"
+#include "actors/cluster/own_record.hpp"
+#include "messages/json_text.hpp"
+#include "messages/log_line.hpp"
+#include "messages/wall_clock.hpp"
+
+namespace holdfast::cluster {
+
+using boost::asio::awaitable;
+
+awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
+  const auto name = config_.name;
+  if (!config_.restart)
+    co_return refused(422,
+                      "Nobody would start " + name +
+                          " again: it is no service of systemd. Restart it by what started it, or give it "
+                          "--supervised if that starts it again whenever it ends");
+  const auto defect = co_await program_defect();
+  if (!defect.empty())
+    co_return refused(422, name + " would not come back: " + defect);
+  if (!call.force) {
+    auto turn = co_await ask_for_turn();
+    if (turn.status >= 400)
+      co_return turn;
+  }
+  const auto installed = config_.installed().version;
+  msg::log_line("restart_asked")
+      .with("principal", call.principal)
+      .with("installed", installed)
+      .with("force", call.force)
+      .journal(name + " restarts, with version " + installed + ".")
+      .info();
+  config_.restart();
+  msg::cluster_answer out;
+  out.status = 202;
+  out.json = msg::json_object()
+                 .text("ConsensusID", known_.state->consensus_id)
+                 .text("Version", HOLDFAST_VERSION)
+                 .text("Installed", installed)
+                 .take();
+  co_return out;
+}
+
+awaitable<std::string> restarts::program_defect() {
+  auto program = config_.installed();
+  while (program.version.empty() && program.trouble.empty() &&
+         !known_.closed) { // it is given seconds to answer
+    co_await node_.rest(std::chrono::milliseconds(20));
+    program = config_.installed();
+  }
+  if (!program.trouble.empty())
+    co_return program.trouble + ". Install the package again";
+  if (program.format < known_.records.format())
+    co_return "the installed version " + program.version + " reads format " + std::to_string(program.format) +
+        " of the log, and the cluster writes format " + std::to_string(known_.records.format()) +
+        ". Install version " HOLDFAST_VERSION " or a later one";
+  co_return std::string{};
+}
+
+awaitable<msg::cluster_answer> restarts::ask_for_turn() {
+  const auto raw = co_await node_.status();
+  const auto members = known_.members();
+  if (members && members->removed) // nobody counts on it
+    co_return msg::cluster_answer{};
+  if (!known_.state->consensus_enabled || raw.members.size() < 2)
+    co_return refused(
+        422, "No other member takes the place of " + config_.name +
+                 ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
+  if (raw.active_id == raw.node_id)
+    co_return co_await allow(raw.node_id, known_.starts);
+  const auto starts = std::to_string(known_.starts);
+  auto told = co_await others_.relay_to_active("restart", starts);
+  if (told.status == 404)
+    co_return refused(422, "The active member runs version 0.1.0, and cannot tell whether " + config_.name +
+                               " may restart: hand the role to a newer member first (ha transfer)");
+  if (told.status == 504) // asking again is harmless
+    told.status = 503;
+  co_return told;
+}
+
+/// Only an answer since `asked` counts: a process that ended a moment ago was heard lately, and has everything. The others have a
+/// second to store what is committed now, for under load there is always something on its way.
+awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::steady_clock::time_point asked) {
+  const auto patience = std::chrono::seconds(1) + config_.limits.heartbeat_interval;
+  std::uint64_t index = 0;
+  for (;;) {
+    const auto since =
+        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - asked);
+    const auto raw = co_await node_.status();
+    index = index == 0 ? raw.commit_index : index;
+    if (known_.members() && majority_without(raft_id, *known_.members(), raw, index, since.count()))
+      co_return true;
+    if (since > patience || known_.closed)
+      co_return false;
+    co_await node_.rest(std::chrono::milliseconds(20));
+  }
+}
+
+awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_t starts) {
+  const auto asked = std::chrono::steady_clock::now();
+  const auto view = co_await node_.view(msg::consistency::linear);
+  const auto facts = view ? msg::read_cluster_facts(*view) : msg::cluster_facts{};
+  const auto* asker = facts.by_raft_id(raft_id);
+  if (asker == nullptr)
+    co_return refused(503, "The active member cannot read the cluster's records now: try again in a moment");
+  const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
+  const auto name = name_of_member(asker->consensus_id, known_, config_);
+  const auto last = read_restart_record(*view);
+  if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms))
+    co_return refused(409, name_of_member(last.member, known_, config_) + " restarts right now: " + name +
+                               " may follow when that one is back");
+  const bool spared = co_await others_suffice(raft_id, asked);
+  if (!spared)
+    co_return refused(
+        409, "Writes would stop without " + name +
+                 ": too few other members answer and have caught up. Bring them back first (ha doctor), "
+                 "or repeat with ?force=true to accept the outage");
+  const restart_record next{asker->consensus_id, starts, asker->version, now_ms};
+  msg::transaction tx;
+  tx.preconditions.push_back(unchanged_since(*view, msg::cluster_prefix, restart_key));
+  tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(restart_key), to_json(next)});
+  const auto written = co_await node_.write(std::move(tx));
+  if (written.status == msg::write_status::conflict)
+    co_return refused(409,
+                      "Another member restarts right now: " + name + " may follow when that one is back");
+  if (written.status != msg::write_status::applied)
+    co_return refused(503, name + " does not restart, for the cluster could not note it (" + written.reason +
+                               "): try again in a moment");
+  msg::cluster_answer out;
+  out.json = "{}";
+  co_return out;
+}
+
+} // namespace holdfast::cluster

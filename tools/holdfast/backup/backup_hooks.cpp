@@ -1,0 +1,57 @@
+#include "tools/holdfast/backup/backup_hooks.hpp"
+
+#include "tools/holdfast/client/document.hpp"
+
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <set>
+#include <system_error>
+
+namespace holdfast::cli {
+
+namespace {
+
+/// How it failed; empty: it did not.
+std::string run_backup_hook(std::string program, std::string folder) {
+  const std::array<char*, 3> arguments = {program.data(), folder.data(), nullptr};
+  pid_t child = -1;
+  if (const int error = ::posix_spawn(&child, program.c_str(), nullptr, nullptr, arguments.data(), environ);
+      error != 0)
+    return "cannot be run: " + std::generic_category().message(error);
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (WIFSIGNALED(status))
+    return "died of signal " + std::to_string(WTERMSIG(status));
+  return WEXITSTATUS(status) == 0 ? "" : "ended with " + std::to_string(WEXITSTATUS(status));
+}
+
+} // namespace
+
+void run_backup_hooks(const std::string& hooks, const std::string& folder) {
+  std::error_code unread;
+  std::set<std::string> programs;
+  for (const auto& entry : std::filesystem::directory_iterator(hooks, unread)) {
+    const auto name = entry.path().filename().string();
+    const bool left_over =
+        name.starts_with('.') || name.ends_with('~') || name.find(".dpkg-") != std::string::npos;
+    if (!left_over && entry.is_regular_file() && ::access(entry.path().c_str(), X_OK) == 0)
+      programs.insert(entry.path().string());
+  }
+  std::string failed;
+  if (unread && unread != std::errc::no_such_file_or_directory)
+    failed = "; " + hooks + " cannot be read: " + unread.message();
+  for (const auto& program : programs) {
+    if (const auto how = run_backup_hook(program, folder); !how.empty())
+      failed += "; " + program + " " + how;
+  }
+  if (!failed.empty())
+    throw failure{"the backup in " + folder + " is whole" + failed};
+}
+
+} // namespace holdfast::cli

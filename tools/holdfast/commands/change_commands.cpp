@@ -1,0 +1,41 @@
+// ha address, ha leave, ha dissolve. Each speaks to a member at its own address, since the virtual one goes away under the call.
+// Requirements: C-18.
+#include "messages/json_text.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+
+namespace holdfast::cli {
+
+namespace {
+
+constexpr std::chrono::seconds change_call_limit{60};
+
+void post_change(context& c, const std::string& member, const std::string& verb, const std::string& body) {
+  const document peers = c.server().members();
+  const auto& peer = member_among(c, peers, member);
+  const document answer =
+      session_with(c, peer, change_call_limit)->send("POST", "system/consensus/" + verb, body);
+  if (verb != "address") { // it shows its own certificate from now on
+    c.server().expect_new_members();
+    c.server().forget(text(peer, "ApiUrl"));
+  }
+  c.print(answer);
+}
+
+} // namespace
+
+void add_change_commands(CLI::App& ha, context& c) {
+  auto word = std::make_shared<std::string>();
+  auto* address = ha.add_subcommand("address", "give the running cluster another virtual address");
+  address->add_option("address", *word, "with its prefix, such as 10.0.0.9/24; bare behind a load balancer")
+      ->required();
+  address->callback(
+      [word, &c] { post_change(c, "", "address", msg::json_object().text("VirtAddr", *word).take()); });
+  auto* leave = ha.add_subcommand("leave", "have a member hand the active role over and remove itself");
+  leave->add_option("member", *word, "its name or ConsensusID; default: the node spoken to");
+  leave->callback([word, &c] { post_change(c, *word, "leave", "{}"); });
+  ha.add_subcommand("dissolve", "make the last member a node that stands alone and keeps its data")
+      ->callback([&c] { post_change(c, "", "dissolve", "{}"); });
+}
+
+} // namespace holdfast::cli

@@ -1,0 +1,246 @@
+// ha upgrade, ha restart, ha drain: members go away one at a time while the cluster serves.
+// Requirements: VER-05, B-13.
+#include "net/http/http_status.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/upgrade/upgrade_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <ostream>
+#include <utility>
+
+namespace holdfast::cli {
+
+namespace {
+
+constexpr std::chrono::seconds upgrade_look_limit{3};
+constexpr std::chrono::seconds restart_call_limit{30};
+constexpr std::chrono::milliseconds between_upgrade_looks{200};
+constexpr const char* usual_upgrade_wait = "2m";
+
+std::string as_list(const std::vector<std::string>& reasons) {
+  std::string out;
+  for (const auto& reason : reasons)
+    out += "\n  " + reason;
+  return out;
+}
+
+class rolling_upgrade {
+public:
+  rolling_upgrade(context& c, const std::string& wait)
+      : context_(c), patience_(duration_ms(wait)), peers_(c.server().members()) {}
+
+  void show() {
+    look();
+    context_.print(upgrade_rows(members_, plan_));
+  }
+
+  void check() {
+    show();
+    auto reasons = plan_.defects;
+    for (const auto& more : {plan_.waits, errors_found()})
+      reasons.insert(reasons.end(), more.begin(), more.end());
+    if (!reasons.empty())
+      throw failure{"the upgrade could not begin now:" + as_list(reasons)};
+  }
+
+  void roll() {
+    await_cluster([this] { return errors_found(); }, "No member was restarted by this run.");
+    const bool any = !plan_.order.empty();
+    while (!plan_.order.empty())
+      restart(plan_.order.front());
+    say(any ? "every member runs what is installed on it"
+            : "every member runs what is installed on it already");
+    const auto is_open = [](const upgrade_member& one) {
+      return number(one.health, "Format") < number(one.health, "InstalledFormat");
+    };
+    if (members_.size() > 1 && !plan_.goes_back && std::ranges::any_of(members_, is_open))
+      say("each may still go back to the earlier version; when none is to, run: holdfast ha upgrade "
+          "--finish");
+  }
+
+private:
+  using reasons_source = std::function<std::vector<std::string>()>;
+
+  void say(const std::string& line) { *context_.out << printable_lines(line) << std::endl; }
+
+  void look() {
+    members_.clear();
+    for (const auto& peer : peers_.GetArray()) {
+      auto& member = members_.emplace_back();
+      member.id = text(peer, "ConsensusID");
+      member.name = name_of_member(peer);
+      member.observer = flag(peer, "Observer");
+      try {
+        member.health = session_with(context_, peer, upgrade_look_limit)->get("system/consensus/health");
+        if (text(member.health, "ConsensusID") != member.id)
+          throw failure{"another node answers at its address"};
+      } catch (const failure& error) {
+        member.error = error.what();
+        member.health.SetObject();
+      }
+    }
+    plan_ = plan_upgrade(members_, plan_.goes_back, context_.config.force);
+  }
+
+  /// Findings of severity error; none with --force, and none when there is nothing to do.
+  std::vector<std::string> errors_found() {
+    std::vector<std::string> out;
+    if (context_.config.force || plan_.order.empty())
+      return out;
+    for_each_in(doctor_report(context_), "Findings", [&out](const value& row) {
+      if (text(row, "Severity") == "error")
+        out.push_back(fmt::format("{} {}: {}", name_of_member(row), text(row, "What"), text(row, "Remedy")));
+    });
+    return out;
+  }
+
+  /// Another member than the active one holds log and files.
+  bool may_fail_over() {
+    if (std::ranges::count(members_, false, &upgrade_member::observer) < 2)
+      return true;
+    try {
+      return session_with(context_, peers_[0], upgrade_look_limit)
+          ->send("POST", "system/consensus/failOverSafe", "", {{"waitFor", "1s"}})
+          .IsTrue();
+    } catch (const failure&) {
+      return false;
+    }
+  }
+
+  /// Until all members serve and have caught up, and `more` names no reason to wait. Throws when that takes too long, with `advice`.
+  void await_cluster(const reasons_source& more, const std::string& advice) {
+    const auto deadline = std::chrono::steady_clock::now() + patience_;
+    for (bool told = false;; context_.server().pause(between_upgrade_looks)) {
+      look();
+      if (!plan_.defects.empty())
+        throw failure{"the upgrade stops:" + as_list(plan_.defects) + "\n" + advice};
+      auto waits = plan_.waits;
+      if (waits.empty() && !may_fail_over())
+        waits.emplace_back("no passive member holds everything yet (failOverSafe)");
+      if (waits.empty())
+        waits = more();
+      if (waits.empty())
+        return;
+      const auto left = deadline - std::chrono::steady_clock::now();
+      if (left.count() < 0)
+        throw failure{fmt::format("the upgrade stops after {} s:{}\n{}", patience_.count() / 1000,
+                                  as_list(waits), advice)};
+      if (patience_ - left > std::chrono::seconds(5) && !std::exchange(told, true))
+        say("waiting: " + waits.front());
+    }
+  }
+
+  /// What keeps that member from restarting for now; empty: it does restart, or may have begun to.
+  std::vector<std::string> ask_to_restart(std::size_t at) {
+    request what;
+    what.method = "POST";
+    what.path = "system/restart";
+    what.body = "{}";
+    reply answer;
+    try {
+      answer = session_with(context_, peers_[static_cast<rapidjson::SizeType>(at)], restart_call_limit)
+                   ->call_any(what);
+    } catch (const failure& lost) { // the next look shows whether it restarts
+      return {lost.what()};
+    }
+    if (answer.status == http_status::conflict || answer.status == http_status::service_unavailable)
+      return {error_text(answer)};
+    if (http_status::is_error(answer.status))
+      throw error_answer{answer};
+    return {};
+  }
+
+  void restart(std::size_t at) {
+    const auto name = members_[at].name;
+    const auto before = text(members_[at].health, "Version");
+    if (members_[at].is_first_release())
+      throw failure{
+          name + " is next, and runs release 0.1.0, which does not restart when it is asked. Install the new "
+                 "package there, run `systemctl restart holdfastd`, then start this command again"};
+    say(fmt::format("{}: restarts from {} into {}", name, before, text(members_[at].health, "Installed")));
+    const auto began = std::chrono::steady_clock::now();
+    auto refusal = ask_to_restart(at);
+    const auto restarted = [&]() -> std::vector<std::string> {
+      if (std::ranges::find(plan_.order, at) == plan_.order.end())
+        return {};
+      if (!refusal.empty())
+        refusal = ask_to_restart(at);
+      return refusal.empty() ? std::vector{name + " still runs the program from before"} : refusal;
+    };
+    await_cluster(
+        restarted,
+        fmt::format(
+            "No other member was restarted since. `journalctl -u holdfastd` on {0} tells how it is. To go "
+            "back, install version {1} on {0} and start it. This command goes on when it is started again.",
+            name, before));
+    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
+    say(fmt::format("{}: runs {} and has caught up, after {:.1f} s", name,
+                    text(members_[at].health, "Version"), took.count()));
+  }
+
+  context& context_;
+  std::chrono::milliseconds patience_;
+  document peers_;
+  std::vector<upgrade_member> members_; ///< in the order of peers_
+  upgrade_plan plan_;
+};
+
+void add_rolling_upgrade(CLI::App& ha, context& c) {
+  auto wait = std::make_shared<std::string>(usual_upgrade_wait);
+  auto* upgrade = ha.add_subcommand("upgrade", "restart the members one after the other into the version "
+                                               "that is installed on them; may be started again");
+  auto* check = upgrade->add_flag("--check")->description(
+      "say what would be done, and what stands in its way; changes nothing");
+  auto* finish =
+      upgrade->add_flag("--finish")
+          ->description(
+              "let the cluster use what only the new version understands: no member can go back afterwards");
+  finish->excludes(check);
+  upgrade->add_option("--wait", *wait, "how long one member may take to come back; default: 2m");
+  upgrade->callback([check, finish, wait, &c] {
+    if (*finish)
+      c.print(c.server().send("POST", "system/consensus/finishUpgrade", "{}"));
+    else if (*check)
+      rolling_upgrade(c, *wait).check();
+    else
+      rolling_upgrade(c, *wait).roll();
+  });
+}
+
+} // namespace
+
+void add_upgrade_steps(CLI::App& upgrade, context& c) {
+  upgrade.add_subcommand("start", "the same as: holdfast ha upgrade")->callback([&c] {
+    rolling_upgrade(c, usual_upgrade_wait).roll();
+  });
+  upgrade.add_subcommand("status", "what runs and what is installed on each member, and who restarts next")
+      ->callback([&c] { rolling_upgrade(c, usual_upgrade_wait).show(); });
+}
+
+void add_upgrade_commands(CLI::App& ha, context& c) {
+  add_rolling_upgrade(ha, c);
+  auto member = std::make_shared<std::string>();
+  const auto post = [member, &c](const std::string& path, const std::string& body) {
+    const document peers = c.server().members();
+    c.print(session_with(c, member_among(c, peers, *member), restart_call_limit)->send("POST", path, body));
+  };
+  auto* restart = ha.add_subcommand(
+      "restart", "have one member end in order and be started again, unless writes would stop");
+  restart->add_option("member", *member, "its name or ConsensusID")->required();
+  restart->callback([post] { post("system/restart", "{}"); });
+  auto span = std::make_shared<std::string>("1h");
+  auto* drain = ha.add_subcommand(
+      "drain", "move the active role off a member and keep it away for a while, as before a reboot");
+  drain->add_option("member", *member, "its name or ConsensusID")->required();
+  drain->add_option("--for", *span, "how long; 0 ends it; default: 1h");
+  drain->callback([post, span] {
+    post("system/drain", fmt::format(R"({{"Seconds":{}}})", (duration_ms(*span) + 999) / 1000));
+  });
+}
+
+} // namespace holdfast::cli

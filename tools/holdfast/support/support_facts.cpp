@@ -1,0 +1,186 @@
+#include "tools/holdfast/support/support_facts.hpp"
+
+#include "actors/cluster/files/host_facts.hpp"
+#include "messages/ha_state.hpp"
+#include "messages/json_text.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+
+#include <fmt/format.h>
+#include <sys/utsname.h>
+
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <utility>
+
+namespace holdfast::cli {
+
+namespace {
+
+/// Takes the parts one by one, and notes those that fail.
+class support_collector {
+public:
+  bool add(const std::string& name, const std::function<std::string()>& make) {
+    try {
+      parts_.push_back({name, make()});
+      return true;
+    } catch (const std::exception& error) {
+      missing_ += name + ": " + error.what() + "\n";
+      return false;
+    }
+  }
+  [[nodiscard]] support_parts take() {
+    if (!missing_.empty())
+      parts_.push_back({"missing.txt", missing_});
+    return std::move(parts_);
+  }
+
+private:
+  support_parts parts_;
+  std::string missing_;
+};
+
+/// The lines that a member's console stream answers one command with, up to the line of the kind `last`.
+std::string console_answer(session& member, const std::string& command, const std::string& last) {
+  std::string out;
+  member.watch("system/console", command, [&](const std::string& message) {
+    bool ended = false;
+    for (const auto& line : split_words(message, "\n")) {
+      const document told = parse_json(line, "a line of the console's stream");
+      const auto kind = text(told, "Kind");
+      if (kind == "refused")
+        throw failure{text(told, "Why")};
+      ended = ended || kind == last;
+      if (kind != "hello" && kind != "done")
+        out += line + "\n";
+    }
+    return !ended && out.size() < most_support_bytes;
+  });
+  return out;
+}
+
+std::string host_text() {
+  utsname kernel{};
+  ::uname(&kernel);
+  auto out = fmt::format("{} {} {} {}\nholdfast {}\n", kernel.nodename, kernel.sysname, kernel.release,
+                         kernel.machine, HOLDFAST_VERSION);
+  for (const auto& link : cluster::host_facts::collect().links)
+    out += fmt::format("{} {} {} {}\n", link.name, link.up ? "up" : "down", link.mac,
+                       fmt::join(link.addresses, " "));
+  return out;
+}
+
+/// Names, sizes and modes. The names of users' files are left out.
+std::string listing_of(const std::filesystem::path& root) {
+  const auto room = std::filesystem::space(root);
+  auto out = fmt::format("{} of {} bytes are free\n", room.available, room.capacity);
+  for (const auto& folder : {root, root / "raft", root / "wal"}) {
+    std::error_code absent;
+    for (const auto& entry : std::filesystem::directory_iterator(folder, absent))
+      out += fmt::format("{:04o} {:>12} {}\n", static_cast<unsigned>(entry.status().permissions()),
+                         entry.is_regular_file() ? entry.file_size() : 0, entry.path().string());
+  }
+  return out;
+}
+
+std::string service_log() {
+  auto close = [](std::FILE* stream) { ::pclose(stream); };
+  const std::unique_ptr<std::FILE, decltype(close)> lines(
+      ::popen("timeout 10 journalctl --unit holdfastd --lines 5000 --no-pager --output cat 2>&1", "r"),
+      close);
+  std::string out;
+  std::array<char, 4096> piece{};
+  while (const auto got = lines ? std::fread(piece.data(), 1, piece.size(), lines.get()) : 0)
+    out.append(piece.data(), got);
+  return out;
+}
+
+} // namespace
+
+support_parts facts_of_member(session& member, const std::string& id,
+                              std::chrono::steady_clock::time_point deadline) {
+  static constexpr std::pair<const char*, const char*> routes[] = {
+      {"health.json", "system/consensus/health"},
+      {"settings.json", "system/consensus/state"},
+      {"members.json", "system/consensus/peers"},
+      {"info.json", "info"},
+      {"actors.json", "system/actors"},
+      {"address.json", "system/vip"},
+      {"pair.json", "system/standby"},
+      {"interfaces.json", "interfaces"},
+      {"log.json", "logs"},
+      {"metrics.txt", "/metrics"}};
+  support_collector out;
+  const auto add = [&](const std::string& name, const std::function<std::string()>& make) {
+    return out.add(name, [&] {
+      return std::chrono::steady_clock::now() < deadline ? make() : throw failure{"the time was up"};
+    });
+  };
+  for (const auto& route : routes) {
+    request what;
+    what.path = route.second;
+    what.one_node = true;
+    what.parameters = {{"consistency", "local"}};
+    if (!add(route.first, [&] { return member.call(what).body; }) && &route == routes)
+      return {};
+  }
+  const auto only = R"("Id":1,"Members":[)" + msg::json_string(id) + "]}";
+  add("journal.jsonl", [&] {
+    return console_answer(member, R"({"Do":"history","Kinds":["journal","node"],"Last":5000,)" + only,
+                          "done");
+  });
+  add("slowest-writes.jsonl",
+      [&] { return console_answer(member, R"({"Do":"trace","Slow":true,)" + only, "done"); });
+  add("last-messages.jsonl", [&] {
+    std::string lines;
+    const document actors = member.get("system/actors");
+    for (const auto& actor : actors.GetArray()) {
+      const auto command =
+          R"({"Do":"trace","ForMs":1,"Actor":)" + msg::json_string(text(actor, "Name")) + "," + only;
+      if (std::chrono::steady_clock::now() < deadline && !text(actor, "Name").starts_with("peer:"))
+        lines += console_answer(member, command, "traced");
+    }
+    return lines;
+  });
+  return out.take();
+}
+
+support_parts facts_of_base_root(const std::string& base_root) {
+  support_collector out;
+  out.add("host.txt", host_text);
+  out.add("base-root.txt", [&] { return listing_of(base_root); });
+  out.add("settings.json", [&] {
+    auto parsed = msg::parse_ha_state(read_bytes(base_root + "/ha-state.json"));
+    if (const auto* why = std::get_if<std::string>(&parsed))
+      throw failure{*why};
+    auto& state = std::get<msg::parsed_ha_state>(parsed).state;
+    state.unknown.clear(); // nobody knows whether they are secret
+    return to_json(state, msg::secrets::blank);
+  });
+  out.add("journal.jsonl", [&] { return read_bytes(base_root + "/journal/current.jsonl"); });
+  out.add("log.txt", service_log);
+  return out.take();
+}
+
+std::string support_summary(const value& report) {
+  constexpr std::size_t most_findings = 8;
+  std::size_t members = 0;
+  for_each_in(report, "Members", [&members](const value&) { ++members; });
+  std::string lines;
+  std::size_t found = 0;
+  for_each_in(report, "Findings", [&](const value& row) {
+    const auto who = text(row, text(row, "Name").empty() ? "ConsensusID" : "Name");
+    if (++found <= most_findings)
+      lines += printable(fmt::format("{}: {} {}; {}", text(row, "Severity"), who.empty() ? "cluster:" : who,
+                                     text(row, "What"), text(row, "Remedy"))) +
+               "\n";
+  });
+  if (found > most_findings)
+    lines += fmt::format("and {} more in doctor.json\n", found - most_findings);
+  return fmt::format("holdfast {}: {} members, {} findings\n", HOLDFAST_VERSION, members, found) + lines;
+}
+
+} // namespace holdfast::cli
