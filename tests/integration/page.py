@@ -143,6 +143,10 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
     task(browser, f"Drain: server-{passive.k}", "new disk")
     close_task(browser)
     browser.sees("draining", "table")
+    browser.use(f"Restart: server-{passive.k}")
+    browser.use("Reason", "in vain")
+    browser.sees("service manager", "dialog [role=alert]")
+    browser.press(Keys.ESCAPE)
     said = task(browser, "Hand over", "for a change")
     second = cluster.active()
     expect(second not in (first, passive) and f"server-{second.k} takes both" in said, f"the role is at {second.k} after: {said}")
@@ -291,6 +295,28 @@ def removes_a_member_and_changes_the_password(cluster, browser):
     browser.sees("2 of 2 answer")
 
 
+def changes_the_address_and_ends_the_cluster(cluster, browser):
+    def open_at(node, view):
+        browser.driver.get(f"https://{node.address}:8092/ui/#/{view}")
+        log_in(browser, USER, NEW_PASSWORD)
+    cluster.node(2).authorization = cluster.node(3).authorization = "Bearer " + browser.run("return sessionStorage.token")
+    leaving = cluster.active()
+    last = cluster.node(5 - leaving.k)
+    open_at(leaving, "address")
+    browser.sees("holds it")
+    browser.use("Change: the address")
+    browser.use("New address", "10.77.0.201/24", Keys.TAB, "renumbered")
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    browser.sees("10.77.0.201/24", ".facts")
+    browser.go(f"members/server-{leaving.k}", "ConsensusID")
+    task(browser, "Leave", "too old", Keys.TAB, f"server-{leaving.k}")
+    open_at(last, f"members/server-{last.k}")
+    browser.sees("Dissolve")
+    task(browser, "Dissolve", "alone", Keys.TAB, f"server-{last.k}")
+    wait_for(lambda: not last.state_file()["ConsensusEnabled"], 30, "a node that stands alone")
+
+
 def no_ui(cluster, _):
     node = cluster.node(1)
     node.extra.append("--no-ui")
@@ -308,7 +334,8 @@ def main():
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, tasks_say_what_will_happen_and_do_it,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
-                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password, no_ui], cluster, browser)
+                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password,
+                       changes_the_address_and_ends_the_cluster, no_ui], cluster, browser)
 
 
 if __name__ == "__main__":

@@ -95,6 +95,8 @@ def from_apt_to_a_fail_over(site):
     expect(took < FIRST_CLUSTER_SECONDS, f"more than {FIRST_CLUSTER_SECONDS} s")
     host = site.hosts[0]
     expect(host.run("stat -c '%U %a' /var/lib/dr-provision") == "holdfast 751\n", "owner or mode of the base root")
+    expect(host.unit("UnitFileState", "holdfast-backup.timer") == "disabled", "the backup timer is on")
+    expect(host.unit("ActiveState", "holdfast-backup.timer") == "inactive", "the backup timer runs")
 
 
 def lintian(site):
@@ -172,6 +174,29 @@ def upgrade_restarts_nothing(site):
     expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "the upgrade replaced the operator's settings")
 
 
+def upgrade_rolls(site):
+    for host in site.hosts:
+        host.run(f"{APT} install --reinstall /srv/packages/2/holdfastd_*.deb /srv/packages/2/holdfast_*.deb; systemctl reset-failed holdfastd")
+    before = [host.unit("MainPID") for host in site.hosts]
+    print(site.holder().run("holdfast ha upgrade"), end="")
+    expect(all(host.unit("MainPID") not in (was, "0") for host, was in zip(site.hosts, before)), "a member runs the program from before")
+    site.write()
+
+
+def one_member_makes_the_backup(site):
+    token = site.holder().ask("users token rocketskates ttl 1y scope system action backup")["Token"]
+    for host in site.hosts:
+        host.write("/etc/holdfast/backup.token", token, "600")
+        host.write("/etc/holdfast/backup.d/note", '#!/bin/sh\necho "$1" >>/var/cache/holdfast/noted\n', "755")
+        host.run("systemctl enable --now holdfast-backup.timer")
+    for _ in range(2):
+        for host in site.hosts:
+            host.run("systemctl start holdfast-backup.service")
+    noted = [host.run("cat /var/cache/holdfast/noted 2>/dev/null", check=False).split() for host in site.hosts]
+    expect(sum(map(bool, noted)) == 1 and max(noted)[:2] == ["/var/backups/holdfast"] * 2, f"the hooks ran so: {noted}")
+    site.hosts[noted.index(max(noted))].run("holdfast backup verify /var/backups/holdfast")
+
+
 def faults_with_a_script(site):
     """The cluster is formed anew, with the script that dr-provision's manual prints."""
     script = re.search(r'chapters_example = R"\((.*?)\)";', (ROOT / "tests/unit/vip/script_rights_test.cpp").read_text(), re.S).group(1)
@@ -212,7 +237,7 @@ def remove_and_purge(site):
     expect(other.has("/var/lib/dr-provision"), "purge took a base root that was there before the package")
 
 
-PARTS = [lintian, sandbox, faults_of_the_holder, upgrade_restarts_nothing,
+PARTS = [lintian, sandbox, faults_of_the_holder, upgrade_restarts_nothing, upgrade_rolls, one_member_makes_the_backup,
          faults_with_a_script, no_call_was_refused, remove_and_purge]
 
 

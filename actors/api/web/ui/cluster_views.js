@@ -34,7 +34,10 @@ function memberTasks(member, all) {
   return h('div.tools',
     others && active && button('Hand over', tasks.handOver),
     others && there && (all || !active) && (member.node.Draining ? button('End drain', tasks.endDrain) : !member.observer && button('Drain', tasks.drain)),
-    others && !active && (all || !there) && button('Remove', tasks.remove));
+    there && button('Restart', tasks.restart),
+    others && !active && (all || !there) && button('Remove', tasks.remove),
+    others && active && all && member.url?.replace(/\/$/, '') === location.origin && button('Leave', tasks.leave),
+    !others && all && !!model.hello.Cluster && button('Dissolve', tasks.dissolve));
 }
 
 function findingBadge(member) {
@@ -148,7 +151,7 @@ export const address = {
     const ofVip = cell => member => (answers(member) && member.vip?.Guard ? cell(member.vip) : NONE);
     return [
       findingList(findings().filter(one => one.Rule.startsWith('address'))),
-      section('Virtual address', null, facts([
+      section('Virtual address', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([
         ['Address', h('code', vip.VirtAddr)], ['How it is carried', MODES[vip.Mode] ?? vip.Mode],
         carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'nobody'], carried && ['Epoch', vip.Epoch]])),
       carried && section('On each member', null, table('The address on each member', [

@@ -8,7 +8,7 @@
 //   run(values, query)  sends it; `query` holds the reason
 //   done(values)    true once the stream shows the result, for its answer may be lost when the address moves
 import {call, logIn, segment, session} from './api.js';
-import {activeMember, answers, lagOf, memberOf, model, votes} from './model.js';
+import {activeMember, answers, lagOf, memberOf, model, spare, votes} from './model.js';
 
 function successors() {
   const ill = one => Number(!!one.node.Illness || !!one.node.Draining);
@@ -16,6 +16,7 @@ function successors() {
     .sort((a, b) => ill(a) - ill(b) || lagOf(a) - lagOf(b));
 }
 
+const stopsWrites = member => answers(member) && votes(member) && spare() < 1 && `Without ${member.name} there is no majority: nothing is written while it is gone.`;
 const nobodyFollows = member => member.node?.Active && !successors().length && 'No other member can take the active role.';
 
 export const handOver = member => ({
@@ -49,6 +50,14 @@ export const endDrain = member => ({
   run: (_, query) => call('POST', 'system/drain', {body: {Seconds: 0}, query: {...query, member: member.id}}),
 });
 
+export const restart = member => ({
+  title: `Restart ${member.name}`,
+  verb: 'Restart',
+  says: () => `${member.name} ${member.node?.Active ? 'hands the active role over, then ' : ''}ends in order. Its service manager starts the program that is installed, and it catches up.`,
+  risks: () => [stopsWrites(member)],
+  run: (_, query) => call('POST', 'system/restart', {query: {...query, member: member.id}}),
+});
+
 export const remove = member => ({
   title: `Remove ${member.name}`,
   verb: 'Remove',
@@ -57,6 +66,31 @@ export const remove = member => ({
   risks: () => [model.members.length <= 3 && 'With fewer than three members, any failure stops writes.'],
   run: (_, query) => call('DELETE', `system/consensus/node/${segment(member.id)}`, {query}),
   done: () => !memberOf(member.id),
+});
+
+// It acts on whoever gets the request. A browser may send one twice, so it is not offered at an address that moves.
+export const leave = member => ({
+  ...remove(member),
+  title: `Let ${member.name} leave the cluster`,
+  verb: 'Leave',
+  says: () => `${member.name} hands the active role over, is removed, and serves nothing any more, not even facts for this page. It keeps its data. To come back it must be enrolled anew.`,
+  run: (_, query) => call('POST', 'system/consensus/leave', {query}),
+});
+
+export const dissolve = member => ({
+  title: `Dissolve the cluster ${model.hello.Cluster}`,
+  verb: 'Dissolve',
+  typed: member.name,
+  says: () => `${member.name} becomes a node that stands alone and keeps all data. The virtual address goes away: clients, and this page, must use ${member.url}.`,
+  run: (_, query) => call('POST', 'system/consensus/dissolve', {query}),
+});
+
+export const changeAddress = before => ({
+  title: 'Change the virtual address',
+  verb: 'Change address',
+  fields: [{name: 'address', label: `New address, written like ${before}`}],
+  says: () => `If every member can carry the new address, it takes the place of ${before} at once, and the cluster gets a certificate for it. Clients that use the old one lose the cluster; so does this page, if it was opened there.`,
+  run: ({address}, query) => call('POST', 'system/consensus/address', {body: {VirtAddr: address.trim()}, query}),
 });
 
 const ACTOR_VERBS = {
