@@ -140,14 +140,12 @@ std::string actor_json(const actor_counters& now, const interval& span) {
     if (const auto more = gained(counted == before.words.end() ? 0 : counted->second, count); more > 0)
       words.raw(word, rounded(span.per_second(more)));
   }
-  const bool away = row.name.starts_with("peer:") && row.state == "stopped";
   return msg::json_object()
       .text("Actor", row.name)
       .text("Parent", row.parent)
-      .text("State", away                     ? "away"
-                     : row.state != "running" ? row.state
-                     : now.now.empty()        ? "idle"
-                                              : "working")
+      .text("State", row.state != "running" ? row.state
+                     : now.now.empty()      ? "idle"
+                                            : "working")
       .number("Mailbox", row.mailbox)
       .number("High", row.mailbox_high)
       .raw("PerSecond", rounded(span.per_second(messages)))
