@@ -209,14 +209,14 @@ def test_clients_that_do_not_read(cluster):
     """The kernel would take megabytes for each of them, so the test asks for the journal until it takes no more."""
     active, _, _ = roles(cluster)
     client = active.client()
-    for _ in range(120):
+    for _ in range(500):
         client.call("POST", "system/actors/vip/resume?why=" + "x" * 500)
     stalled = [Stream(active, query="?members=self") for _ in range(50)]
     for stream in stalled:
         stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         stream.socket.send(json.dumps({"Do": "watch", "EveryMs": 250, "Kinds": ["node", "actor"]}))
     for _ in range(30):
-        stalled[0].socket.send(json.dumps({"Do": "history", "Kinds": ["journal"]}))
+        stalled[0].socket.send(json.dumps({"Do": "history", "Kinds": ["journal"], "Last": 500}))
     with Stream(active) as reader:
         reader.do(Do="watch", Kinds=["node"], EveryMs=250, Members=[own_id(active)])
         reader.until(lambda: len(reader.of_kind("node")) >= 8, "samples for a client that reads")
