@@ -145,7 +145,7 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
     browser.sees("draining", "table")
     browser.use(f"Restart: server-{passive.k}")
     browser.use("Reason", "in vain")
-    browser.sees("service manager", "dialog [role=alert]")
+    browser.sees("Nobody would start", "dialog [role=alert]")
     browser.press(Keys.ESCAPE)
     said = task(browser, "Hand over", "for a change")
     second = cluster.active()

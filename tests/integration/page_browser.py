@@ -81,6 +81,7 @@ class Browser:
 
     def __enter__(self):
         self.devtools("Page.addScriptToEvaluateOnNewDocument", source=WITNESS)
+        self.devtools("Emulation.setFocusEmulationEnabled", enabled=True)  # without a screen, a new page gets the focus late
         return self
 
     def __exit__(self, kind, *_):

@@ -31,6 +31,7 @@ from peer_links import openssl
 from removed_member import Attacker
 from standby_fork import fork
 from trust_tools import Clock, numbers_of, serves_all, wait_signs
+from upgrade_tools import Services
 
 SOURCES = sorted((pathlib.Path(__file__).resolve().parents[2] / "actors/node/health").glob("findings*.cpp"))
 COMMAND = re.compile(r"\b(?:holdfast|rm)(?: [^\s,;()`\"]+)+")  # a remedy ends it with one of these signs, or ends there itself
@@ -275,6 +276,20 @@ def test_upgrade_forgotten(place, operator):
     operator.sees_end(node, "gate-open")
 
 
+def test_upgrade_waits(place, operator):
+    """Another program is installed on all members, and the old one still runs."""
+    cluster = Cluster(place, extra=["--supervised"])
+    services = Services(cluster)
+    cluster.form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    with services:
+        services.install()
+        remedies = [operator.sees(node, "upgrade-waits", name_of(node)) for node in cluster.nodes]
+        operator.run(cluster.nodes[0], *remedies[0])
+        operator.sees_end(cluster.nodes[0], "upgrade-waits")
+
+
 def test_pair(place, operator):
     """The active node dies. Then its successor dies with a write of its own, comes back as the standby, and is gone for good."""
     first, second = pair(place, extra=["--ha-sync-wait", "1s"])
@@ -318,8 +333,8 @@ if __name__ == "__main__":
     except SystemExit:  # it has said why this part is skipped
         LAST_RELEASE = None
     chosen = sys.argv[4:]
-    tests = [test for test in (test_members_lost, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten, test_pair)
-             if not chosen or test.__name__ in chosen]
+    tests = [test for test in (test_members_lost, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
+                               test_upgrade_waits, test_pair) if not chosen or test.__name__ in chosen]
     with concurrent.futures.ThreadPoolExecutor(len(tests)) as pool:  # they mostly wait
         failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
     expect(not failed, f"failed: {failed}")

@@ -2,6 +2,7 @@
 import json
 import os
 import signal
+import socket
 import sys
 import time
 
@@ -10,8 +11,8 @@ from cluster_tools import expect
 from harness import Workplace, wait_for
 
 STATUS = ("id", "leader", "active", "peers", "state", "fullstate")
-NODE_KEYS = {"ConsensusID", "VirtInterface", "VirtInterfaceScript", "ConsensusAddr", "ApiUrl", "ApiFingerprint", "ClusterFingerprint", "Passive",
-             "Observer", "Offline", "LastArtifactCommitHandled"}
+NODE_KEYS = {"ConsensusID", "Name", "VirtInterface", "VirtInterfaceScript", "ConsensusAddr", "ApiUrl", "ApiFingerprint", "ClusterFingerprint",
+             "Passive", "Observer", "Offline", "LastArtifactCommitHandled"}
 
 
 def status_of(node, name):
@@ -62,6 +63,7 @@ def test_state_equals_file(cluster):
     for node in cluster.nodes:
         def same(n=node):
             told, kept = status_of(n, "state"), n.state_file()
+            kept["ServerHostname"] = socket.gethostname()  # API-31: told, but not kept
             for secret in (told, kept):
                 secret["Token"] = ""
                 for root in secret["Roots"]:
