@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <limits>
 #include <map>
 
 namespace holdfast::api {
@@ -50,12 +51,12 @@ constexpr std::array<directive, 3> directives{
   throw api_error({"", "", "Conflict", {"Machine " + machine + " " + why}, http_status::conflict});
 }
 
-/// Where the machine's task list goes on after its current job.
+/// Where the machine's task list goes on after its current job. The job's NextIndex is not asked: its client may have changed it.
 std::int64_t next_index(const json::value& machine, const json::value* last) {
   const auto at = std::max<std::int64_t>(number_at(machine, "CurrentTask"), 0);
   const bool done = last && json::text_at(*last, "State") == "finished" &&
                     number_at(*last, "CurrentIndex") == at && number_at(machine, "CurrentTask") >= 0;
-  return done ? number_at(*last, "NextIndex") : at;
+  return done && at < std::numeric_limits<std::int64_t>::max() ? at + 1 : at;
 }
 
 struct step {
@@ -207,6 +208,8 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   const std::string previous(json::text_at(*machine, "CurrentJob"));
   const auto last_text = draft.get("jobs", previous);
   auto last = json::parse_stored(last_text);
+  if (last && json::text_at(*last, "Machine") != machine_key) // a machine can write any key into CurrentJob
+    last = json::parse_stored(std::nullopt);
   // A machine works on one job at a time.
   if (last && is_busy(json::text_at(*last, "State")))
     conflict(machine_key, "already has running or created job");

@@ -105,6 +105,31 @@ TEST_CASE(
   CHECK(member_of(retry, "Task") == "\"one\"");
 }
 
+TEST_CASE("contract 5.1: whatever a client writes into NextIndex, the list goes on behind the job") {
+  for (const std::string index : {"-1", "-100000000", "0", "9223372036854775807"}) {
+    job_world w;
+    const auto first = id_of(w.next());
+    w.patch("jobs/" + first, R"([{"op":"replace","path":"/NextIndex","value":)" + index + "}]");
+    w.to_state(first, "finished");
+    CHECK(member_of(w.next(), "Task") == "\"two\"");
+  }
+}
+
+TEST_CASE("contract 5.1: a machine that names another one's job as its own neither gets nor ends it") {
+  job_world w;
+  const auto foreign = id_of(w.next());
+  w.to_state(foreign, "incomplete");
+  const auto other = id_of(w.post("machines", R"({"Name":"m2","Tasks":["two"]})"));
+  REQUIRE(w.patch("machines/" + other, R"([{"op":"replace","path":"/CurrentTask","value":0},)"
+                                       R"({"op":"replace","path":"/CurrentJob","value":")" +
+                                           foreign + "\"}]")
+              .status == 200);
+  const auto own = w.post("jobs", R"({"Machine":")" + other + "\"}");
+  CHECK(own.status == 201);
+  CHECK(member_of(own, "Task") == "\"two\"");
+  CHECK(member_of(w.get("jobs/" + foreign), "State") == "\"incomplete\"");
+}
+
 TEST_CASE("contract 5.1: no machine, an unavailable one, and a task this server cannot run") {
   job_world w;
   const auto no_machine = w.post("jobs", R"({"Uuid":"99999999-2222-3333-4444-555555555555"})");
