@@ -40,7 +40,6 @@ public:
   static constexpr std::size_t capacity = 16'384;
 
   mark_ring();
-  ~mark_ring();
 
   void add(const write_mark& mark);
   /// The marks that cover an index, in the order of their time. It reads the whole ring.
@@ -48,7 +47,10 @@ public:
 
 private:
   struct slot;
-  std::unique_ptr<slot[]> slots_;
+  struct release {
+    void operator()(slot* slots) const;
+  };
+  std::unique_ptr<slot[], release> slots_;
   std::atomic<std::uint64_t> next_{0};
 };
 

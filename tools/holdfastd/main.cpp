@@ -6,10 +6,15 @@
 #include "tools/holdfastd/settings.hpp"
 #include "tools/holdfastd/standard_streams.hpp"
 
+#include <jemalloc/jemalloc.h>
+
 #include <cstdio>
 #include <optional>
 #include <system_error>
 #include <utility>
+
+/// The allocator's options (jemalloc(3)). It would give each thread an arena of its own, and most of ours hardly ever work.
+const char* malloc_conf = "narenas:2";
 
 int main(int argc, char** argv) {
   using namespace holdfast;
