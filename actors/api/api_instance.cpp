@@ -137,6 +137,12 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     if (answered)
       co_return;
   }
+  const auto stand = shared_.routing();
+  if (stand && stand->removed && reads_own_copy(head)) { // its accounts are those of the day it was removed
+    auto answer = to_response(unavailable(head.method_name, "Not serving: " + why_no_active(*stand)));
+    co_await exchange->respond(std::move(answer));
+    co_return;
+  }
   if (auto refusal = refused_by_passive(head)) {
     auto answer = to_response(*refusal);
     co_await exchange->respond(std::move(answer));

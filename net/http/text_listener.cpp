@@ -13,11 +13,13 @@
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace holdfast::net {
 
@@ -28,7 +30,8 @@ using text_offer = std::shared_ptr<const offered_text>;
 
 constexpr std::chrono::milliseconds between_text_clients{20};
 constexpr std::chrono::seconds text_client_time{10};
-constexpr long most_text_clients = 64;
+constexpr std::size_t most_text_clients = 64;
+constexpr std::ptrdiff_t most_text_clients_an_address = 8; ///< one host must not take the places of all
 
 /// Errors of the connection end it by an exception, which nobody needs to hear of.
 boost::asio::awaitable<void> answer_text_client(std::shared_ptr<text_socket> client, text_offer offer) {
@@ -58,13 +61,20 @@ boost::asio::awaitable<void> answer_text_client(std::shared_ptr<text_socket> cli
 
 boost::asio::awaitable<void> accept_text_clients(boost::asio::ip::tcp::acceptor acceptor, text_offer offer) {
   boost::asio::steady_timer pause(acceptor.get_executor());
+  std::vector<std::pair<boost::asio::ip::address, std::weak_ptr<text_socket>>> served;
   for (;;) {
     boost::system::error_code failed;
+    boost::asio::ip::tcp::endpoint from;
     auto client = std::make_shared<text_socket>(acceptor.get_executor());
-    co_await acceptor.async_accept(*client, boost::asio::redirect_error(boost::asio::use_awaitable, failed));
-    if (!failed && offer.use_count() <= most_text_clients) // each client holds the offer
+    co_await acceptor.async_accept(*client, from,
+                                   boost::asio::redirect_error(boost::asio::use_awaitable, failed));
+    std::erase_if(served, [](const auto& one) { return one.second.expired(); });
+    const auto same = std::ranges::count(served, from.address(), &decltype(served)::value_type::first);
+    if (!failed && served.size() < most_text_clients && same < most_text_clients_an_address) {
+      served.emplace_back(from.address(), client);
       boost::asio::co_spawn(acceptor.get_executor(), answer_text_client(client, offer),
                             boost::asio::detached);
+    }
     client.reset();
     pause.expires_after(between_text_clients);
     co_await pause.async_wait(boost::asio::use_awaitable);

@@ -267,6 +267,8 @@ def test_35_newer_queries_and_kinds(api, cli):
     same((data, headers["x-drp-list-filter-count"]), (b"[]", "2"))
     api.post("filters", {"Id": "late", "Queries": [{"Name": "Engine", "Op": "Gt", "Value": "m"}]})
     same((api.names("contexts?filter=late"), api.names("contexts?raw=Engine%3Dz+Name%3DNe(c1)")), (["c1", "c3"], ["c3"]))
+    api.post("filters", {"Id": "long", "Queries": [{"Name": "Engine", "Op": "Eq", "Value": "z" * 6000}]})
+    api.refused(406, "longer than 16 KiB in all", "GET", "contexts?filter=long&filter=long&filter=long")
     api.user("lister", ("contexts", "list", "*")).refused(406, "Filter late does not exist", "GET", "contexts?filter=late")
     same("Params" in api.post("subnets", subnet("with-params", 7)), False)  # clients of 4.8 do not know the field
     api.post("subnets/with-params/params/vlan", "7")

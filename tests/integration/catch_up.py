@@ -239,7 +239,8 @@ def stopped_learner(workplace):
         os.kill(second.process.pid, signal.SIGCONT)
         wait_member(cluster, second)
         first.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(second)}")
-        wait_for(lambda: quietly(lambda: cluster.local(second, "nothing") is None), 20, "it to be out")
+        wait_for(lambda: quietly(lambda: second.client().call("GET", "system/consensus/health")["Role"] == "removed"), 20,
+                 "it to be out")
     raise AssertionError("the newcomer was promoted too soon every time")
 
 

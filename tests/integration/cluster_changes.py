@@ -85,10 +85,14 @@ def leave_and_dissolve(cli, cluster):
     second, last = (node for node in cluster.nodes if node is not first)
     token = "Bearer " + first.client().call("GET", f"users/{USER}/token")["Token"]
     expect("not the last member" in cli.refused(last, "dissolve"), "three members")
+    status, _, text = second.client().request("POST", f"/api/v3/system/consensus/leave?member={own_id(last)}", {})
+    expect(status == 400 and len(peer_ids(first)) == 3, f"a member left in the place of the one that was named: {status} {text}")
     with writing(cluster.nodes, last):
         for node in (first, second):
             wait_for(lambda n=node: quietly(lambda: cli.ha(n, "leave")), 60, f"{node.address} to leave", step=0.2)
             wait_for(lambda n=node: role_of(n) == "removed", 30, "it to know")
+            status, _, text = node.client().request("GET", "/api/v3/profiles/global?consistency=local")
+            expect(status == 503 and b"was removed" in text, f"REM-07: accounts that it knew long ago read its copy: {status}")
         wait_for(lambda: peer_ids(last) == [own_id(last)], 30, "one member")
         expect("ha dissolve" in cli.refused(last, "leave"), "the last one cannot leave")
         status, _, text = first.client().request("POST", "/api/v3/system/consensus/dissolve", {})

@@ -98,6 +98,12 @@ def test_rights(cluster):
         for node in (passive, other):
             status = node.client(authorization=onlooker).request("POST", f"/api/v3/system/actors/vip/kill?member={name_of(cluster, other)}")[0]
             expect(status == 403, f"who may look may not control: {status}")
+        status = passive.client(authorization=onlooker).request("POST", "/api/v3/system/restart?member=nobody")[0]
+        expect(status == 403, f"the right is judged before any member is looked for: {status}")
+        more = [WebSocket(passive, PATH + "?members=self", authorization=onlooker) for _ in range(24)]
+        expect([one.status for one in more] == [101] * 23 + [503], "24 consoles a user")
+        for one in more:
+            one.close()
         status = passive.client(authorization="").request("POST", "/api/v3/system/actors/vip/kill?member=nobody")[0]
         expect(status == 401, f"a stranger learns no names: {status}")
         passive.client().call("GET", "info", headers={"X-Log-Token": "for-the-log", "X-Log-Request": "info"})

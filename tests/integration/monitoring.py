@@ -3,6 +3,7 @@ variables (CFG-01, B-09, B-10, LOG-05, C-31).
 
 usage: monitoring.py HOLDFASTD
 """
+import contextlib
 import http.client
 import json
 import os
@@ -113,6 +114,10 @@ def strangers(watched):
     with socket.create_connection((node.address, watched.port)), socket.create_connection((node.address, watched.port)) as junk:
         junk.sendall(os.urandom(20_000))
         expect(watched.ask(node)[0] == 200, "beside a silent client and one that sends junk")
+    with contextlib.ExitStack() as stack:
+        for _ in range(70):
+            stack.enter_context(socket.create_connection((node.address, watched.port), source_address=("127.0.0.99", 0)))
+        expect(watched.ask(node)[0] == 200, "one address has taken the places of all")
 
 
 def a_member_is_lost(watched):

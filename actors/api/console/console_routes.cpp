@@ -15,6 +15,7 @@ constexpr auto console_log_in_time = std::chrono::seconds(5);
 constexpr std::size_t most_consoles = 64;
 constexpr std::size_t consoles_for_superusers =
     8; ///< of these: whoever may only look must not lock out who can mend
+constexpr std::size_t most_consoles_of_a_user = 24; ///< who is no superuser: he must not lock out the others
 
 /// Throws the refusal.
 awaitable<identity_ptr> admit_to_console(request_context& ctx, console_services& with,
@@ -25,6 +26,10 @@ awaitable<identity_ptr> admit_to_console(request_context& ctx, console_services&
   if (with.open >= most_consoles - (who->superuser() ? 0 : consoles_for_superusers))
     throw api_error(
         unavailable(head.method_name, "Too many consoles and pages are open on this member: close one"));
+  const auto own = with.open_by_user.find(who->name());
+  if (!who->superuser() && own != with.open_by_user.end() && own->second >= most_consoles_of_a_user)
+    throw api_error(unavailable(head.method_name,
+                                "Too many consoles and pages of " + who->name() + " are open: close one"));
   co_return who;
 }
 
@@ -74,7 +79,13 @@ awaitable<void> serve_console(request_context& ctx, console_services& with) {
   if (!socket || !who)
     co_return;
   ++with.open;
-  const std::shared_ptr<void> counted(nullptr, [&with](void*) { --with.open; });
+  const auto user = with.open_by_user.try_emplace(who->name()).first;
+  ++user->second;
+  const std::shared_ptr<void> counted(nullptr, [&with, user](void*) {
+    --with.open;
+    if (--user->second == 0)
+      with.open_by_user.erase(user);
+  });
   const auto session = std::make_shared<console_session>(with, ctx.exchange->executor(), socket,
                                                          std::move(head), std::move(who));
   co_await session->run();

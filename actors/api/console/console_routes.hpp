@@ -7,6 +7,8 @@
 #include "actors/api/http/write_book.hpp"
 #include "actors/api/system/system_services.hpp"
 
+#include <map>
+
 namespace holdfast::api {
 
 /// What all streams of one life of the API share. The references outlive the router.
@@ -17,6 +19,7 @@ struct console_services {
   std::shared_ptr<log_ring> ring; ///< may be null
   member_dialler members{};
   std::size_t open = 0; ///< streams, those that other members relay included
+  std::map<std::string, std::size_t, std::less<>> open_by_user{}; ///< no entry is 0
   std::size_t histories = 0; ///< of the journal, under way for users who are no superusers
   std::chrono::steady_clock::time_point next_history{}; ///< … and when the next may begin
 };
@@ -24,7 +27,7 @@ struct console_services {
 /// system/console and system/console/probe.
 void add_console_routes(router& into, console_services& with);
 
-/// True for a control with `?member=`: of an actor, drain or restart.
+/// True for a control with `?member=`. Those of an actor, drain and restart take it; others refuse it, and do not act on the wrong member.
 [[nodiscard]] bool names_a_member(const net::http_head& head);
 /// Has that member answer, which judges the client's credential by itself. False, with nothing answered, when it is this one.
 [[nodiscard]] boost::asio::awaitable<bool> answered_by_member(console_services& with,

@@ -16,6 +16,11 @@ constexpr auto control_time = std::chrono::seconds(15);
   throw api_error({"system", "member", head.method_name, {std::move(why)}, status});
 }
 
+bool takes_member(std::string_view path) {
+  return path.starts_with("/api/v3/system/actors/") || path.starts_with("/api/v3/system/drain") ||
+         path.starts_with("/api/v3/system/restart");
+}
+
 /// By its ConsensusID, or by a name that no other has.
 const msg::routed_member& member_meant(const msg::routing_view& view, const net::http_head& head) {
   const std::string wanted(*head.query_value("member"));
@@ -40,6 +45,11 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
   auto who = with.system.auth.cached(head);
   if (!who)
     who = co_await with.system.auth.authenticate(head, false);
+  if (!takes_member(head.path))
+    refuse_member(head, head.path + " takes no `member`: send it to the member that is meant",
+                  http_status::bad_request);
+  if (!who->superuser()) // as the member would answer, who is spared a handshake
+    throw api_error(claim_missing(head.target, "*", "*", "*"));
   const auto view = with.system.shared.routing();
   if (!view)
     throw api_error(unavailable(head.method_name, "This node does not know its members yet"));
@@ -79,8 +89,7 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
 
 bool names_a_member(const net::http_head& head) {
   return head.method == net::http_method::post && !head.query.empty() && head.query_value("member") &&
-         (head.path.starts_with("/api/v3/system/actors/") || head.path.starts_with("/api/v3/system/drain") ||
-          head.path.starts_with("/api/v3/system/restart"));
+         head.path.starts_with("/api/v3/system/");
 }
 
 boost::asio::awaitable<bool> answered_by_member(console_services& with, net::http_exchange& exchange) {

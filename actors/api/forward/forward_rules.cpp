@@ -127,6 +127,12 @@ bool answered_here(const net::http_head& head) {
   return wish && *wish == "local";
 }
 
+bool reads_own_copy(const net::http_head& head) {
+  return only_reads(head) && head.path.starts_with(forwarded_root) &&
+         !head.path.starts_with("/api/v3/system/") &&
+         (moves_content(head) || head.query_value("consistency") == "local");
+}
+
 header_list forwarded_request_headers(const net::http_head& head) {
   const auto named = named_by_connection(head.headers);
   header_list out;

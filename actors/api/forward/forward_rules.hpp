@@ -30,6 +30,8 @@ using header_list = std::vector<std::pair<std::string, std::string>>;
 /// status calls and what concerns this server alone (its log, actors, certificate), logins, and reads that
 /// ask for `consistency=local`. Everything else is the active's (STA-10, CON-14).
 [[nodiscard]] bool answered_here(const net::http_head& head);
+/// True for reads of objects and files that a node answers from its own copy. A node that was removed refuses them (REM-07).
+[[nodiscard]] bool reads_own_copy(const net::http_head& head);
 
 /// True when the bytes of a file, ISO or plugin provider travel with the request or its answer. Every member takes and
 /// gives them itself, and asks the active node for the name alone.
