@@ -120,6 +120,10 @@ def support(cli, cluster):
     texts = archive(cli, two, secrets, "--local", "--base-root", str(two.root))
     expect(b"is sound" in texts["SUMMARY.txt"] and texts["wal-check.txt"] and b"member.key" in texts["base-root.txt"], f"{texts}")
     expect(json.loads(texts["settings.json"])["HaID"] == "testers", "its settings")
+    (two.root / "journal/current.jsonl").unlink()
+    (two.root / "journal/current.jsonl").symlink_to(one.root / "ha-state.json")
+    texts = archive(cli, two, secrets, "--local", "--base-root", str(two.root))
+    expect("journal.jsonl" not in texts, "a link in the base root led to somebody else's file")
 
 
 def main():

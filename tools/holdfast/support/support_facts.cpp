@@ -6,11 +6,16 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/openat2.h>
+#include <sys/syscall.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include <array>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -86,16 +91,35 @@ std::string listing_of(const std::filesystem::path& root) {
   return out;
 }
 
+std::string rest_of(std::FILE& stream) {
+  std::string out;
+  std::array<char, 4096> piece{};
+  while (const auto got = std::fread(piece.data(), 1, piece.size(), &stream))
+    out.append(piece.data(), got);
+  return out;
+}
+
+/// The base root belongs to the daemon's user, and root may be the one who reads it: a link there must not lead him to a file of his own.
+std::string read_below(const std::string& base_root, const std::string& path) {
+  const auto file = std::filesystem::canonical(base_root) / path;
+  const auto close = [](std::FILE* stream) { std::fclose(stream); };
+  open_how how{};
+  how.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
+  how.resolve = RESOLVE_NO_SYMLINKS;
+  const auto opened = static_cast<int>(::syscall(SYS_openat2, AT_FDCWD, file.c_str(), &how, sizeof how));
+  const std::unique_ptr<std::FILE, decltype(close)> stream(opened < 0 ? nullptr : ::fdopen(opened, "r"),
+                                                           close);
+  if (!stream)
+    throw failure{"cannot read " + file.string() + ": " + std::strerror(errno)};
+  return rest_of(*stream);
+}
+
 std::string service_log() {
   auto close = [](std::FILE* stream) { ::pclose(stream); };
   const std::unique_ptr<std::FILE, decltype(close)> lines(
       ::popen("timeout 10 journalctl --unit holdfastd --lines 5000 --no-pager --output cat 2>&1", "r"),
       close);
-  std::string out;
-  std::array<char, 4096> piece{};
-  while (const auto got = lines ? std::fread(piece.data(), 1, piece.size(), lines.get()) : 0)
-    out.append(piece.data(), got);
-  return out;
+  return lines ? rest_of(*lines) : std::string();
 }
 
 } // namespace
@@ -153,14 +177,14 @@ support_parts facts_of_base_root(const std::string& base_root) {
   out.add("host.txt", host_text);
   out.add("base-root.txt", [&] { return listing_of(base_root); });
   out.add("settings.json", [&] {
-    auto parsed = msg::parse_ha_state(read_bytes(base_root + "/ha-state.json"));
+    auto parsed = msg::parse_ha_state(read_below(base_root, "ha-state.json"));
     if (const auto* why = std::get_if<std::string>(&parsed))
       throw failure{*why};
     auto& state = std::get<msg::parsed_ha_state>(parsed).state;
     state.unknown.clear(); // nobody knows whether they are secret
     return to_json(state, msg::secrets::blank);
   });
-  out.add("journal.jsonl", [&] { return read_bytes(base_root + "/journal/current.jsonl"); });
+  out.add("journal.jsonl", [&] { return read_below(base_root, "journal/current.jsonl"); });
   out.add("log.txt", service_log);
   return out.take();
 }
