@@ -144,7 +144,8 @@ def objects(cli):
     assert cli.run("profiles", "destroy", "greeting") == "Deleted profile greeting\n"
     assert "GET: profiles/greeting: Not Found" in cli.run("profiles", "show", "greeting", code=1)
     assert "has errors" in cli.run("-X", "stages", "create", '{"Name":"broken","BootEnv":"none-such"}', code=1)
-    assert cli.json("objects", "list")[0] == "bootenvs" and "lo" in cli.run("interfaces", "list")
+    assert cli.json("objects", "list")[:3] == ["activities", "alerts", "batches"] and "bootenvs" in cli.json("objects", "list")
+    assert "lo" in cli.run("interfaces", "list") and cli.json("interfaces", "count") == len(cli.json("interfaces", "list"))
     assert cli.json("prefs", "set", "logLevel", "info")["logLevel"] == "info"
     assert "Unknown Preference greg" in cli.run("prefs", "set", "greg", "x", code=1)
 

@@ -47,11 +47,14 @@ std::string cidr_of(const ifaddrs& entry) {
 
 awaitable<http_response> list_interfaces(request_context& ctx) {
   std::string body = "[";
+  std::size_t count = 0;
   if (ctx.may("interfaces", "list", ""))
     for (const auto& row : read_interfaces())
       if (!ctx.who->hidden("interfaces", row.name))
-        body += (body.size() == 1 ? "" : ",") + to_json(row);
-  co_return json_response(body + "]");
+        body += (count++ == 0 ? "" : ",") + to_json(row);
+  auto answer = json_response(body + "]");
+  answer.headers.emplace_back("X-DRP-LIST-FILTER-COUNT", std::to_string(count));
+  co_return answer;
 }
 
 awaitable<http_response> get_interface(request_context& ctx) {

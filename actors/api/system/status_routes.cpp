@@ -5,6 +5,7 @@
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "messages/enrolment_state.hpp"
+#include "messages/system_secrets.hpp"
 #include "net/http/http_status.hpp"
 
 namespace holdfast::api {
@@ -39,6 +40,8 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   // A leader becomes active a moment after it was elected, and takes no writes before.
   const bool led = status.has_value() && !status->leader_id.empty();
   bool ready = filled && led && (status->leader_id != status->node_id || !status->active_id.empty());
+  // A node that was restored makes what signs its tokens anew.
+  ready = ready && (status->members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret));
   // A standby has no leader. It serves local reads that are worth something while it is in sync.
   if (const auto pair = co_await pair_status(with); pair && pair->role != msg::standby_role::active)
     ready = filled && pair->state == msg::sync_state::in_sync;

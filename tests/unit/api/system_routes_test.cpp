@@ -157,6 +157,19 @@ TEST_CASE("architecture §7 a node whose state cannot be read, or holds no user 
   CHECK(w.get("/health/ready").status == 503);
 }
 
+TEST_CASE("B-11 a node that was restored is not ready before it can issue tokens") {
+  system_world w;
+  w.login.clear();
+  w.node->answer->members.resize(1);
+  CHECK(w.get("/health/ready").status == 200);
+  auto tx = std::make_shared<msg::transaction>();
+  tx->principal = "test";
+  tx->mutations.push_back({"_secrets", "baseTokenSecret", std::nullopt});
+  asio::co_spawn(w.loop, w.store->write(tx), asio::detached);
+  w.until([&w] { return !w.store->store.view()->get("_secrets", "baseTokenSecret"); });
+  CHECK(w.get("/health/ready").status == 503);
+}
+
 TEST_CASE("C-06, STA-05, STA-06 secrets are told in the introduction alone, and to superusers alone") {
   system_world world;
   world.add_user("anna", "pass word", "[]");
