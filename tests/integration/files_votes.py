@@ -145,6 +145,11 @@ def test_status(workplace):
     wait_for(lambda: quietly(all_have_it), 30, "all members to hold the file, and to say so")
     status, _, _ = cluster.active().client().request("POST", "/api/v3/system/consensus/files", {"Verb": "look"})
     expect(status == 400, f"only verify and adopt are verbs: {status}")
+    active = cluster.active()
+    active.client().call("POST", "files/small", b"the same", {"Content-Type": "application/octet-stream"})
+    (active.root / "tftpboot/files/by-hand").write_bytes(b"the same")
+    status, _, text = active.client(timeout=15).request("POST", "/api/v3/system/consensus/files", {"Verb": "adopt", "Path": "files/by-hand"})
+    expect(status == 204, f"content that the others hold, but have not synced yet, is adopted: {status} {text}")
 
 
 def main():

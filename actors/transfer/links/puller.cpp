@@ -198,11 +198,8 @@ void puller::take(const std::string& member, const files_frame& frame) {
 
 /// An upload ended at that member. Whoever waits there for a majority repeats it every second.
 void puller::on_whole(const std::string& member, const frames::whole& end) {
-  if (table_.is_held(end.what.id)) {
-    const frames::who asked{{end.what.id}};
-    links_.take(member, asked); // as if that member had asked: the copy is pinned before it is promised
-    return;
-  }
+  if (table_.is_held(end.what.id))
+    return links_.promise(member, end.what.id);
   if (const auto under_way = follows_.find(end.upload); under_way != follows_.end()) {
     under_way->second->ends_as = end.what;
     return;

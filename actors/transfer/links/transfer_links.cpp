@@ -63,6 +63,21 @@ void transfer_links::take(const std::string& member, const files_frame& frame) {
   }
 }
 
+void transfer_links::promise(const std::string& member, const msg::blob_id& id) {
+  auto work = [this, member, question = frames::who{{id}}]() -> awaitable<void> {
+    auto look = [blobs = &blobs_, ids = question.ids] {
+      return blobs->hold(ids).empty() && blobs->young().bytes > 0;
+    };
+    auto sync = [blobs = &blobs_] { return blobs->young().bytes == 0 || blobs->settle().ok(); };
+    // A small body that came by the log would be synced only after a while.
+    const bool unsynced = co_await worker_.run(work_lane::urgent, std::move(look));
+    if (unsynced)
+      co_await worker_.run(work_lane::bulk, std::move(sync));
+    answer(member, question);
+  };
+  begin("promise", std::move(work));
+}
+
 /// The store pins what it says it has, under the lock that sweeping asks.
 void transfer_links::answer(const std::string& member, const frames::who& question) {
   auto work = [this, member, ids = question.ids]() -> awaitable<void> {

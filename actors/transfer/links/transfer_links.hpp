@@ -22,6 +22,8 @@ public:
   void send(const files_frame& frame, const std::string& member = {});
   /// Notes what a member said; answers `who` and `probe`. What concerns uploads and pulls is theirs (transfer).
   void take(const std::string& member, const files_frame& frame);
+  /// Tells a member that waits for it that this content is here, once it is synced and pinned.
+  void promise(const std::string& member, const msg::blob_id& id);
   /// Twice a second: own state, to consensus too (files_fitness).
   void tell();
   /// Raft ids of the members that hold all of these, once they are a majority. Asks every second. Empty: no majority
