@@ -23,6 +23,9 @@ constexpr auto late_loop_for = std::chrono::seconds(5);
 constexpr std::uint32_t failures_in_a_row = 3;
 /// Once it is passive nobody calls it, and nothing would tell that its API is still out of reach.
 constexpr auto unreached_is_remembered = std::chrono::minutes(1);
+/// Members do not check at the same moment. When a trouble that all share ends, the first to notice must not draw the role before
+/// the active one has checked again, which takes a period and the longest run of the program.
+constexpr auto failed_check_is_remembered = std::chrono::seconds(7);
 
 void show_sign(health_verdict& out, unsigned rule) {
   out.signs = static_cast<std::uint16_t>(out.signs | 1U << rule);
@@ -106,8 +109,7 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   if (facts.listener_failures > 0)
     judge_count(out, 8, facts.listener_failures, "its own listener did not answer it");
   judge_reach(facts, now, out);
-  if (facts.host.check_failures > 0)
-    judge_count(out, 12, facts.host.check_failures, "the health check " + facts.host.check_outcome);
+  judge_check(facts, now, out);
   judge_loop(facts, now, out);
   judge_syncs(facts, now, out);
   return out;
@@ -116,6 +118,15 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
 void own_health::judge_supervisor(health_verdict& out) const {
   if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience)
     name_illness(out, 3, "its supervisor has said nothing for 3 s");
+}
+
+void own_health::judge_check(const health_facts& facts, raft::instant now, health_verdict& out) {
+  if (facts.host.check_failures >= failures_in_a_row)
+    check_failed_until_ = now + failed_check_is_remembered;
+  if (now < check_failed_until_)
+    show_sign(out, 12);
+  if (facts.host.check_failures > 0)
+    judge_count(out, 12, facts.host.check_failures, "the health check " + facts.host.check_outcome);
 }
 
 void own_health::judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out) {

@@ -60,6 +60,7 @@ private:
 
   /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
   void judge_supervisor(health_verdict& out) const;
+  void judge_check(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_room(const health_facts& facts, health_verdict& out);
   void judge_loop(const health_facts& facts, raft::instant now, health_verdict& out);
@@ -71,6 +72,7 @@ private:
   std::optional<raft::instant> slow_since_;
   std::optional<raft::instant> late_since_;
   raft::instant unreached_until_;
+  raft::instant check_failed_until_;
   std::uint64_t last_free_ = 0;
   bool short_of_room_ = false;
 };

@@ -147,6 +147,19 @@ TEST_CASE("what stays below a rule, or hits all members alike, makes nobody ill"
 }
 
 TEST_CASE(
+    "C-22: the first member whose health check passes again is not yet taken to be free of the trouble") {
+  patient member;
+  member.facts.host.check_failures = 3;
+  member.turn(25ms);
+  member.facts.host.check_failures = 0;
+  member.turn(6s);
+  CHECK(member.verdict.rule == 0);
+  CHECK(member.verdict.signs == 1U << 12U);
+  member.turn(1s);
+  CHECK(member.verdict.signs == 0);
+}
+
+TEST_CASE(
     "C-22, PRE-12: the successor is the least ill, then the least behind, and never one that is barred") {
   const std::function<void(msg::member_digest&)> bars[] = {
       [](auto& d) { d.draining = true; }, [](auto& d) { d.crashes = 3; }, [](auto& d) { d.fit = false; },
