@@ -5,7 +5,7 @@
 #
 # First planted mistakes (consensus, log, virtual address) in random order, for at most a quarter of the time: each must be
 # caught. Then the slope check, once: whatever still rises under steady load is a failure. Then, when an hour or more is left, the
-# long checks of page, alerts, packages and synchronous pairs, once, which take about 50 minutes. Then, in turns: fresh simulator
+# long checks of page, alerts, packages and synchronous pairs, once, which take about 70 minutes. Then, in turns: fresh simulator
 # seeds on both cores, rounds of kill -9 under load, hunts with real clusters (power cuts, joins cut short, faults around the
 # virtual address, files, trust roots that are replaced without end), and every chaos scenario once, in random order. Each gets a
 # share of the time left; the slope check (3 minutes), a hunt and a scenario begin only when they fit: an hour or two reaches
@@ -124,6 +124,8 @@ if [ "$(left)" -ge 3600 ]; then
   echo "== page, alerts and packages"
   step operating python3 tests/integration/page.py "$daemon" --timed
   step operating python3 tests/integration/alert_rules.py "$daemon" --prometheus
+  step operating python3 tests/soak/alerts.py rules "$chaos"
+  step operating python3 tests/soak/alerts.py load "$daemon" 12
   step operating python3 tests/package/installed.py build/test
   echo "== synchronous pairs"
   step pairs python3 tests/soak/pairs.py "$daemon" build/test/tools/holdfast/holdfast

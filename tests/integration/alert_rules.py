@@ -42,16 +42,15 @@ def names_are_told(place):
 
 
 class Prometheus:
-    """Scrapes every second, as a user without roles. Use as a context manager."""
+    """Scrapes every second, as a user without roles, whom `admin` makes. Use as a context manager."""
 
-    def __init__(self, folder, cluster):
+    def __init__(self, folder, admin, targets):
         self.folder, self.address = folder, f"127.0.0.1:{free_port()}"
-        admin = cluster.active().client(timeout=30)
         admin.call("POST", "users", {"Name": "prometheus"})
         admin.call("PUT", "users/prometheus/password", {"Password": "scrapes"})
         job = {"job_name": "holdfast", "scheme": "https", "tls_config": {"insecure_skip_verify": True},
                "basic_auth": {"username": "prometheus", "password": "scrapes"},
-               "static_configs": [{"targets": [f"{node.address}:{node.api_port}" for node in cluster.nodes], "labels": {"cluster": "site"}}]}
+               "static_configs": [{"targets": targets, "labels": {"cluster": "site"}}]}
         (folder / "prometheus.yml").write_text(json.dumps(
             {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)], "scrape_configs": [job]}))
 
@@ -77,11 +76,20 @@ class Prometheus:
         """Those whose condition holds, also while they wait for their time."""
         return {(alert["labels"]["alertname"], alert["labels"].get("rule")) for alert in self.get("alerts")["alerts"]}
 
+    def fired(self, within):
+        """Those that fired at any moment of that time, such as "1h"."""
+        query = urllib.parse.urlencode({"query": f'max_over_time(ALERTS{{alertstate="firing"}}[{within}])'})
+        return {(row["metric"]["alertname"], row["metric"].get("rule")) for row in self.get(f"query?{query}")["result"]}
+
     def wait_alerts(self, wanted):
         try:
             wait_for(lambda: self.alerts() == wanted, 60, f"the alerts {wanted}", step=0.5)
         except AssertionError as error:
             raise AssertionError(f"{error}; there are {self.alerts()}") from None
+
+
+def targets_of(cluster):
+    return [f"{node.address}:{node.api_port}" for node in cluster.nodes]
 
 
 def prometheus_sees_a_cluster(place):
@@ -90,7 +98,7 @@ def prometheus_sees_a_cluster(place):
     active = cluster.active()
     passives = [node for node in cluster.nodes if node is not active]
     writer = active.client(timeout=30)
-    with Prometheus(place.path, cluster) as prometheus:
+    with Prometheus(place.path, writer, targets_of(cluster)) as prometheus:
         wait_for(lambda: quietly(lambda: prometheus.has_data("sum(up) == 3")), 60, "three targets", step=0.5)
         rules = [rule for group in prometheus.get("rules")["groups"] for rule in group["rules"]]
         selectors = {name + labels for rule in rules for name, labels in SELECTOR.findall(rule["query"])}

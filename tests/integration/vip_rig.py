@@ -31,7 +31,11 @@ def sh(command, check=True):
 
 
 def enter(namespace):
-    fd = os.open(f"/run/netns/{namespace}", os.O_RDONLY)
+    enter_file(f"/run/netns/{namespace}")
+
+
+def enter_file(path):
+    fd = os.open(path, os.O_RDONLY)
     try:
         if LIBC.setns(fd, CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "setns")

@@ -155,7 +155,7 @@ private:
       else if (what == "unsafe")
         c.unsafe =
             words.take_one_of("skip-fsync|stale-read|lone-vote|endless-lease|address-stays|address-missing|"
-                              "skip-spread|skip-file-sync|sweep-at-once");
+                              "skip-spread|skip-file-sync|sweep-at-once|wrong-active");
       else
         take_disk(words);
     }

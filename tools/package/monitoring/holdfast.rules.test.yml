@@ -63,6 +63,20 @@ tests:
   alert_rule_test:
   - {eval_time: 10m, alertname: HoldfastNoSpare, exp_alerts: []}
 
+- name: a hand-over that was asked for rings nothing, one by a rule does for a quarter of an hour
+  interval: 1m
+  input_series:
+  - {series: 'holdfast_active_changes_total{cluster="site",instance="a",rule="asked"}', values: '0 1x30'}
+  - {series: 'holdfast_active_changes_total{cluster="site",instance="a",rule="R5"}', values: '0 0 0 0 1x30'}
+  alert_rule_test:
+  - {eval_time: 3m, alertname: HoldfastRoleMoved, exp_alerts: []}
+  - eval_time: 4m
+    alertname: HoldfastRoleMoved
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: site, rule: R5}
+      exp_annotations: {summary: rule R5 moved the active role of site off a sick member, runbook: holdfast journal}
+  - {eval_time: 20m, alertname: HoldfastRoleMoved, exp_alerts: []}
+
 - name: a rolling restart takes three elections; then more come
   interval: 1m
   input_series:

@@ -25,6 +25,10 @@ groups:
     for: 5m
     labels: {severity: critical}
     annotations: {summary: '{{ $labels.cluster }} has no member to spare', runbook: holdfast status}
+  - alert: HoldfastRoleMoved # the member may be well again before anybody looks, and then no finding tells of it
+    expr: max by (cluster, rule) (increase(holdfast_active_changes_total{rule=~"R[0-9]+"}[15m])) > 0
+    labels: {severity: warning}
+    annotations: {summary: 'rule {{ $labels.rule }} moved the active role of {{ $labels.cluster }} off a sick member', runbook: holdfast journal}
   - alert: HoldfastRoleMovesOften # a rolling restart of three members takes up to three elections
     expr: max by (cluster) (changes(holdfast_consensus_term[15m])) > 4
     labels: {severity: warning}
