@@ -77,6 +77,14 @@ public:
         troubles_.push_back("a client failed: " + failure);
     }
     out_.verdict = judge(what_, out_.record, states_, troubles_);
+    if (out_.verdict.passed || rest_index_.empty())
+      co_return;
+    // The hash of the state follows the last write by seconds, and may have been written while the logs were compared.
+    const bool still = co_await at_rest(rest_index_);
+    if (still)
+      co_return;
+    co_await come_to_rest();
+    out_.verdict = judge(what_, out_.record, states_, troubles_);
   }
 
 private:
@@ -257,6 +265,20 @@ private:
     co_return still;
   }
 
+  asio::awaitable<void> come_to_rest() {
+    const auto end = now_ns() + 60'000'000'000;
+    for (;;) {
+      const bool still = co_await at_rest(rest_index_);
+      if (still)
+        break;
+      if (now_ns() > end) {
+        troubles_.push_back("the members do not come to rest at one index within 60 s");
+        break;
+      }
+      co_await sleep_for(400ms);
+    }
+  }
+
   asio::awaitable<void> settle() {
     co_await learn_members();
     auto* active = co_await cluster_.find_active(1s);
@@ -266,20 +288,9 @@ private:
     std::vector<member_files> files;
     if (what_.files.clients > 0)
       files = co_await read_files(cluster_, out_.record.files, meant_to_break() ? 10s : 60s);
-    const auto end = now_ns() + 60'000'000'000;
-    std::string index;
-    for (;;) {
-      const bool still = co_await at_rest(index);
-      if (still)
-        break;
-      if (now_ns() > end) {
-        troubles_.push_back("the members do not come to rest at one index within 60 s");
-        break;
-      }
-      co_await sleep_for(400ms);
-    }
+    co_await come_to_rest();
     for (auto* one : cluster_.enrolled())
-      co_await read_back(*one, index.substr(0, index.find('/')));
+      co_await read_back(*one, rest_index_.substr(0, rest_index_.find('/')));
     for (auto& state : states_) {
       const auto own = std::find_if(files.begin(), files.end(),
                                     [&](const auto& one) { return one.number == state.number; });
@@ -335,6 +346,7 @@ private:
   samplers samplers_;
   std::vector<member_state> states_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time
+  std::string rest_index_;            ///< as at_rest() saw it last; empty: the members differed
   unsigned first_active_ = 0;
 };
 
