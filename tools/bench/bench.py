@@ -31,7 +31,9 @@ class Bench:
 
     def __init__(self, options, work):
         self.options, self.work = options, work
-        self.daemon = str(pathlib.Path(options.build).resolve() / "tools/holdfastd/holdfastd")
+        build = pathlib.Path(options.build).resolve()
+        self.daemon = str(build if build.is_file() else build / "tools/holdfastd/holdfastd")
+        self.baseline = options.baseline and str(pathlib.Path(options.baseline).resolve())
         self.table = Table()
 
     def run(self, name):
@@ -62,7 +64,7 @@ def parse():
     listed = "\n".join(f"  {name:<10} {run.__doc__.strip().splitlines()[0]}" for name, run in SECTIONS.items())
     parser = argparse.ArgumentParser(description=__doc__ + listed,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build")
+    parser.add_argument("build", help="a build folder, or a daemon")
     parser.add_argument("--only", default=",".join(SECTIONS), help="sections, separated by commas")
     parser.add_argument("--quick", action="store_true", help="fewer and smaller; shows that everything runs")
     parser.add_argument("--rounds", type=int, help="A/B pairs of each throughput row (3)")
@@ -82,7 +84,7 @@ def parse():
 def main():
     options = parse()
     only_vip = options.only == "vip"  # the others all need the peer and the load generator
-    for program in ("keepalived",) if only_vip else ("etcd", "etcdctl", "wrk", "keepalived"):
+    for program in ("keepalived",) if only_vip else ("etcd", "etcdctl", "wrk"):
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")
     work = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))

@@ -11,22 +11,30 @@ from systems import BASIC_AUTH, TRANSPORT, cpu_seconds
 HERE = pathlib.Path(__file__).resolve().parent
 
 
-def wrk(system, mode, connections, seconds, keys, value):
-    """One wrk run against the member that serves writes. Latencies in microseconds, CPU in us per request."""
-    pids = system.pids()
-    before = sum(cpu_seconds(pid) for pid in pids)
-    out = subprocess.run(
-        ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(HERE / "wrk_load.lua"),
-         system.url(), "--", system.name, mode, str(keys), str(value), BASIC_AUTH],
-        capture_output=True, text=True, check=True).stdout
-    used = sum(cpu_seconds(pid) for pid in pids) - before
+def wrk_command(system, mode, connections, seconds, keys, value):
+    return ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(HERE / "wrk_load.lua"),
+            system.url(), "--", system.name, mode, str(keys), str(value), BASIC_AUTH]
+
+
+def wrk_result(out, what):
     line = next(text for text in out.splitlines() if text.startswith("RESULT"))
     requests, duration, errors, p50, p90, p99, top = map(int, line.split()[1:])
     # A disk that others hold up for half a second makes a node refuse what it was asked in between; more than a few
     # refusals are no throughput any more.
-    assert errors * 100 <= requests, f"{system.name}: {mode} with {connections} clients: {errors} of {requests} failed"
+    assert errors * 100 <= requests, f"{what}: {errors} of {requests} failed"
     return {"rate": requests / (duration / 1e6), "p50_us": p50, "p90_us": p90, "p99_us": p99, "max_us": top,
-            "requests": requests, "errors": errors, "cpu_us": used * 1e6 / max(requests, 1)}
+            "requests": requests, "errors": errors}
+
+
+def wrk(system, mode, connections, seconds, keys, value):
+    """One wrk run against the member that serves writes. Latencies in microseconds, CPU in us per request."""
+    pids = system.pids()
+    before = sum(cpu_seconds(pid) for pid in pids)
+    out = subprocess.run(wrk_command(system, mode, connections, seconds, keys, value),
+                         capture_output=True, text=True, check=True).stdout
+    used = sum(cpu_seconds(pid) for pid in pids) - before
+    result = wrk_result(out, f"{system.name}: {mode} with {connections} clients")
+    return result | {"cpu_us": used * 1e6 / max(result["requests"], 1)}
 
 
 def bare_disk(folder, seconds, record=256):

@@ -23,11 +23,13 @@ class Table:
         self.section = section
         print(f"\n[{section}]\n{Table.HEAD}", flush=True)
 
-    def add(self, name, unit, ours, theirs=None, goal="", peer="etcd", note=""):
+    def add(self, name, unit, ours, theirs=None, goal="", peer="etcd", note="", ratio=None):
         """`ours` and `theirs` are lists of samples. `goal` is ("ratio", "value" or "worst", "<=" or ">=",
-        number), or empty: of the ratio, of our median, of our greatest sample."""
+        number), or empty: of the ratio, of our median, of our greatest sample. The ratio is that of the medians
+        unless one is given."""
         mine, other = spread(ours), spread(theirs) if theirs else None
-        ratio = mine["median"] / other["median"] if other and other["median"] else None
+        if ratio is None and other and other["median"]:
+            ratio = mine["median"] / other["median"]
         met = None
         if goal:
             kind, order, bound = goal

@@ -1,95 +1,92 @@
 """What looking inside costs: the recorder that is always on, an open console, and a trace."""
+import contextlib
 import json
-import pathlib
+import socket
 import statistics
 import threading
 import time
 
-from load import wrk
-from systems import Holdfast, resident_mb
+from paired import SlicedLoad, add_rows, in_turns
+from systems import Holdfast, cpu_seconds, resident_mb
 
 from console_tools import PATH
 from websocket_client import WebSocket
 
 KEYS, VALUE, CLIENTS = 1000, 64, 64
-Z_95 = 1.96
 
 
-def cpu_ns(pid):
-    """Of all its threads; the ticks of /proc/PID/stat are too coarse for a process that idles."""
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
-
-
-def idle_percent(system, seconds):
-    before = [cpu_ns(pid) for pid in system.pids()]
+def idle_percent(systems, seconds):
+    """For each system, the part of a core that each member uses."""
+    before = [[cpu_seconds(pid) for pid in system.pids()] for system in systems]
     time.sleep(seconds)
-    return [(cpu_ns(pid) - was) / seconds / 1e7 for pid, was in zip(system.pids(), before)]
+    return [[(cpu_seconds(pid) - was) / seconds * 100 for pid, was in zip(system.pids(), used)]
+            for system, used in zip(systems, before)]
 
 
 class Reader:
-    """A console that sends one command, and reads all that comes."""
+    """A console that sends one command, and reads all that comes. It decodes nothing: it shares the cores with the members."""
 
-    def __init__(self, system, **command):
-        self.socket = WebSocket(system.leader(), PATH)
+    def __init__(self, node, **command):
+        self.socket = WebSocket(node, PATH)
+        assert self.socket.status == 101, f"the console of {node.address} answers {self.socket.status}"
         self.socket.send(json.dumps(command))
-        self.ending = False
         self.thread = threading.Thread(target=self.read)
 
     def read(self):
-        while not self.ending:
-            try:
-                self.socket.receive(0.2)
-            except TimeoutError:
+        with contextlib.suppress(OSError):
+            while self.socket.connection.recv(1 << 16):
                 pass
 
     def __enter__(self):
         self.thread.start()
 
     def __exit__(self, *_):
-        self.ending = True
+        self.socket.connection.shutdown(socket.SHUT_RDWR)
         self.thread.join()
         self.socket.close()
 
 
-def in_turns(bench, name, goal, peer, ours, theirs):
-    """Puts a second of two kinds of run, in alternating order, with the 95 % interval of the mean of their ratios."""
-    rates = {ours: [], theirs: []}
-    for number in range(max(bench.options.rounds, 5)):
-        for run in (ours, theirs) if number % 2 == 0 else (theirs, ours):
-            rates[run].append(run())
-    ratios = [one / other for one, other in zip(rates[ours], rates[theirs])]
-    spread = Z_95 * statistics.stdev(ratios) / len(ratios) ** 0.5
-    bench.table.add(name, "/s", rates[ours], rates[theirs], goal, peer, f"mean ratio {statistics.mean(ratios):.3f} +- {spread:.3f}")
+def idle_rows(bench, systems):
+    ours, seconds = systems[0], bench.options.seconds
+    time.sleep(2 if bench.options.quick else 15)  # until the allocator has returned what the enrolments freed
+    memory = [[resident_mb(pid) for pid in system.pids()] for system in systems]
+    bench.table.add("resident memory of an idle member", "MB", *memory, peer="before")
+    alone, watched = [], []
+    for _ in range(bench.options.rounds):
+        alone.append(idle_percent(systems, seconds))
+        with Reader(ours.leader(), Do="watch", EveryMs=1000):
+            time.sleep(0.5)
+            watched.append(idle_percent([ours], seconds))
+        time.sleep(2)  # until the members have stopped sampling for it
+
+    def members(rounds, system):
+        return [statistics.mean(member) for member in zip(*(each[system] for each in rounds))]
+    bench.table.add("CPU of an idle member, no console", "%", *(members(alone, n) for n in range(len(systems))), peer="before")
+    added = [one - other for one, other in zip(members(watched, 0), members(alone, 0))]
+    bench.table.add("CPU that one console at 1 s adds to a member", "%", added, goal=("worst", "<=", 1),
+                    note="each: " + ", ".join(f"{part:.2f}" for part in added))
 
 
 def console(bench):
     """The cost of recorder, marks and findings against a build without them (--baseline), of a console, and of a trace."""
     systems = [Holdfast(bench.daemon, bench.work / "now", 3)]
-    if bench.options.baseline:
-        systems.append(Holdfast(str(pathlib.Path(bench.options.baseline).resolve()), bench.work / "before", 3))
-    ours = systems[0]
-
-    def puts(system=ours):
-        return wrk(system, "put", CLIENTS, bench.options.seconds, KEYS, VALUE)["rate"]
-
-    def traced_puts():
-        with Reader(ours, Do="trace", Actor="consensus", Count=5000, ForMs=300000):
-            return puts()
-    try:
+    if bench.baseline:
+        systems.append(Holdfast(bench.baseline, bench.work / "before", 3))
+    seconds = 0 if bench.options.quick else 5 * bench.options.rounds * bench.options.seconds
+    with contextlib.ExitStack() as stack:
         for system in systems:
+            stack.callback(system.stop)
             system.start()
-        time.sleep(2 if bench.options.quick else 15)  # until the allocator has returned what the enrolments freed
-        memory = [[resident_mb(pid) for pid in system.pids()] for system in systems]
-        bench.table.add("resident memory of an idle member", "MB", *memory, peer="before")
-        bench.table.add("CPU of an idle member, no console", "%", *(idle_percent(system, 5) for system in systems), peer="before")
-        with Reader(ours, Do="watch", EveryMs=1000):
-            time.sleep(1)
-            bench.table.add("CPU of an idle member, one console", "%", idle_percent(ours, 5), goal=("worst", "<=", 1))
+        idle_rows(bench, systems)
         for system in systems:
             system.fill(KEYS, VALUE)
-        if bench.options.baseline:
-            in_turns(bench, "put, 64 clients, recorder and marks on", ("ratio", ">=", 0.99), "before", puts, lambda: puts(systems[1]))
-        in_turns(bench, "put, 64 clients, consensus traced", ("ratio", ">=", 0.95), "untraced", traced_puts, puts)
-    finally:
-        for system in systems:
-            system.stop()
+        active = systems[0].leader()
+        with SlicedLoad(systems[0], CLIENTS, KEYS, VALUE) as ours:
+            def traced():
+                with Reader(active, Do="trace", Actor="consensus", Count=5000, ForMs=300000):
+                    return ours.slice()
+            if bench.baseline:
+                with SlicedLoad(systems[1], CLIENTS, KEYS, VALUE) as before:
+                    groups = in_turns(ours.slice, before.slice, 2 * seconds)
+                add_rows(bench.table, "put, 64 clients, recorder and marks on", "before", groups, 0.01)
+            add_rows(bench.table, "put, 64 clients, consensus traced", "untraced", in_turns(traced, ours.slice, seconds / 2), 0.05)
