@@ -10,7 +10,8 @@ build_packages=(g++ meson ninja-build pkg-config ccache lld
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
   openssl e2fsprogs attr procps libfuse3-dev tmux chromium chromium-driver python3-selenium python3-venv)
 soak_packages=(debhelper lintian mmdebstrap prometheus)
-bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql)
+bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql
+  libnghttp2-dev nats-server redis-server)
 
 case "${1:-all}" in
   build) wanted=("${build_packages[@]}") ;;

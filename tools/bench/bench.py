@@ -4,7 +4,8 @@
     bench.py BUILD_FOLDER [--only NAME,…] [--quick] [--rounds N] [--seconds N] [--trials N] [--json FILE]
 
 Holdfast speaks HTTPS (and TLS between members), etcd plain HTTP through its gateway; both run on loopback with
-data on the same file system, and wrk drives both with the same script. Prints a table of medians, ratios and
+data on the same file system, and wrk drives both with the same script. In the sections from hot-key on, the generator
+in generator/ drives all, and the peers speak their own protocols over TLS. Prints a table of medians, ratios and
 spread; report.py turns the JSON into docs/performance.md and a plot. Needs: tools/deps.sh bench.
 
 Sections:
@@ -14,6 +15,7 @@ import json
 import os
 import pathlib
 import platform
+import resource
 import shutil
 import subprocess
 import sys
@@ -22,7 +24,8 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from sections import SECTIONS  # noqa: E402
+from lineup import FAILURES  # noqa: E402
+from sections import GENERATED, SECTIONS  # noqa: E402
 from table import Table  # noqa: E402
 
 
@@ -35,6 +38,10 @@ class Bench:
         self.daemon = str(build if build.is_file() else build / "tools/holdfastd/holdfastd")
         self.baseline = options.baseline and str(pathlib.Path(options.baseline).resolve())
         self.table = Table()
+
+    def folder(self):
+        """A new one, which is removed when its `with` ends."""
+        return tempfile.TemporaryDirectory(dir=self.work)
 
     def run(self, name):
         self.table.begin(name)
@@ -61,7 +68,7 @@ def machine():
 
 
 def parse():
-    listed = "\n".join(f"  {name:<10} {run.__doc__.strip().splitlines()[0]}" for name, run in SECTIONS.items())
+    listed = "\n".join(f"  {name:<18} {run.__doc__.strip().splitlines()[0]}" for name, run in SECTIONS.items())
     parser = argparse.ArgumentParser(description=__doc__ + listed,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", help="a build folder, or a daemon")
@@ -70,7 +77,10 @@ def parse():
     parser.add_argument("--rounds", type=int, help="A/B pairs of each throughput row (3)")
     parser.add_argument("--seconds", type=int, help="length of one load run (3)")
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
-    parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for the section console")
+    parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for console and the sections from hot-key on")
+    parser.add_argument("--etcd", metavar="PROGRAM", help="a further etcd for grpc and grpc-three, beside the installed one")
+    parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000)")
+    parser.add_argument("--harm-seconds", type=int, help="length of the attack of harm (20)")
     parser.add_argument("--json", help="write the rows to this file")
     options = parser.parse_args()
     options.rounds = options.rounds or (1 if options.quick else 3)
@@ -83,21 +93,25 @@ def parse():
 
 def main():
     options = parse()
-    only_vip = options.only == "vip"  # the others all need the peer and the load generator
-    for program in ("keepalived",) if only_vip else ("etcd", "etcdctl", "wrk"):
+    chosen = set(options.only.split(","))
+    needed = ["keepalived"] if "vip" in chosen else []
+    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", *GENERATED} else []  # the rows of these say what is missing
+    for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")
+    descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))  # for 10,000 watchers
     work = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))
     bench, failed = Bench(options, work), []
     run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
            "command": ("tools/bench/bench.py BUILD " + " ".join(sys.argv[2:])).split(" --json")[0].strip(),
-           "rows": bench.table.rows, "failed": failed}
+           "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()
     try:
         for name in options.only.split(","):
             try:
                 bench.run(name)
-            except (AssertionError, OSError, subprocess.SubprocessError) as error:
+            except FAILURES as error:
                 failed.append(f"{name}: {error}")
                 print(f"{name} FAILED: {error}", flush=True)
             run["minutes"] = round((time.monotonic() - began) / 60, 1)

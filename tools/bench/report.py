@@ -68,6 +68,7 @@ def figures(runs, rows):
         lines.append(f"- `{run['command']}`: {run['began']}, {run['minutes']} minutes, "
                      f"load before it {run['machine']['load_before']:.1f}"
                      + (f"; failed: {'; '.join(run['failed'])}" if run["failed"] else ""))
+        lines += [f"  - not measured: {row}" for row in run.get("skipped", ())]
     met = sum(row["met"] is True for row in rows)
     missed = sum(row["met"] is False for row in rows)
     lines += ["", f"Medians, with the least and the most of the samples in brackets. {met} goals met, {missed} missed."]

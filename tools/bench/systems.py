@@ -44,7 +44,7 @@ def cpu_seconds(pid):
 
 
 class Holdfast:
-    """One to five daemons. With one, a node that never enrolled."""
+    """One to seven daemons. With one, a node that never enrolled."""
 
     name = "holdfast"
 
@@ -86,6 +86,10 @@ class Holdfast:
     def url(self):
         node = self.leader()
         return f"https://{node.address}:{node.api_port}"
+
+    def target(self, node):
+        """Where the generator finds that member."""
+        return {"protocol": "http", "address": node.address, "port": node.api_port}
 
     def pids(self):
         return [node.process.pid for node in self.nodes]

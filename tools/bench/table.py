@@ -17,11 +17,17 @@ class Table:
 
     def __init__(self):
         self.rows = []
+        self.skipped = []
         self.section = ""
 
     def begin(self, section):
         self.section = section
         print(f"\n[{section}]\n{Table.HEAD}", flush=True)
+
+    def skip(self, name, why):
+        """A row that cannot be measured here."""
+        self.skipped.append(f"{self.section}: {name}: {why}")
+        print(f"{name:<44} not measured: {why}", flush=True)
 
     def add(self, name, unit, ours, theirs=None, goal="", peer="etcd", note="", ratio=None):
         """`ours` and `theirs` are lists of samples. `goal` is ("ratio", "value" or "worst", "<=" or ">=",
@@ -43,7 +49,7 @@ class Table:
         row = self.rows[-1]
         text = f"{mine['min']:.1f}..{mine['max']:.1f}"
         if other:
-            text += f" | {other['min']:.1f}..{other['max']:.1f}"
+            text += f" | {other['min']:.1f}..{other['max']:.1f} {peer}"
         verdict = {True: " met", False: " MISSED", None: ""}[met]
         print(f"{name:<44} {unit:>5} {mine['median']:>11.1f} "
               f"{format(other['median'], '>11.1f') if other else ' ' * 11} "

@@ -1,4 +1,5 @@
 """The sections of the bench, in the order they run."""
+from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
 from sections.console import console
 from sections.failover import failover
@@ -7,14 +8,22 @@ from sections.files_copies import files_join, files_standby
 from sections.files_links import files_links, files_links_large, files_narrow
 from sections.files_many import files_many
 from sections.files_resume import files_resume
+from sections.harm import harm, harm_light
+from sections.peers import grpc, grpc_three, nats, redis
+from sections.scale import hot_key, links, members, objects, objects_etcd
 from sections.standby import standby
 from sections.store import growth, keys, memory, restart
 from sections.throughput import listing, single, three
 from sections.vip import vip
+from sections.waiting import polls, watchers
 from sections.watch import watch
 
+# These have the generator for their load, and measure the daemon of --baseline too.
+GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects": objects, "objects-etcd": objects_etcd,
+             "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
+             "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
-            "files-standby": files_standby, "standby": standby, "console": console}
+            "files-standby": files_standby, "standby": standby, "console": console, **GENERATED}

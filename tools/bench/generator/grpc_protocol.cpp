@@ -1,0 +1,137 @@
+// Calls of etcd over HTTP/2 by nghttp2. A message of gRPC is a byte 0, its length in 4 bytes (big-endian) and its
+// protobuf. PutRequest and RangeRequest have the key as field 1, PutRequest the value as field 2. Answers are not
+// decoded, as those of Holdfast are not: the trailer grpc-status tells how the call ended.
+#include "protocol.hpp"
+
+#include <nghttp2/nghttp2.h>
+
+#include <array>
+#include <cstdint>
+#include <map>
+
+namespace holdfast::bench {
+namespace {
+
+void append_bytes_field(std::string& out, unsigned number, std::string_view bytes) {
+  out += static_cast<char>(number << 3U | 2U);
+  auto size = bytes.size();
+  for (; size >= 0x80; size >>= 7U)
+    out += static_cast<char>(size | 0x80U);
+  out += static_cast<char>(size);
+  out += bytes;
+}
+
+/// Both texts must be literals: nghttp2 keeps the pointers.
+nghttp2_nv header(std::string_view name, std::string_view value) {
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(),
+          NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE};
+}
+
+ssize_t checked(ssize_t result) {
+  if (result < 0)
+    throw std::runtime_error(std::string("HTTP/2: ") + nghttp2_strerror(static_cast<int>(result)));
+  return result;
+}
+
+class grpc final : public protocol {
+public:
+  grpc() {
+    nghttp2_session_callbacks* callbacks = nullptr;
+    checked(nghttp2_session_callbacks_new(&callbacks));
+    nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
+    nghttp2_session* session = nullptr;
+    const int made = nghttp2_session_client_new(&session, callbacks, this);
+    nghttp2_session_callbacks_del(callbacks);
+    checked(made);
+    session_.reset(session);
+    checked(nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, nullptr, 0));
+    checked(nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, 1 << 30));
+  }
+
+  void ask(const request& one, std::string& out) override {
+    const bool reads = one.what == operation::get;
+    auto& made = calls_[one.client];
+    made.result = {one.client, 500};
+    made.unsent.assign(5, '\0');
+    append_bytes_field(made.unsent, 1, one.key);
+    if (!reads)
+      append_bytes_field(made.unsent, 2, one.value);
+    for (std::size_t at = 4, size = made.unsent.size() - 5; at > 0; --at, size >>= 8U)
+      made.unsent[at] = static_cast<char>(size);
+    const std::array headers{header(":method", "POST"),
+                             header(":scheme", "https"),
+                             header(":path", reads ? "/etcdserverpb.KV/Range" : "/etcdserverpb.KV/Put"),
+                             header(":authority", "bench"),
+                             header("content-type", "application/grpc"),
+                             header("te", "trailers")};
+    const nghttp2_data_provider body{{.ptr = &made}, on_read};
+    checked(nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(), &body, &made));
+    send(out);
+  }
+
+  void take(std::string& in, std::vector<answer>& answers, std::string& out) override {
+    answers_ = &answers;
+    checked(nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(in.data()),
+                                     in.size()));
+    in.clear();
+    send(out);
+  }
+
+private:
+  struct call {
+    answer result{};
+    std::string unsent;
+  };
+
+  void send(std::string& out) {
+    const std::uint8_t* bytes = nullptr;
+    while (const auto size = checked(nghttp2_session_mem_send(session_.get(), &bytes)))
+      out.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
+  }
+
+  static call* call_of(nghttp2_session* session, std::int32_t stream) {
+    return static_cast<call*>(nghttp2_session_get_stream_user_data(session, stream));
+  }
+
+  static ssize_t on_read(nghttp2_session*, std::int32_t, std::uint8_t* into, std::size_t room,
+                         std::uint32_t* flags, nghttp2_data_source* source, void*) {
+    auto& unsent = static_cast<call*>(source->ptr)->unsent;
+    const auto size = unsent.copy(reinterpret_cast<char*>(into), room);
+    if (unsent.erase(0, size).empty())
+      *flags |= NGHTTP2_DATA_FLAG_EOF;
+    return static_cast<ssize_t>(size);
+  }
+
+  static int on_header(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name,
+                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size, std::uint8_t,
+                       void*) {
+    if (std::string_view(reinterpret_cast<const char*>(name), name_size) == "grpc-status" &&
+        value_size == 1 && *value == '0')
+      if (auto* made = call_of(session, frame->hd.stream_id))
+        made->result.status = 200;
+    return 0;
+  }
+
+  static int on_close(nghttp2_session* session, std::int32_t stream, std::uint32_t, void* self) {
+    auto* answers = static_cast<grpc*>(self)->answers_;
+    if (const auto* made = call_of(session, stream); made != nullptr && answers != nullptr)
+      answers->push_back(made->result);
+    return 0;
+  }
+
+  std::map<std::size_t, call> calls_; ///< by client
+  std::vector<answer>* answers_ = nullptr;
+  std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
+};
+
+} // namespace
+
+std::unique_ptr<protocol> make_grpc() {
+  return std::make_unique<grpc>();
+}
+
+} // namespace holdfast::bench

@@ -1,0 +1,140 @@
+"""What the costliest requests known do to everybody else. tests/integration/costly.py keeps their list."""
+import collections
+import contextlib
+import itertools
+import json
+import operator
+import re
+import socket
+import threading
+import time
+
+from generated_load import generate
+from lineup import Lineup, column, combined
+from systems import TRANSPORT
+
+import costly
+
+KEYS = 1000
+HONEST_RATE = 200
+
+
+class Attack:
+    """So many connections of one user, each of which sends the next costly request when it is answered."""
+
+    def __init__(self, node, connections):
+        self.requests = [(method, "/api/v3/" + path, body and json.dumps(body).encode()) for method, path, body in costly.costly()]
+        self.clients = [node.client(authorization=costly.basic("low", "low-word"), timeout=600) for _ in range(connections)]
+        self.threads = [threading.Thread(target=self.run, args=pair) for pair in enumerate(self.clients)]
+        self.statuses, self.ending = [], threading.Event()
+
+    def run(self, number, client):
+        for request in itertools.islice(itertools.cycle(self.requests), number, None):
+            if self.ending.is_set():
+                break
+            try:
+                self.statuses.append(client.request(*request)[0])
+            except TRANSPORT:
+                self.ending.wait(0.1)
+        client.close()
+
+    def __enter__(self):
+        for client in self.clients:
+            client.call("GET", "profiles/long0")  # logs in
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ending.set()
+        for client, thread in zip(self.clients, self.threads):
+            while thread.is_alive():
+                with contextlib.suppress(AttributeError, OSError):  # it has no connection at the moment
+                    socket.socket.shutdown(client.connection.sock, socket.SHUT_RDWR)
+                thread.join(0.05)
+
+
+def metric(node, name):
+    """None when this daemon has no such metric."""
+    with contextlib.closing(node.client(timeout=30)) as client:
+        status, _, text = client.request("GET", "/metrics")
+    assert status == 200, f"/metrics answers {status}"
+    found = re.search(rf"^{name}(?:{{.*}})? (\S+)$", text.decode(), re.MULTILINE)
+    return found and float(found.group(1))
+
+
+def term(system):
+    return max(metric(node, "holdfast_consensus_term") for node in system.nodes)
+
+
+class Lateness:
+    """Asks a member twice a second how late the timer of its heartbeats was at most; it tells that of the last second or two."""
+
+    def __init__(self, node):
+        self.node, self.ms, self.ending = node, [], threading.Event()
+        self.thread = threading.Thread(target=self.run)
+
+    def run(self):
+        while not self.ending.wait(0.5):
+            with contextlib.suppress(AssertionError, *TRANSPORT):
+                self.sample()
+
+    def sample(self):
+        late = metric(self.node, "holdfast_loop_late_seconds")
+        if late is not None:
+            self.ms.append(late * 1000)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ending.set()
+        self.thread.join()
+
+
+def under_attack(system, runs, seconds):
+    first_term, active = term(system), system.leader()
+    time.sleep(2)  # until the lateness of the preparations is forgotten
+    with Lateness(active) as late, Attack(active, 16) as attack:
+        puts = [generate(system, rate=HONEST_RATE, connections=16, seconds=seconds) for _ in range(runs)]
+        late.sample()
+    answered = ", ".join(f"{count} with {status}" for status, count in sorted(collections.Counter(attack.statuses).items()))
+    return {"puts": puts, "late": late.ms, "terms": [term(system) - first_term], "answered": answered or "none"}
+
+
+def harm(bench):
+    """16 connections send the costliest requests to three members (--harm-seconds): elections, late heartbeats, honest puts."""
+    seconds = 1 if bench.options.quick else 5
+    runs = max(1, (bench.options.harm_seconds or (1 if bench.options.quick else 20)) // seconds)
+    with Lineup(bench, 3) as lineup:
+        lineup.fill(KEYS)
+        lineup.each(lambda system: costly.prepare(system.leader()))
+        quiet, = lineup.in_turns(lineup.load(rate=HONEST_RATE, connections=16, seconds=1))
+        got = lineup.each(lambda system: under_attack(system, runs, seconds))
+
+        def part(name):
+            return {label: side[name] for label, side in got.items() if side[name]}
+        lineup.row(f"elections in {runs * seconds} s of costly requests", "", part("terms"), ("worst", "<=", 0),
+                   lambda *labels: "answered: " + " | ".join(got[label]["answered"] for label in labels if label in got))
+        lineup.row("  the active's heartbeats are late by", "ms", part("late"), ("worst", "<=", 20))
+        lineup.load_row(f"  {HONEST_RATE} honest puts a second, p99 of {seconds} s", "us", part("puts"), "p99_us",
+                        ("worst", "<=", 20_000))
+        lineup.row("  the same without costly requests", "us", column(quiet, "p99_us"))
+
+
+def harm_light(bench):
+    """By how much 64 costly requests of one user delay the gets of another."""
+    with Lineup(bench) as lineup:
+        lineup.fill(KEYS)
+        lineup.each(lambda system: costly.prepare(system.leader()))
+        gets = lineup.load(mode="get", rate=HONEST_RATE, connections=16)
+        quiet, = lineup.in_turns(gets)
+
+        def attacked(system):
+            with Attack(system.leader(), 64):
+                return [gets(system) for _ in range(bench.options.rounds)]
+        busy = lineup.each(attacked)
+        for part in ("p50", "p99"):
+            lineup.row(f"get beside 64 costly requests, {part} above quiet", "us",
+                       combined(operator.sub, column(busy, f"{part}_us"), column(quiet, f"{part}_us")), ("value", "<=", 2000))

@@ -1,0 +1,135 @@
+"""How the cost of a request grows: with fewer keys, more objects, more members and longer links."""
+import json
+import operator
+import time
+
+from generated_load import create, generate
+from lineup import Lineup, column, combined
+from slow_link import SlowLinks
+from systems import resident_mb
+from tls_peers import GrpcEtcd
+
+KEYS = 1000
+DESCRIPTION, OBJECT = 256, 410  # bytes: a profile with such a description has so much JSON
+CONFLICT = 409
+
+
+def conflicts(runs):
+    return {label: [run["refused"].get(CONFLICT, 0) for run in side] for label, side in runs.items()}
+
+
+def hot_key(bench):
+    """64 clients that write 1, 8 and 1,000 keys: successful puts, and how many are refused with 409."""
+    with Lineup(bench) as lineup:
+        lineup.fill(KEYS)
+        counts = (KEYS, 8, 1)
+        runs = lineup.in_turns(*(lineup.load(keys=keys, tolerated=[CONFLICT]) for keys in counts))
+        for keys, run in zip(counts, runs):
+            lineup.load_row(f"put, 64 clients, {keys} key(s)", "/s", run, "rate")
+            lineup.row("  answered 409, in a run", "", conflicts(run), ("worst", "<=", 0))
+            lineup.row("  CPU a request", "us", column(run, "cpu_us"))
+        lineup.row(f"rate of one key over that of {KEYS}", "%",
+                   combined(lambda one, many: 100 * one / many, column(runs[-1], "rate"), column(runs[0], "rate")),
+                   ("value", ">=", 70))
+
+
+def settled_mb(bench, lineup):
+    time.sleep(0 if bench.options.quick else 12)  # until a snapshot is written and the allocator has returned what is free
+    return lineup.each(lambda system: [resident_mb(system.pids()[0])])
+
+
+def check_lists(system):
+    """A list that is fast because it is wrong must not pass."""
+    client = system.leader().client(timeout=60)
+    for query, count in (("Name=bench-7", 1), ("limit=100", 100)):
+        found = client.call("GET", f"profiles?{query}")
+        assert len(found) == count, f"?{query} gives {len(found)} objects: {json.dumps(found)[:100]}"
+    client.close()
+
+
+def lookup_rows(lineup, count, judged):
+    lineup.each(check_lists)
+    seconds = lineup.bench.options.seconds / 6
+    get, by_name, page = lineup.in_turns(*(lineup.load(mode="get", connections=1, keys=count, query=query, seconds=seconds)
+                                           for query in ("", "Name={}", "limit=100")))
+    lineup.row("  GET, p50", "us", column(get, "p50_us"))
+    lineup.row("  ?Name=x, p50", "us", column(by_name, "p50_us"))
+    lineup.row("  ?Name=x over GET", "x", combined(operator.truediv, column(by_name, "p50_us"), column(get, "p50_us")),
+               ("value", "<=", 2) if judged else "")
+    lineup.row("  a page of 100, p50", "us", column(page, "p50_us"), ("value", "<=", 1000) if judged else "")
+
+
+def put_rows(many, few, count, judged):
+    """Beside daemons that stay at 1,000 objects, since the machine's speed drifts while the others are filled."""
+    twin = {system: few.systems[label] for label, system in many.systems.items() if label in few.systems}
+    seconds = many.bench.options.seconds / 3
+    large, small = many.in_turns(many.load(keys=count, value=DESCRIPTION, seconds=seconds),
+                                 lambda system: generate(twin[system], value=DESCRIPTION, seconds=seconds))
+    many.row("  CPU a put, 64 clients", "us", column(large, "cpu_us"))
+    many.row(f"  over that with {KEYS} objects", "%",
+             combined(lambda one, other: 100 * one / other, column(large, "cpu_us"), column(small, "cpu_us")),
+             ("value", "<=", 110) if judged else "")
+
+
+def sizes_of(bench):
+    most = bench.options.objects or (3000 if bench.options.quick else 1_000_000)
+    return [count for count in (10_000, 100_000, 1_000_000) if count < most] + [most]
+
+
+def objects(bench):
+    """With 10,000, 100,000 and 1,000,000 objects (--objects): memory, CPU a put, ?Name=x and a page of 100."""
+    sizes = sizes_of(bench)
+    with Lineup(bench) as many, Lineup(bench) as few:
+        few.fill(KEYS, value=DESCRIPTION)
+        for held, count in zip([0] + sizes, sizes):
+            many.fill(count, first=held + 1, value=DESCRIPTION)
+            many.row(f"{count} objects: resident", "MB", settled_mb(bench, many),
+                     ("value", "<=", 550) if count == 1_000_000 else "")
+            put_rows(many, few, count, count == sizes[-1])
+            lookup_rows(many, count, count == sizes[-1])
+
+
+def objects_etcd(bench):
+    """By how much memory grows with 1,000,000 objects (--objects), beside etcd with values of the same size."""
+    count, etcd = sizes_of(bench)[-1], GrpcEtcd.label()
+    with Lineup(bench) as lineup:
+        lineup.add(etcd, GrpcEtcd)
+        empty = lineup.each(lambda system: [resident_mb(system.pids()[0])])
+        lineup.each(lambda system: create(system, count, value=OBJECT if system.name == "etcd" else DESCRIPTION))
+        added = combined(lambda full, none: (full - none) * (1 << 20) / count, settled_mb(bench, lineup), empty)
+        lineup.row(f"resident memory an object, of {count}", "B", added, goals={etcd: ("ratio", "<=", 0.3)})
+
+
+def members(bench):
+    """Puts of 64 clients to 3, 5 and 7 members, and what each further follower costs the active one."""
+    cpu = {}
+    for count in (3, 5, 7):
+        with Lineup(bench, count) as lineup:
+            lineup.fill(KEYS)
+            runs, = lineup.in_turns(lineup.load())
+            cpu[count] = column(runs, "active_cpu_us")
+            lineup.load_row(f"put, 64 clients, {count} members", "/s", runs, "rate", ("value", ">=", 25_000) if count == 7 else "")
+            lineup.row("  CPU a put, the active", "us", cpu[count])
+            lineup.row("  CPU a put, all members", "us", column(runs, "cpu_us"))
+    lineup.row("CPU a put of the active, a further follower", "us", combined(lambda seven, three: (seven - three) / 4, cpu[7], cpu[3]),
+               ("value", "<=", 4), "from 3 to 7 members")
+
+
+def links(bench):
+    """Three members whose round trips take 1, 10 and 50 ms: linearizable reads, and 64 writers of one key."""
+    with SlowLinks() as slow, Lineup(bench, 3, slow.put_between) as lineup:
+        lineup.fill(KEYS)
+        for ms in (50,) if bench.options.quick else (1, 10, 50):
+            slow.round_trip = ms / 1000
+            seconds = bench.options.seconds * (1 if ms == 50 else 1 / 3)
+            one, eight = lineup.in_turns(*(lineup.load(mode="get", connections=count, seconds=seconds) for count in (1, 8)))
+            lineup.row(f"{ms} ms: linearizable get, 1 client, p50", "us", column(one, "p50_us"))
+            lineup.row("  8 clients, p50", "us", column(eight, "p50_us"))
+            lineup.row("  8 clients, p99", "us", column(eight, "p99_us"), ("value", "<=", 55_000) if ms == 50 else "")
+            # Clients that ask when they are answered fall into step with the rounds; those of an open loop do not.
+            spread, = lineup.in_turns(lineup.load(mode="get", rate=200, seconds=seconds))
+            lineup.row("  200 a second at even distances, p99", "us", column(spread, "p99_us"),
+                       ("value", "<=", 55_000) if ms == 50 else "")
+        hot = {label: [run] for label, run in lineup.each(lineup.load(keys=1, tolerated=[CONFLICT])).items()}
+        lineup.row("  put, 64 clients, 1 key", "/s", column(hot, "rate"))
+        lineup.row("  answered 409", "", conflicts(hot), ("worst", "<=", 0))
