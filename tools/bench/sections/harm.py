@@ -99,6 +99,7 @@ def under_attack(system, runs, seconds):
     with Lateness(active) as late, Attack(active, 16) as attack:
         puts = [generate(system, rate=HONEST_RATE, connections=16, seconds=seconds) for _ in range(runs)]
         late.sample()
+    assert attack.statuses or runs == 1, "no costly request was answered"
     answered = ", ".join(f"{count} with {status}" for status, count in sorted(collections.Counter(attack.statuses).items()))
     return {"puts": puts, "late": late.ms, "terms": [term(system) - first_term], "answered": answered or "none"}
 
