@@ -21,6 +21,7 @@
 #include <map>
 #include <random>
 #include <sstream>
+#include <utility>
 
 namespace holdfast::bench {
 namespace {
@@ -57,6 +58,7 @@ public:
       : keys_(std::stoul(given.at("keys"))), next_key_(std::stoul(given.at("first")) + part), parts_(parts),
         value_(std::max(std::stoul(given.at("value")), 8UL), 'x') {
     const auto& kind = given.at("protocol");
+    std::size_t unused = 0; // clients at the front of idle_
     for (auto number = part; number < std::stoul(given.at("connections")); number += parts) {
       auto speech = kind == "grpc"    ? make_grpc()
                     : kind == "redis" ? make_redis()
@@ -71,13 +73,16 @@ public:
       if (epoll_ctl(poll_.get(), EPOLL_CTL_ADD, made.tls->fd(), &wish) != 0)
         throw std::system_error(errno, std::generic_category(), "epoll_ctl");
       for (auto streams = std::stoul(given.at("streams")); streams > 0; --streams) {
-        idle_.push_back(clients_.size());
+        idle_.push_front(clients_.size());
         clients_.push_back({&made, 0});
+        ++unused;
       }
+      // Servers end a connection that says nothing for 10 s, and on a busy machine all handshakes take longer.
+      if (unused >= 8)
+        run(operation::get, {.most = std::exchange(unused, 0)});
     }
+    run(operation::get, {.most = unused});
   }
-
-  [[nodiscard]] std::size_t clients() const { return clients_.size(); }
 
   tally run(operation what, const schedule& plan) {
     prctl(PR_SET_TIMERSLACK, 1);
@@ -208,11 +213,8 @@ void generate(const settings& given) {
   const auto parts = std::min(std::stoul(given.at("threads")), std::stoul(given.at("connections")));
   const double rate = std::stod(given.at("rate"));
   std::deque<client_loop> loops;
-  for (std::size_t part = 0; part < parts; ++part) {
-    auto& loop = loops.emplace_back(given, context.get(), part, parts);
-    if (what != operation::create)
-      loop.run(what, {.most = loop.clients()});
-  }
+  for (std::size_t part = 0; part < parts; ++part)
+    loops.emplace_back(given, context.get(), part, parts);
   const auto before = read_clocks(given.at("pids"));
   std::vector<std::future<tally>> running;
   for (std::size_t part = 0; part < parts; ++part) {
