@@ -8,7 +8,10 @@
 #include "net/ip_text.hpp"
 #include "net/random.hpp"
 
+#include <boost/asio/redirect_error.hpp>
+
 #include <charconv>
+#include <deque>
 #include <map>
 
 namespace holdfast::net {
@@ -77,6 +80,26 @@ bool safe_to_repeat(const client_request& request) {
 
 using connection_ptr = std::shared_ptr<client_connection>;
 
+/// A handshake costs as much as ten calls. When many calls come at once, as after a change of the active member, a few dial, and
+/// the others take the connections that these give back; but none waits for that for long.
+constexpr std::size_t dials_at_once = 2;
+constexpr auto patience_for_a_connection = std::chrono::milliseconds(250);
+
+/// The calls to one host that have no connection yet.
+struct unconnected_calls {
+  std::size_t dialling = 0;
+  std::deque<std::weak_ptr<asio::steady_timer>> waiting; ///< each goes on when its timer ends or is cancelled
+
+  void wake_one() {
+    while (!waiting.empty()) {
+      const auto first = waiting.front().lock();
+      waiting.pop_front();
+      if (first && first->cancel() > 0)
+        return;
+    }
+  }
+};
+
 /// A cancelled call closes its connection from now on, also a connection that is still being made.
 void arm(const std::shared_ptr<client_cancel>& cancel, const connection_ptr& connection) {
   if (cancel)
@@ -104,6 +127,7 @@ struct http_client::state : std::enable_shared_from_this<http_client::state> {
   tls_context_ptr context;
   std::uint64_t generation = 0;
   std::map<std::string, std::vector<connection_ptr>> idle;
+  std::map<std::string, unconnected_calls> unconnected; ///< an entry for each host that was ever called
   asio::steady_timer cleaner;
   bool cleaning = false;
   bool dead = false;
@@ -121,6 +145,7 @@ struct http_client::state : std::enable_shared_from_this<http_client::state> {
   };
   asio::awaitable<opened> start(http_url where, const client_request& request,
                                 std::chrono::milliseconds time);
+  asio::awaitable<connection_ptr> take_soon(std::string key, clock_type::time_point end);
   asio::awaitable<opened> dial(http_url where, clock_type::time_point end,
                                std::shared_ptr<client_cancel> cancel);
 };
@@ -151,6 +176,23 @@ void http_client::state::give_back(const std::string& key, const connection_ptr&
   connection->idle_since = clock_type::now();
   kept.push_back(connection);
   clean_later();
+  unconnected[key].wake_one();
+}
+
+/// Null: the caller dials.
+asio::awaitable<connection_ptr> http_client::state::take_soon(std::string key, clock_type::time_point end) {
+  auto& calls = unconnected[key];
+  const auto until = std::min(end, clock_type::now() + patience_for_a_connection);
+  while (options->idle_per_host > 0 && calls.dialling >= dials_at_once && clock_type::now() < until) {
+    std::erase_if(calls.waiting, [](const auto& one) { return one.expired(); });
+    const auto turn = std::make_shared<asio::steady_timer>(executor, until);
+    calls.waiting.push_back(turn);
+    error_code woken;
+    co_await turn->async_wait(asio::redirect_error(asio::use_awaitable, woken));
+    if (auto connection = take(key))
+      co_return connection;
+  }
+  co_return nullptr;
 }
 
 void http_client::state::drop_idle(clock_type::time_point before) {
@@ -187,7 +229,11 @@ http_client::state::dial(http_url where, clock_type::time_point end, std::shared
   result.connection = std::make_shared<client_connection>(executor, context, options, generation);
   arm(cancel, result.connection);
   result.connection->set_deadline(std::min(end, clock_type::now() + options->connect_time));
+  auto& calls = unconnected[key_of(where)];
+  ++calls.dialling;
   result.failure = co_await result.connection->connect(where);
+  --calls.dialling;
+  calls.wake_one();
   if (!result.connection->fingerprint().empty())
     last_fingerprint = result.connection->fingerprint();
   result.connection->set_deadline(end);
@@ -202,14 +248,18 @@ http_client::state::start(http_url where, const client_request& request, std::ch
   for (;;) {
     opened result;
     result.connection = take(key);
+    if (!result.connection)
+      result.connection = co_await take_soon(key, end);
     const bool reused = result.connection != nullptr;
+    const auto cancelled = [&request] { return request.cancel && request.cancel->cancelled(); };
     if (reused)
       result.connection->set_deadline(end);
-    else
+    else if (!cancelled())
       result = co_await dial(where, end, request.cancel);
     // The call may have been cancelled while it waited for its connection.
-    if (request.cancel && request.cancel->cancelled()) {
-      result.connection->close();
+    if (cancelled()) {
+      if (result.connection)
+        result.connection->close();
       result.failure = {client_error::closed, "the call was cancelled", false};
     }
     if (result.failure)
