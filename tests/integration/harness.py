@@ -87,10 +87,10 @@ def client_context():
 class Client:
     """One kept connection. A transport error raises OSError or http.client.HTTPException: outcome unknown."""
 
-    def __init__(self, address, port, timeout=5.0, authorization=BASIC):
+    def __init__(self, address, port, timeout=5.0, authorization=BASIC, context=None):
         self.address, self.port, self.timeout = address, port, timeout
         self.authorization = authorization
-        self.context = client_context()
+        self.context = context or client_context()
         self.connection = None
 
     def close(self):

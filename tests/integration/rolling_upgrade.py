@@ -8,6 +8,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, quietly, run_tests, url_of, wait_member
@@ -74,12 +75,13 @@ def under_load(cli, cluster, services):
     expect(not services.restarted(), "--check restarts nobody")
     with Clients(cluster, 64, pause=0.1 if QUIET else 0.5) as clients:
         wait_for(lambda: all(clients.writes.values()) or clients.failures, 60, "every client to write")
+        began = time.monotonic()
         upgrade(cli, first)
     order = services.restarted()
     expect(len(order) == len(set(order)) == 3, f"{[node.address for node in order]}")
     code, out, _ = cli.run(first, "system", "upgrade", "status")
     expect(code == 0 and [row["Step"] for row in json.loads(out)] == ["done"] * 3, out)
-    longest = max(clients.waits())
+    longest = max(clients.waits(since=began))  # before, all clients connect at once
     print(f"VER-05: {len(clients.waits())} writes of 64 clients, none failed, {len(clients.repeats)} requests met a closed "
           f"connection; the longest took {longest * 1000:.0f} ms", flush=True)
     expect(not QUIET or (longest <= LONGEST_WAIT and order[-1] is first), f"{longest} s; last: {order[-1].address}")

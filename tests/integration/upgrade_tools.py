@@ -11,7 +11,7 @@ import time
 
 from cluster_harness import TRANSPORT
 from cluster_tools import expect
-from harness import USER
+from harness import USER, client_context
 
 RESTART = 77  # the daemon's exit code
 
@@ -95,6 +95,7 @@ class Clients:
         assert contradiction([(0, 1), (2, 5)], [(1.5, 1.6, 1), (3, 3.5, 2), (3.2, 4, 1)]) is None
         assert contradiction([(0, 1)], [(2, 3, 0)]) and contradiction([(0, 9)], [(1, 2, 1), (3, 4, 0)])
         self.cluster, self.pause = cluster, pause
+        self.context = client_context()  # one for all: making it takes longer than a handshake
         first = cluster.active().client(timeout=60)
         self.token = "Bearer " + first.call("GET", f"users/{USER}/token")["Token"]
         self.names = [f"counter-{id(self)}-{number}" for number in range(count)]
@@ -106,7 +107,7 @@ class Clients:
 
     def connect(self, members):
         for _, node in zip(range(3000), members):
-            client = node.client(timeout=30, authorization=self.token)
+            client = node.client(timeout=30, authorization=self.token, context=self.context)
             try:
                 if client.request("GET", "/health/ready")[0] == 200 and client.connection.sock:
                     return client
@@ -141,8 +142,9 @@ class Clients:
         except (*TRANSPORT, AssertionError) as error:
             self.failures.append(repr(error))
 
-    def waits(self):
-        return [ended - began for rows in self.writes.values() for began, ended in rows]
+    def waits(self, since=0):
+        """Seconds, of each write that ended after that moment."""
+        return [ended - began for rows in self.writes.values() for began, ended in rows if ended > since]
 
     def __enter__(self):
         for thread in self.threads:
