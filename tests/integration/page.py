@@ -14,6 +14,7 @@ import hashlib
 import http.server
 import pathlib
 import ssl
+import statistics
 import subprocess
 import sys
 import threading
@@ -96,10 +97,12 @@ def logs_in_and_shows_all_members(cluster, browser):
     log_in(browser, USER, PASSWORD)
     browser.sees("3 of 3 answer, 1 more may fail")
     browser.sees("Everybody knows the password")
-    browser.driver.refresh()
-    shown = wait_for(lambda: browser.run("return window.shownMs"), 30, "the overview")
-    print(f"the overview stood {shown:.0f} ms after the request")
-    expect(not TIMED or shown < 300, "more than 300 ms")
+    shown = []
+    for _ in range(5 if TIMED else 1):
+        browser.driver.refresh()
+        shown.append(round(wait_for(lambda: browser.run("return window.shownMs"), 30, "the overview", step=0.3)))
+    print(f"the overview stood {shown} ms after the request")
+    expect(not TIMED or statistics.median(shown) < 300, "more than 300 ms")
     expect(not browser.driver.get_cookies() and browser.run("return localStorage.length") == 0, "something outlives the tab")
 
 

@@ -81,7 +81,6 @@ class Browser:
 
     def __enter__(self):
         self.devtools("Page.addScriptToEvaluateOnNewDocument", source=WITNESS)
-        self.devtools("Emulation.setFocusEmulationEnabled", enabled=True)  # without a screen, a new page gets the focus late
         return self
 
     def __exit__(self, kind, *_):
@@ -116,6 +115,7 @@ class Browser:
 
     def tab_to(self, name):
         """Presses Tab until the focus is on what a screen reader calls so, and can be seen there."""
+        self.devtools("Emulation.setFocusEmulationEnabled", enabled=True)  # without a screen, a new page gets the focus late
         for _ in range(80):
             focused, outline = self.run(FOCUSED)
             if focused.startswith(name):
