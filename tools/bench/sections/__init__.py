@@ -1,4 +1,5 @@
 """The sections of the bench, in the order they run."""
+from sections.backup import backup
 from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
 from sections.console import console
@@ -26,4 +27,4 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
-            "files-standby": files_standby, "standby": standby, "console": console, **GENERATED}
+            "files-standby": files_standby, "standby": standby, "console": console, "backup": backup, **GENERATED}
