@@ -28,4 +28,5 @@ exec unshare --pid --mount --uts --ipc --cgroup --fork --kill-child bash -ec '
   pivot_root . .old
   cd /
   umount -l /.old
+  mount --make-rshared / # as on a real system; without it no service gets its credentials
   exec env -i container=test PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd' _ "$1" "$2" "$3"

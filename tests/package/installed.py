@@ -191,7 +191,7 @@ def one_member_makes_the_backup(site):
         host.run("systemctl enable --now holdfast-backup.timer")
     for _ in range(2):
         for host in site.hosts:
-            host.run("systemctl start holdfast-backup.service")
+            host.run("systemctl start holdfast-backup.service || { journalctl -u holdfast-backup.service -n 12 -o cat; false; }")
     noted = [host.run("cat /var/cache/holdfast/noted 2>/dev/null", check=False).split() for host in site.hosts]
     expect(sum(map(bool, noted)) == 1 and max(noted)[:2] == ["/var/backups/holdfast"] * 2, f"the hooks ran so: {noted}")
     site.hosts[noted.index(max(noted))].run("holdfast backup verify /var/backups/holdfast")
