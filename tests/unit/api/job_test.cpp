@@ -120,10 +120,8 @@ TEST_CASE("contract 5.1: a machine that names another one's job as its own neith
   const auto foreign = id_of(w.next());
   w.to_state(foreign, "incomplete");
   const auto other = id_of(w.post("machines", R"({"Name":"m2","Tasks":["two"]})"));
-  REQUIRE(w.patch("machines/" + other, R"([{"op":"replace","path":"/CurrentTask","value":0},)"
-                                       R"({"op":"replace","path":"/CurrentJob","value":")" +
-                                           foreign + "\"}]")
-              .status == 200);
+  const auto naming = R"([{"op":"replace","path":"/CurrentJob","value":")" + foreign + "\"}]";
+  REQUIRE(w.patch("machines/" + other, naming).status == 200);
   const auto own = w.post("jobs", R"({"Machine":")" + other + "\"}");
   CHECK(own.status == 201);
   CHECK(member_of(own, "Task") == "\"two\"");

@@ -152,10 +152,10 @@ TEST_CASE(
   member.facts.host.check_failures = 3;
   member.turn(25ms);
   member.facts.host.check_failures = 0;
-  member.turn(6s);
+  member.run(6s);
   CHECK(member.verdict.rule == 0);
   CHECK(member.verdict.signs == 1U << 12U);
-  member.turn(1s);
+  member.run(1s);
   CHECK(member.verdict.signs == 0);
 }
 
