@@ -97,7 +97,7 @@ class Clients:
         self.cluster, self.pause = cluster, pause
         self.context = client_context()  # one for all: making it takes longer than a handshake
         first = cluster.active().client(timeout=60)
-        self.token = "Bearer " + first.call("GET", f"users/{USER}/token")["Token"]
+        self.token = "Bearer " + first.call("GET", f"users/{USER}/token?ttl=1y")["Token"]
         self.names = [f"counter-{id(self)}-{number}" for number in range(count)]
         for name in self.names:
             first.call("POST", "profiles", {"Name": name, "Description": "0"})
