@@ -133,6 +133,9 @@ def come_and_go(mixed, active, daemon):
 
 def try_mix(mixed, load):
     """VER-01: one member of each version is the active one in turn."""
+    def same_index(seconds):  # a member of the last release has no console to wait with
+        wait_for(lambda: len(set(mixed.cluster.commit_indices())) == 1, seconds, "all members at the same index")
+    mixed.cluster.wait_at_rest = same_index
     cluster = mixed.cluster
     for active in {node.daemon: node for node in cluster.nodes}.values():
         for away in {node.daemon: node for node in cluster.nodes if node is not active}.values():
