@@ -1,7 +1,7 @@
 // When to cut the log. The leader asks and proposes a compact entry; every member then cuts at that entry's
 // index, so files stay equal (WAL-05). The rule scales by itself: the log must be both above a floor and
 // several times larger than the last snapshot, so the work of writing snapshots stays a fixed share of the
-// work of writing the log. Secrets that stand in old files in the clear are a reason of their own. Pure.
+// work of writing the log. The two upper limits grow with a large state for the same reason. Secrets that stand in old files in the clear are a reason of their own. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,8 @@ struct compaction_limits {
   std::uint64_t max_entries = 1'000'000;  ///< or it holds this many entries: replay time is bounded too
   std::uint64_t hard_bytes = 1U << 30U;   ///< above this cut even if an active follower then needs a snapshot
   std::uint64_t trailing_entries = 10'000; ///< a follower this little behind the cut is still waited for
+  std::uint64_t hard_ratio = 2;            ///< hard_bytes is at least so many times the last snapshot
+  std::uint64_t bytes_an_entry = 512;      ///< max_entries is at least one for so many bytes of it
 };
 
 /// What the log and the members look like; bytes and entries count from the last base on.

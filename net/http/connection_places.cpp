@@ -5,9 +5,10 @@
 
 namespace holdfast::net {
 
-place_limits places_within(std::size_t open_files) {
+place_limits places_within(std::size_t open_files, std::uint64_t memory) {
+  constexpr std::uint64_t a_connection = 80U << 10U;
   place_limits out;
-  out.clients = std::min(out.clients, open_files / 2);
+  out.clients = std::min<std::uint64_t>({out.clients, open_files / 2, memory / 2 / a_connection});
   out.strangers = std::min(out.strangers, open_files / 8);
   out.strangers_an_address = std::min(out.strangers_an_address, out.strangers / 2);
   return out;

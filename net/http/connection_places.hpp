@@ -20,8 +20,8 @@ struct place_limits {
 };
 
 /// The limits for a process that may have so many files open: three eighths of them stay for the log, the
-/// members and their connections.
-[[nodiscard]] place_limits places_within(std::size_t open_files);
+/// members and their connections. Clients get at most half of `memory`, in bytes.
+[[nodiscard]] place_limits places_within(std::size_t open_files, std::uint64_t memory = UINT64_MAX);
 
 class connection_places {
   struct holder;

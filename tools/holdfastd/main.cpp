@@ -2,11 +2,12 @@
 #include "actors/transfer/unpack/explode_child.hpp"
 #include "actors/vip/guard/guard_keeper.hpp"
 #include "daemon.hpp"
-#include "tools/holdfastd/log_setup.hpp"
+#include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/settings.hpp"
 #include "tools/holdfastd/standard_streams.hpp"
 
 #include <jemalloc/jemalloc.h>
+#include <spdlog/spdlog.h>
 
 #include <cstdio>
 #include <optional>
@@ -38,5 +39,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   daemon::set_up_log(parsed.value->log_level, parsed.value->log_json);
-  return daemon::run_daemon(*parsed.value, parsed.warnings, std::move(*guard));
+  const int code = daemon::run_daemon(*parsed.value, parsed.warnings, std::move(*guard));
+  spdlog::default_logger()->flush();
+  return code;
 }

@@ -2,6 +2,7 @@
 #include "messages/log_line.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
+#include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/service_notify.hpp"
 #include "tools/holdfastd/status_text.hpp"
 
@@ -36,6 +37,7 @@ void service::offer_metrics() {
 api::node_figures service::figures() {
   api::node_figures out;
   out.installed = installed_.look();
+  out.log_lines_lost = lost_log_lines();
   out.syncs = syncs_->take();
   out.format = member_->format();
   out.elections = member_->elections();

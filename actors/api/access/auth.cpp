@@ -20,8 +20,6 @@ namespace holdfast::api {
 
 namespace {
 
-constexpr std::size_t most_identities = 4096;
-constexpr std::size_t most_verified = 4096;
 constexpr std::size_t most_waiting = 64;
 constexpr std::size_t key_size = 32;
 
@@ -52,17 +50,21 @@ api_auth::~api_auth() {
 
 identity_ptr api_auth::cached(const net::http_head& head) {
   const auto header = head.header("authorization");
-  if (header.empty() || identities_.empty())
+  if (header.empty())
     return nullptr;
-  const auto found = identities_.find(cache_key_.sign(header));
-  if (found == identities_.end() || found->second.expires_ms <= shared_.now().ms)
+  const auto key = cache_key_.sign(header);
+  const auto* found = identities_.use(key);
+  if (!found)
+    found = large_identities_.use(key);
+  if (!found || found->expires_ms <= shared_.now().ms)
     return nullptr;
   ++counters_.hits;
-  return found->second.who;
+  return found->who;
 }
 
 void api_auth::forget() {
   identities_.clear();
+  large_identities_.clear();
   ++shared_.rights_changes;
 }
 
@@ -116,11 +118,12 @@ rights_change api_auth::on_changes(const std::vector<msg::change>& batch) {
   return changed;
 }
 
-void api_auth::remember(const net::sha256_digest& key, entry made) {
-  // Forgetting all costs each client one new check, and needs no record of who was here last.
-  if (identities_.size() >= most_identities)
-    identities_.clear();
-  identities_.insert_or_assign(key, std::move(made));
+void api_auth::remember(std::string_view header, entry made) {
+  // A machine's token stays below both bounds; such an identity takes about 3 KiB.
+  constexpr std::size_t few_names = 64;
+  constexpr std::size_t short_header = 1024;
+  const bool small = made.who->names_held() <= few_names && header.size() <= short_header;
+  (small ? identities_ : large_identities_).put(cache_key_.sign(header), std::move(made));
 }
 
 boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head& head, bool token_in_query) {
@@ -154,7 +157,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   made.who = who;
   machines_known_ = machines_known_ || who->name().starts_with(machine_holder);
   if (!header.empty() && changes == shared_.rights_changes)
-    remember(cache_key_.sign(header), std::move(made));
+    remember(header, std::move(made));
   co_return who;
 }
 
@@ -215,20 +218,17 @@ boost::asio::awaitable<identity_ptr> api_auth::bearer(const net::http_head& head
 boost::asio::awaitable<bool> api_auth::check_password(const basic_credential& given, const std::string& hash,
                                                       const login_source& from) {
   const auto key = cache_key_.sign(verified_text(given, hash));
-  if (verified_.contains(key))
+  if (verified_.use(key))
     co_return true;
   const auto turn = co_await gate_.turn(from);
   // Many clients may have come with the same password at once; the first one's work serves all.
-  if (verified_.contains(key))
+  if (verified_.use(key))
     co_return true;
   ++counters_.scrypts;
   auto compare = [password = given.password, hash] { return password_matches(password, hash); };
   const bool good = co_await on_worker(std::move(compare));
-  if (good) {
-    if (verified_.size() >= most_verified)
-      verified_.clear();
-    verified_.insert(key);
-  }
+  if (good)
+    verified_.put(key, {});
   co_return good;
 }
 

@@ -6,6 +6,7 @@
 #include "actors/api/access/authorization.hpp"
 #include "actors/api/access/identity.hpp"
 #include "actors/api/access/login_gate.hpp"
+#include "actors/api/access/recent_table.hpp"
 #include "actors/api/http/router.hpp"
 #include "net/digest.hpp"
 
@@ -17,8 +18,7 @@
 #include <cstring>
 #include <list>
 #include <string>
-#include <unordered_map>
-#include <unordered_set>
+#include <variant>
 
 namespace holdfast::api {
 
@@ -101,12 +101,13 @@ private:
     auto piece = perform<std::invoke_result_t<Work>, Work>(std::move(work));
     co_return co_await boost::asio::co_spawn(worker_, std::move(piece), boost::asio::use_awaitable);
   }
-  void remember(const net::sha256_digest& key, entry made);
+  void remember(std::string_view header, entry made);
 
   services& shared_;
   net::hmac_key cache_key_;
-  std::unordered_map<net::sha256_digest, entry, digest_hash> identities_;
-  std::unordered_set<net::sha256_digest, digest_hash> verified_;
+  recent_table<net::sha256_digest, entry, digest_hash> identities_{msg::limit("identities")};
+  recent_table<net::sha256_digest, entry, digest_hash> large_identities_{msg::limit("large-identities")};
+  recent_table<net::sha256_digest, std::monostate, digest_hash> verified_{msg::limit("checked-passwords")};
   /// A machine has used its token here. Its streams may live as long as this object, so this stays true.
   bool machines_known_ = false;
   login_gate gate_;

@@ -204,6 +204,22 @@ bool user_identity::hidden(std::string_view prefix, std::string_view key) const 
   return false;
 }
 
+bool user_identity::hides_some(std::string_view prefix) const {
+  return std::ranges::find(tenant_, prefix, &members::prefix) != tenant_.end();
+}
+
+std::size_t user_identity::names_held() const {
+  const auto size_of = [](const claim& one) {
+    return one.scopes.size() + one.actions.size() + one.specifics.size();
+  };
+  std::size_t count = limits_.roles.size() + (limit_claim_ ? size_of(*limit_claim_) : 0);
+  for (const auto& one : claims_)
+    count += size_of(one);
+  for (const auto& one : tenant_)
+    count += 1 + one.keys.size();
+  return count;
+}
+
 std::optional<error_body> user_identity::overreach(const msg::object_view& before, const msg::transaction& tx,
                                                    std::string_view target) const {
   return refuse_overreach(before, *this, tx, target);

@@ -82,6 +82,8 @@ public:
   [[nodiscard]] bool may_in_part(std::string_view scope, std::string_view action,
                                  std::string_view specific) const override;
   [[nodiscard]] bool hidden(std::string_view prefix, std::string_view key) const override;
+  [[nodiscard]] bool hides_some(std::string_view prefix) const override;
+  [[nodiscard]] std::size_t names_held() const override;
   [[nodiscard]] std::optional<error_body> overreach(const msg::object_view& before,
                                                     const msg::transaction& tx,
                                                     std::string_view target) const override;

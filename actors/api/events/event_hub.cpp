@@ -18,7 +18,7 @@ event_hub::event_hub(change_hub& changes)
 }
 
 void event_hub::close_all(std::uint16_t code, const std::string& why) {
-  for (const auto& weak : sessions_) {
+  for (const auto& [id, weak] : *sessions_) {
     if (const auto one = weak.lock())
       one->socket_->close_with(code, why);
   }
@@ -27,7 +27,7 @@ void event_hub::close_all(std::uint16_t code, const std::string& why) {
 void event_hub::end_outdated(const rights_change& changed) {
   if (changed.none())
     return;
-  for (const auto& weak : sessions_) {
+  for (const auto& [id, weak] : *sessions_) {
     if (const auto one = weak.lock(); one && one->who_ && changed.touches(*one->who_)) {
       one->socket_->close_with(try_again, "rights may have changed: connect again");
       one->closed_ = true;
@@ -86,9 +86,7 @@ void event_hub::session::send(std::shared_ptr<const std::string> text) {
 
 event_hub::session_ptr event_hub::open(std::shared_ptr<net::websocket> socket, identity_ptr who) {
   auto made = std::make_shared<session>(std::move(socket), std::move(who), *this);
-  if (waiting_.empty()) // waiting events remember positions in sessions_
-    std::erase_if(sessions_, [](const std::weak_ptr<session>& weak) { return weak.expired(); });
-  sessions_.push_back(made);
+  sessions_->emplace(made->registered_.id(), made);
   return made;
 }
 
@@ -105,11 +103,12 @@ bool event_hub::is_hidden_job(news& one, const identity* from) {
 bool event_hub::hand_out(news& one, std::size_t& left) {
   constexpr std::size_t cost_of_sending = 16; // next to that of a look
   one.judged = nullptr;                       // since the last turn another identity may have its address
-  for (; one.next < sessions_.size(); ++one.next) {
+  while (const auto id = registrations_.next_stream(one.slots, one.last_served)) {
     if (left == 0 && loop_)
       return false;
     left -= std::min<std::size_t>(left, 1);
-    const auto to = sessions_[one.next].lock();
+    one.last_served = *id;
+    const auto to = sessions_->at(*id).lock();
     if (!to || to->closed_ || (one.applied && !to->wants_changes_))
       continue;
     if (one.judged != to->who_.get() || one.judged == nullptr) {
@@ -145,6 +144,7 @@ void event_hub::hand_out() {
 
 void event_hub::take(news one) {
   one.number = ++last_number_;
+  one.slots = registration_table::slots_of(one.type, one.key);
   if (waiting_.size() >= msg::limit("events-waiting")) {
     waiting_.clear();
     close_all(try_again, "more happens than can be told: connect again");
@@ -158,7 +158,7 @@ void event_hub::take(news one) {
 
 void event_hub::publish(const event& e) {
   // A posted event of this type would look like an acknowledgement and break the client's handshake.
-  if (e.type != "websocket" && !sessions_.empty() && hears_own_)
+  if (e.type != "websocket" && !sessions_->empty() && hears_own_)
     take(e, false);
 }
 
@@ -209,7 +209,7 @@ void event_hub::publish_file(const msg::change& change) {
 }
 
 void event_hub::publish_changes(const msg::changes_ptr& batch) {
-  if (sessions_.empty())
+  if (sessions_->empty())
     return;
   for (const auto& change : *batch) {
     if (!msg::public_name(change.prefix).empty())
@@ -223,11 +223,6 @@ void event_hub::publish_changes(const msg::changes_ptr& batch) {
             .job = change.prefix == "jobs" ? change.object.get() : nullptr,
             .applied = true});
   }
-}
-
-std::size_t event_hub::size() const {
-  return static_cast<std::size_t>(
-      std::count_if(sessions_.begin(), sessions_.end(), [](const auto& weak) { return !weak.expired(); }));
 }
 
 } // namespace holdfast::api

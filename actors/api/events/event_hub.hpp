@@ -1,6 +1,7 @@
 // Hands events to websocket clients (contract §6). One connection gets an event once however many of its
 // registrations match, and only what its identity may get. The text is made once and shared by all who get
-// it. With many clients an event is handed out in several turns of the loop, in order. Event loop only.
+// it. With many clients an event is handed out in several turns of the loop, in order. Only clients that registered for its
+// type and key are looked at. Event loop only.
 #pragma once
 
 #include "actors/api/access/auth.hpp"
@@ -13,6 +14,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,12 +34,18 @@ public:
   /// once.
   void open(boost::asio::any_io_executor loop) { loop_ = std::move(loop); }
 
+  class session;
+  using session_table = std::map<std::uint64_t, std::weak_ptr<session>>; ///< by the id of the stream
+
   /// One client. Registrations are bounded; a client that does not read is closed, never waited for.
   class session {
   public:
     session(std::shared_ptr<net::websocket> socket, identity_ptr who, event_hub& hub)
-        : socket_(std::move(socket)), who_(std::move(who)), kept_(hub.kept_),
+        : socket_(std::move(socket)), who_(std::move(who)), kept_(hub.kept_), among_(hub.sessions_),
           registered_(hub.registrations_, who_ ? who_->name() : std::string()) {}
+    ~session() { among_->erase(registered_.id()); }
+    session(const session&) = delete;
+    session& operator=(const session&) = delete;
     /// Acts on one message and answers it with exactly one event of Type `websocket`, after it took effect.
     /// False: the message is no registration and the connection should close.
     bool handle(std::string_view message, msg::log_time now);
@@ -52,6 +60,7 @@ public:
     std::shared_ptr<net::websocket> socket_;
     identity_ptr who_;
     const std::optional<event>& kept_;
+    std::shared_ptr<session_table> among_;
     registration_table::stream registered_;
     bool closed_ = false;
     bool wants_changes_ = true;
@@ -71,7 +80,7 @@ public:
   /// Whoever registers for it within 10 s gets it too: it tells of a change that ended all streams.
   void keep(event e) { kept_ = std::move(e); }
 
-  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] std::size_t size() const { return sessions_->size(); }
 
   /// Ends every stream. Clients connect again and so learn that they missed events.
   void close_all(std::uint16_t code, const std::string& why);
@@ -91,7 +100,8 @@ private:
     std::optional<std::string> machine = {}; ///< the job's machine; read when a machine's token listens
     bool applied = false;                    ///< a change of the store
     std::uint64_t number = 0;
-    std::size_t next = 0; ///< the session to look at next
+    registration_table::event_slots slots = {};
+    std::uint64_t last_served = 0; ///< id of the stream that was looked at last
     /// Made when the first client needs them: the whole text, and the text without the object's `Secret`.
     std::array<std::shared_ptr<const std::string>, 2> texts = {};
     const identity* judged = nullptr; ///< the identity checked last: many sessions share one
@@ -112,7 +122,7 @@ private:
   boost::asio::any_io_executor loop_;
   registration_table registrations_;
   std::optional<event> kept_;
-  std::vector<std::weak_ptr<session>> sessions_;
+  std::shared_ptr<session_table> sessions_ = std::make_shared<session_table>(); ///< they may outlive this
   std::deque<news> waiting_;
   std::uint64_t last_number_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); ///< asked by turns that were posted

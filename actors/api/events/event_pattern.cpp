@@ -71,6 +71,17 @@ bool event_pattern::matches(std::string_view type, std::string_view action, std:
   return type_.matches(type) && action_.matches(action) && key_.matches(key);
 }
 
+std::vector<event_pattern::subject> event_pattern::subjects(std::size_t most) const {
+  const std::vector<std::string_view> any(1);
+  const auto& keys = key_.any || key_.names.size() > most ? any : key_.names;
+  const auto& types = type_.any || type_.names.size() * keys.size() > most ? any : type_.names;
+  std::vector<subject> out;
+  for (const auto type : types)
+    for (const auto key : keys)
+      out.emplace_back(type, key);
+  return out;
+}
+
 std::optional<registration> parse_registration(std::string_view message) {
   message = trimmed(message, " \t\r\n");
   const auto blank = message.find(' ');

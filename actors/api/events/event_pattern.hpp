@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -23,6 +24,12 @@ public:
 
   [[nodiscard]] bool matches(std::string_view type, std::string_view action, std::string_view key) const;
   [[nodiscard]] const std::string& text() const { return text_; }
+
+  /// A type and a key; an empty one stands for any.
+  using subject = std::pair<std::string_view, std::string_view>;
+  /// At most `most` subjects (at least 1) that cover every event which matches: long lists are widened to
+  /// "any". The views point into this pattern.
+  [[nodiscard]] std::vector<subject> subjects(std::size_t most) const;
 
 private:
   struct part {

@@ -10,6 +10,14 @@
 
 namespace holdfast::api {
 
+namespace {
+
+std::string subscription_key(std::string_view prefix, std::string_view key) {
+  return std::string(prefix).append(1, '\0').append(key);
+}
+
+} // namespace
+
 void change_hub::clear_ended() {
   constexpr std::size_t few = 64;
   std::erase_if(entries_, [](const std::weak_ptr<entry>& weak) { return weak.expired(); });
@@ -27,7 +35,30 @@ change_hub::subscription change_hub::subscribe(listener callback, std::function<
   return made;
 }
 
+change_hub::subscription change_hub::subscribe_to(std::string_view prefix, std::string_view key,
+                                                  std::function<void()> wake) {
+  if (ended_)
+    wake();
+  const auto at = by_key_->emplace(subscription_key(prefix, key), std::move(wake));
+  return {by_key_.get(), [table = by_key_, at](void*) { table->erase(at); }};
+}
+
+void change_hub::wake_for(const std::vector<msg::change>& batch) const {
+  if (by_key_->empty())
+    return;
+  for (const auto& change : batch)
+    for (auto [at, last] = by_key_->equal_range(subscription_key(change.prefix, change.key)); at != last;
+         ++at)
+      at->second();
+}
+
+void change_hub::wake_all() const {
+  for (const auto& [key, wake] : *by_key_)
+    wake();
+}
+
 void change_hub::publish(const msg::changes_ptr& batch) {
+  wake_for(*batch);
   clear_ended();
   // A callback may subscribe, which moves the vector; those added now wait for the next batch.
   const auto count = entries_.size();
@@ -47,6 +78,7 @@ void change_hub::publish(const msg::changes_ptr& batch) {
 
 void change_hub::end() {
   ended_ = true;
+  wake_all();
   const auto all = std::move(entries_);
   entries_.clear();
   for (const auto& weak : all) {
@@ -56,6 +88,7 @@ void change_hub::end() {
 }
 
 void change_hub::missed() {
+  wake_all();
   const auto all = entries_; // a callback may subscribe
   for (const auto& weak : all) {
     if (const auto held = weak.lock(); held && held->ended)
@@ -64,8 +97,8 @@ void change_hub::missed() {
 }
 
 std::size_t change_hub::size() const {
-  return static_cast<std::size_t>(std::count_if(
-      entries_.begin(), entries_.end(), [](const std::weak_ptr<entry>& weak) { return !weak.expired(); }));
+  const auto alive = std::ranges::count_if(entries_, [](const auto& weak) { return !weak.expired(); });
+  return by_key_->size() + static_cast<std::size_t>(alive);
 }
 
 void path_params::set(std::string_view name, std::string_view value) {

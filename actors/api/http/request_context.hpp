@@ -20,6 +20,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -64,6 +65,10 @@ public:
   /// `ended` is called when the feed ends (the API restarts; nothing follows then) or lost some changes:
   /// close the stream, look again.
   [[nodiscard]] subscription subscribe(listener callback, std::function<void()> ended = {});
+  /// Calls `wake` when this one object changes, and when the feed ends or lost some changes. A change of
+  /// another object costs the subscriber nothing. `wake` neither throws, nor subscribes, nor ends a subscription.
+  [[nodiscard]] subscription subscribe_to(std::string_view prefix, std::string_view key,
+                                          std::function<void()> wake);
   /// Called by the actor with each batch. A listener that throws is dropped from the hub.
   void publish(const msg::changes_ptr& batch);
   /// Changes were missed: calls `ended` of each listener. The listeners stay subscribed.
@@ -80,8 +85,12 @@ private:
     listener callback;
     std::function<void()> ended;
   };
+  using key_table = std::multimap<std::string, std::function<void()>>; ///< by prefix, a zero byte, and key
   void clear_ended();
+  void wake_for(const std::vector<msg::change>& batch) const;
+  void wake_all() const;
 
+  std::shared_ptr<key_table> by_key_ = std::make_shared<key_table>(); ///< subscriptions may outlive the hub
   std::vector<std::weak_ptr<entry>> entries_;
   std::size_t clear_at_ = 0; ///< number of entries at which ended ones are removed
   bool publishing_ = false;  ///< the entries must stay where they are
@@ -103,6 +112,10 @@ public:
                                          std::string_view specific) const = 0;
   /// Tenant filter of lists and gets: true when the object is hidden from this user (then 404).
   [[nodiscard]] virtual bool hidden(std::string_view prefix, std::string_view key) const = 0;
+  /// False only when hidden() holds for no key of this prefix.
+  [[nodiscard]] virtual bool hides_some(std::string_view /*prefix*/) const { return true; }
+  /// How many names its claims and its tenant hold: a measure of its memory.
+  [[nodiscard]] virtual std::size_t names_held() const { return 0; }
   /// The refusal (403) of a transaction that would give a right which this identity does not have. Nothing
   /// when it may be written. `before` is the view that `tx` was made from, `target` the path that was asked
   /// for. Pure.

@@ -56,8 +56,6 @@ struct list_query {
   bool only_params = false;        ///< `params=` was given
   std::vector<std::string> params; ///< keep these alone
 
-  /// No object has to be decoded: the answer is stored text in key order.
-  [[nodiscard]] bool plain() const { return filters.empty() && !sort && !reshapes(); }
   [[nodiscard]] bool reshapes() const { return slim_meta || slim_params || only_params || reduced || decode; }
 };
 

@@ -1,6 +1,7 @@
 #include "actors/api/objects/long_poll.hpp"
 
 #include "actors/api/http/etag.hpp"
+#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
@@ -33,13 +34,6 @@ object_state look(const msg::view_ptr& view, const kind& desc, const std::string
     out.object = view->get(desc.name, out.key);
   }
   return out;
-}
-
-bool touches(const msg::changes_ptr& batch, std::string_view prefix) {
-  for (const auto& change : *batch)
-    if (change.prefix == prefix)
-      return true;
-  return false;
 }
 
 /// True while the reader should be kept waiting.
@@ -79,12 +73,15 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
   const auto deadline = std::chrono::steady_clock::now() + *wait;
   const auto alarm = std::make_shared<bell>(ctx.exchange->executor());
   ctx.exchange->on_gone([alarm] { alarm->ring(); });
-  const auto heard = ctx.shared->changes.subscribe(
-      [alarm, prefix = desc.name](const msg::changes_ptr& batch) {
-        if (touches(batch, prefix))
-          alarm->ring();
-      },
-      [alarm] { alarm->ring(); });
+  const auto follow = [&](std::string_view prefix, std::string_view key) {
+    return ctx.shared->changes.subscribe_to(prefix, key, [alarm] { alarm->ring(); });
+  };
+  // Subscriptions come before the view that they belong to, so no change falls in between.
+  auto followed = stored_key(desc, asked);
+  const auto own_key = follow(desc.name, followed);
+  const auto row = index_row(desc, asked);
+  const auto index_entry = row ? follow(row->prefix, row->key) : nullptr;
+  change_hub::subscription found_object;
   for (;;) {
     if (ctx.shared->changes.ended())
       throw api_error(unavailable(ctx.head().method_name, "The API is restarting; try again"));
@@ -97,6 +94,11 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
         state.unchanged = state.object && same_as_known(state, known);
         co_await ctx.still_admitted();
         co_return state;
+      }
+      if (state.object && state.key != followed) { // an index named it
+        followed = state.key;
+        found_object = follow(desc.name, followed);
+        continue;
       }
     } // who sleeps with a view keeps everything in memory that was replaced since
     co_await sleep(alarm, deadline);

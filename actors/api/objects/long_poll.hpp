@@ -1,5 +1,5 @@
 // Long polls (contract §3.7): a read of one object that waits until the object differs from what the reader
-// has. The request holds no thread. It sleeps on a timer, and a change, the client's leaving or its time
+// has. The request holds no thread. It sleeps on a timer, and a change of that object, the client's leaving or its time
 // limit ends the sleep.
 #pragma once
 

@@ -1,11 +1,44 @@
 #include "actors/api/objects/object_list.hpp"
 
+#include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "messages/work_meter.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 
 namespace holdfast::api {
+
+namespace {
+
+/// Sorted keys among which are all that pass the filter. Nothing: every object must be read to know.
+std::optional<std::vector<std::string>> keys_passing(const kind& desc, const filter& one,
+                                                     const msg::object_view& view) {
+  if (!one.index || (one.op != filter_op::eq && one.op != filter_op::in))
+    return std::nullopt;
+  std::set<std::string_view> texts;
+  for (const auto& arg : one.args) {
+    const auto* text = std::get_if<std::string>(&arg);
+    if (!text)
+      return std::nullopt;
+    texts.insert(*text);
+  }
+  std::vector<std::string> all;
+  for (const auto text : texts) {
+    auto keys = keys_by_index(desc, *one.index, text, view);
+    if (!keys)
+      return std::nullopt;
+    std::ranges::move(*keys, std::back_inserter(all));
+  }
+  constexpr std::uint64_t a_key = 32; // some 16 comparisons
+  msg::work_meter::spend(all.size() * a_key);
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  return all;
+}
+
+} // namespace
 
 std::string present_object(const kind& desc, const list_query& query, const std::string& stored) {
   if (!query.reshapes())
@@ -21,19 +54,48 @@ list_maker::list_maker(msg::view_ptr view, const kind& desc, list_query query, l
                        bool count_only)
     : view_(std::move(view)), desc_(desc), query_(std::move(query)), sight_(std::move(sight)),
       count_only_(count_only) {
-  if (count_only_ && query_.plain() && !sight_.visible) {
-    scanned_ = true;
-    out_.total = out_.matched = view_->count(desc_.name);
-    const auto from = std::min(query_.offset, out_.matched);
-    out_.returned = std::min(query_.limit.value_or(out_.matched), out_.matched - from);
-  } else if (query_.filters.empty()) {
+  // Keys of these two kinds are another spelling of their field.
+  const bool key_is_field = desc_.rule != key_rule::uuid && desc_.rule != key_rule::address;
+  if (query_.sort && query_.sort->path == desc_.key_field && key_is_field)
+    query_.sort = nullptr; // the store has this order
+  if (!sight_.visible)
+    out_.total = view_->count(desc_.name);
+  if (!query_.filters.empty())
+    find_candidates();
+  else if (!sight_.visible && (!query_.sort || count_only_))
+    find_page();
+  else
     rows_.reserve(view_->count(desc_.name));
+}
+
+void list_maker::find_page() {
+  page_alone_ = true;
+  out_.matched = out_.total;
+  const auto from = std::min(query_.offset, out_.matched);
+  out_.returned = std::min(query_.limit.value_or(out_.matched), out_.matched - from);
+  to_skip_ = query_.reverse ? out_.matched - from - out_.returned : from;
+  scanned_ = count_only_;
+  if (!count_only_)
+    rows_.reserve(out_.returned);
+}
+
+/// Takes the filter that leaves the fewest keys.
+void list_maker::find_candidates() {
+  for (const auto& one : query_.filters) {
+    auto keys = keys_passing(desc_, one, *view_);
+    if (keys && (!candidates_ || keys->size() < candidates_->size()))
+      candidates_ = std::move(keys);
+    if (candidates_ && candidates_->size() <= 1)
+      break;
   }
 }
 
 bool list_maker::step(std::size_t objects) {
   if (!scanned_) {
-    scan(objects);
+    if (candidates_ && !sight_.visible)
+      look_up(objects);
+    else
+      scan(objects); // also to count what the asker may see
     if (scanned_)
       arrange();
   } else {
@@ -52,14 +114,35 @@ void list_maker::scan(std::size_t objects) {
       scanned_ = false;
       return false;
     }
-    if (!sight_.visible || sight_.visible(key))
-      keep(object, sight_.hides_secret && sight_.hides_secret(key));
+    if (page_alone_ && rows_.size() == out_.returned)
+      return false;
+    if (to_skip_ > 0) {
+      --to_skip_;
+      return true;
+    }
+    if (sight_.visible && !sight_.visible(key))
+      return true;
+    if (sight_.visible)
+      ++out_.total;
+    if (!candidates_ || std::binary_search(candidates_->begin(), candidates_->end(), key))
+      keep(key, object);
     return true;
   });
 }
 
-void list_maker::keep(const msg::object_ref& object, bool hides_secret) {
-  ++out_.total;
+void list_maker::look_up(std::size_t objects) {
+  for (; objects > 0 && next_candidate_ < candidates_->size(); --objects) {
+    constexpr std::uint64_t a_search = 32;
+    msg::work_meter::spend(a_search);
+    const auto& key = (*candidates_)[next_candidate_++];
+    if (const auto object = view_->get(desc_.name, key))
+      keep(key, object);
+  }
+  scanned_ = next_candidate_ == candidates_->size();
+}
+
+void list_maker::keep(std::string_view key, const msg::object_ref& object) {
+  const bool hides_secret = sight_.hides_secret && sight_.hides_secret(key);
   if (query_.filters.empty() && !query_.sort) {
     rows_.push_back({object, {}, hides_secret});
     return;
@@ -78,8 +161,10 @@ void list_maker::arrange() {
                      [](const row& a, const row& b) { return less_value(a.order, b.order); });
   if (query_.reverse)
     std::reverse(rows_.begin(), rows_.end());
-  out_.matched = rows_.size();
-  at_ = std::min(query_.offset, rows_.size());
+  if (!page_alone_) {
+    out_.matched = rows_.size();
+    at_ = std::min(query_.offset, rows_.size());
+  }
   to_ = at_ + std::min(query_.limit.value_or(rows_.size()), rows_.size() - at_);
   out_.returned = to_ - at_;
   if (count_only_)

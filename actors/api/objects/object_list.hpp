@@ -1,11 +1,13 @@
 // The body of a list and its counts (contract §3.4, §3.6). Stored text is spliced as it is unless a filter,
-// an order or a slim form needs a look inside. Pure: any thread.
+// an order or a slim form needs a look inside. A filter that names keys, unique values or a referred object reads only
+// the objects that the store's rows give for it, and a page without filters ends the walk at its last object. Pure: any thread.
 #pragma once
 
 #include "actors/api/objects/filters.hpp"
 #include "messages/object_view.hpp"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,8 +46,11 @@ private:
     filter_value order;
     bool hides_secret = false;
   };
+  void find_page();
+  void find_candidates();
   void scan(std::size_t objects);
-  void keep(const msg::object_ref& object, bool hides_secret);
+  void look_up(std::size_t objects);
+  void keep(std::string_view key, const msg::object_ref& object);
   void arrange();
   void write(std::size_t objects);
 
@@ -56,6 +61,10 @@ private:
   bool count_only_;
   bool scanned_ = false;
   std::string next_key_;
+  bool page_alone_ = false; ///< the counts are known, and `rows_` gets nothing but the page
+  std::size_t to_skip_ = 0; ///< objects before that page, in key order
+  std::optional<std::vector<std::string>> candidates_; ///< sorted: no other key passes the filters
+  std::size_t next_candidate_ = 0;
   std::vector<row> rows_;
   std::size_t at_ = 0; ///< next row to write
   std::size_t to_ = 0; ///< end of the rows to write

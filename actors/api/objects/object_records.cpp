@@ -144,11 +144,6 @@ standing standing_before(const transaction_draft& draft, std::string_view prefix
   return standing_of(stored ? std::optional<std::string_view>(stored->json) : std::nullopt);
 }
 
-struct name_pair {
-  std::string prefix;
-  std::string key;
-};
-
 std::vector<name_pair> referrers(const transaction_draft& draft, std::string_view target,
                                  std::string_view key) {
   const auto head = ref_head(target, key);
@@ -239,21 +234,56 @@ void settle_references(transaction_draft& draft) {
   }
 }
 
-std::optional<std::string> locate(const kind& desc, std::string_view asked, const msg::object_view& view) {
-  auto key = stored_key(desc, asked);
-  if (view.get(desc.name, key))
-    return key;
+std::optional<name_pair> index_row(const kind& desc, std::string_view asked) {
   const auto colon = asked.find(':');
   const auto* index = colon == std::string_view::npos ? nullptr : desc.index(asked.substr(0, colon));
   if (!index || !index->unique)
     return std::nullopt;
-  const auto value = asked.substr(colon + 1);
-  if (index->path == desc.key_field) {
-    key = stored_key(desc, value);
-    return view.get(desc.name, key) ? std::optional(key) : std::nullopt;
-  }
-  const auto row = json::parse_stored(view.get(unique_prefix, unique_key(desc.name, index->name, value)));
+  const auto wanted = asked.substr(colon + 1);
+  if (index->path == desc.key_field)
+    return name_pair{std::string(desc.name), stored_key(desc, wanted)};
+  return name_pair{std::string(unique_prefix), unique_key(desc.name, index->name, wanted)};
+}
+
+std::optional<std::string> locate(const kind& desc, std::string_view asked, const msg::object_view& view) {
+  auto key = stored_key(desc, asked);
+  if (view.get(desc.name, key))
+    return key;
+  const auto place = index_row(desc, asked);
+  const auto stored = place ? view.get(place->prefix, place->key) : nullptr;
+  if (stored && place->prefix == desc.name)
+    return place->key;
+  const auto row = json::parse_stored(stored);
   return row ? std::optional(std::string(json::text(*row))) : std::nullopt;
+}
+
+std::optional<std::vector<std::string>> keys_by_index(const kind& desc, const index_desc& index,
+                                                      std::string_view wanted, const msg::object_view& view) {
+  std::vector<std::string> keys;
+  if (!index.range_end.empty() || index.type == "list")
+    return std::nullopt;
+  if (index.path == desc.key_field)
+    return std::vector{stored_key(desc, wanted)};
+  if (wanted.empty() || index.type != "string") // rows hold texts as they were written, and no empty ones
+    return std::nullopt;
+  if (index.unique) {
+    if (const auto row =
+            json::parse_stored(view.get(unique_prefix, unique_key(desc.name, index.name, wanted))))
+      keys.emplace_back(json::text(*row));
+    return keys;
+  }
+  const auto ref = std::ranges::find(desc.references, index.path, &reference::path);
+  if (ref == desc.references.end())
+    return std::nullopt;
+  const auto head = ref_head(ref->target, wanted) + std::string(desc.name) + separator;
+  view.scan(refs_prefix, head, [&](std::string_view row, const msg::object_ref&) {
+    constexpr std::uint64_t a_row = 8;
+    msg::work_meter::spend(a_row);
+    if (row.starts_with(head))
+      keys.emplace_back(row.substr(head.size()));
+    return row.starts_with(head);
+  });
+  return keys;
 }
 
 } // namespace holdfast::api

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace holdfast::api {
 
@@ -22,6 +23,21 @@ inline constexpr std::string_view unique_prefix = "_unique";
 /// Nothing when there is no such object (or the index is not unique).
 [[nodiscard]] std::optional<std::string> locate(const kind& desc, std::string_view asked,
                                                 const msg::object_view& view);
+
+/// Where something stands in the store.
+struct name_pair {
+  std::string prefix;
+  std::string key;
+};
+/// What locate() reads for `Index:value`: the object itself when the index is its key, else the row of that
+/// index. It need not exist. Nothing when `asked` names no unique index.
+[[nodiscard]] std::optional<name_pair> index_row(const kind& desc, std::string_view asked);
+
+/// Keys among which are those of all objects whose field under `index` is the text `wanted`, found without
+/// reading an object. Nothing when the store keeps no rows for this index.
+[[nodiscard]] std::optional<std::vector<std::string>> keys_by_index(const kind& desc, const index_desc& index,
+                                                                    std::string_view wanted,
+                                                                    const msg::object_view& view);
 
 /// Judges a full object and puts it into the draft, its rows included. `bundle` and `read_only` say who owns
 /// it. Throws the ValidationError of contract §2.

@@ -40,7 +40,8 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
 }
 
 std::function<bool(std::string_view)> visibility(const request_context& ctx, const kind& desc) {
-  if (ctx.who && ctx.who->superuser())
+  if (ctx.who &&
+      (ctx.who->superuser() || (ctx.may(desc.name, "list", "") && !ctx.who->hides_some(desc.name))))
     return {};
   return [who = ctx.who, prefix = desc.name](std::string_view key) {
     return who && who->may(prefix, "list", key) && !who->hidden(prefix, key);

@@ -89,6 +89,8 @@ void write_node_metrics(text_writer& out, const node_figures& figures, const req
             "1");
   out.single("holdfast_consensus_elections_total", "counter",
              "Terms in which this node came to know a leader.", figures.elections);
+  out.single("holdfast_log_lines_lost_total", "counter", "Log lines that standard error did not take.",
+             figures.log_lines_lost);
   out.head("holdfast_wal_sync_seconds", "histogram", "Syncs of the log.");
   write_latencies(out, "holdfast_wal_sync_seconds", "", figures.syncs);
   const std::string name = "holdfast_request_seconds";

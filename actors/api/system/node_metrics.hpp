@@ -19,6 +19,7 @@ struct node_figures {
   msg::installed_program installed;
   std::uint64_t format = 1;    ///< that the cluster's log is written in
   std::uint64_t elections = 0; ///< terms in which this node came to know a leader, since it started
+  std::uint64_t log_lines_lost = 0;                 ///< that stderr did not take
   runtime::latency_buckets::snapshot syncs;         ///< of the log
   std::map<std::string, std::string> consensus_ids; ///< by raft id
 };

@@ -203,12 +203,17 @@ std::string log_writer_impl::perform_waiting() {
   return full;
 }
 
-std::string log_writer_impl::short_of_space() const {
-  if (!config_.free_bytes)
+std::string log_writer_impl::short_of_space() {
+  // Should others fill so much in so short a time, the allocator still refuses before anything is written.
+  constexpr std::uint64_t plenty = std::uint64_t{1} << 30;
+  constexpr auto plenty_lasts = std::chrono::milliseconds(100);
+  const auto now = clock().now();
+  if (!config_.free_bytes || (!full_since_ && now < room_until_))
     return {};
   // Twice the floor to come back, so that the state does not flap at the edge.
   const auto wanted = full_since_ ? config_.free_floor * 2 : config_.free_floor;
   const auto there = config_.free_bytes();
+  room_until_ = there > wanted + plenty ? now + plenty_lasts : now;
   if (there >= wanted)
     return {};
   return "no space left for the log: " + std::to_string(there) + " bytes free, " + std::to_string(wanted) +

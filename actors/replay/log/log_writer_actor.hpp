@@ -36,7 +36,8 @@ struct log_writer_config {
   raft::limits limits;
   msg::fatal_handler fatal;
   /// Free bytes of the file system the log is on; empty: not looked at. Below the floor nothing new is
-  /// accepted, so that a write is refused as surely not done and none is caught in the middle.
+  /// accepted, so that a write is refused as surely not done and none is caught in the middle. It is asked after
+  /// each sync; while more than 1 GiB is free above the floor, only after one in 100 ms.
   std::function<std::uint64_t()> free_bytes;
   /// Counts how long each sync took; outlives restarts.
   std::shared_ptr<runtime::time_histogram> syncs = std::make_shared<runtime::time_histogram>();
@@ -108,7 +109,7 @@ private:
   void take(const msg::persist_ptr& request);
   void flush();
   [[nodiscard]] std::string perform_waiting();
-  [[nodiscard]] std::string short_of_space() const;
+  [[nodiscard]] std::string short_of_space();
   void met_full_disk(const std::string& what);
   void await_base(std::uint64_t index, const msg::frame_ptr& encoded_config, const msg::view_ptr& view);
   void begin_next_base();
@@ -148,6 +149,7 @@ private:
   bool flush_pending_ = false;
   bool hint_pending_ = false;
   std::optional<std::chrono::steady_clock::time_point> full_since_;
+  std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds
   std::uint64_t syncs_ = 0;
   std::uint64_t longest_sync_us_ = 0;
   bool dead_ = false; ///< the fatal handler was called: do nothing any more

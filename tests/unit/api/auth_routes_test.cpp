@@ -55,6 +55,35 @@ TEST_CASE("§1.1 a repeated password costs one scrypt, a repeated credential no 
   CHECK(world.instance->auth().stats().scrypts == scrypts);
 }
 
+TEST_CASE("§1.1 5,000 tokens that take turns are each checked once") {
+  system_world world;
+  std::vector<std::string> tokens;
+  for (int n = 0; n < 5'000; ++n)
+    tokens.push_back("Bearer " + world.token("users/rocketskates/token?ttl=" + std::to_string(600 + n)));
+  const auto misses = world.instance->auth().stats().misses;
+  for (int round = 0; round < 2; ++round)
+    for (const auto& token : tokens) {
+      world.login = token;
+      REQUIRE(world.get("system/consensus/id").status == 200);
+    }
+  CHECK(world.instance->auth().stats().misses - misses == tokens.size());
+}
+
+TEST_CASE("§1.4 a tenant hides objects from the lists and counts of a user who may list all") {
+  system_world world;
+  for (const std::string name : {"mine", "theirs"})
+    REQUIRE(world.call("POST", "profiles", R"({"Name":")" + name + "\"}").status == 201);
+  world.add_user("anna", "secret", R"(["superuser"])");
+  REQUIRE(
+      world.call("POST", "tenants", R"({"Name":"house","Members":{"profiles":["mine"]},"Users":["anna"]})")
+          .status == 201);
+  world.login = system_world::basic("anna", "secret");
+  CHECK(parsed(world.get("profiles?limit=5").body).Size() == 1);
+  CHECK(parsed(world.get("profiles?Name=mine").body).Size() == 1);
+  CHECK(world.get("profiles?Name=theirs").body == "[]");
+  CHECK(parsed(world.get("stages?Name=local").body).Size() == 1);
+}
+
 TEST_CASE("§1.2 a token opens every door until it expires") {
   system_world world;
   const auto token = world.token("users/rocketskates/token?ttl=600");

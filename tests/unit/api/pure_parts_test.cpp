@@ -86,6 +86,25 @@ TEST_CASE("JSON: a document needs the parsed text no longer, in plain and other 
   }
 }
 
+TEST_CASE("JSON: every byte is escaped, read and refused alike, wherever it stands in a string") {
+  for (int byte = 0; byte < 256; ++byte) {
+    const std::string one(1, static_cast<char>(byte));
+    const auto alone = json::quoted(one); // too short for a scan by words (architecture §11)
+    const bool plain = byte >= 0x20 && byte != '"' && byte != '\\';
+    REQUIRE((alone.size() == 3) == plain);
+    for (std::size_t at = 0; at < 48; ++at) {
+      INFO("byte " << byte << " at " << at);
+      const std::string before(at, ' ');
+      const std::string behind(48 - at, '#');
+      const auto written = json::quoted("\n" + before + one + behind);
+      REQUIRE(written == "\"\\n" + before + alone.substr(1, alone.size() - 2) + behind + '"');
+      REQUIRE(static_cast<bool>(json::parse('"' + before + one + behind + '"')) == (plain && byte < 0x80));
+      if (byte < 0x80)
+        REQUIRE(json::text(parsed(written)) == "\n" + before + one + behind);
+    }
+  }
+}
+
 TEST_CASE("JSON: of equal member names the last one counts, as in Go") {
   const auto doc = parsed(R"({"a":1,"b":2,"a":3,"c":{"x":1,"x":2}})");
   CHECK(json::compact(doc) == R"({"b":2,"a":3,"c":{"x":2}})");

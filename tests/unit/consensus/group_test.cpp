@@ -174,6 +174,26 @@ TEST_CASE("WAL-11 before the disk is full nothing new is accepted, what is under
   CHECK(group.fatal.empty());
 }
 
+TEST_CASE("WAL-11 a disk with plenty of room is looked at once in 100 ms, and a full one is still refused") {
+  group_fixture group;
+  std::uint64_t there = std::uint64_t{100} << 30;
+  int looks = 0;
+  group.free_bytes = [&] {
+    ++looks;
+    return there;
+  };
+  group.start();
+  looks = 0;
+  for (int i = 0; i < 20; ++i)
+    REQUIRE(group.write("a" + std::to_string(i), "{}")->status == msg::write_status::applied);
+  CHECK(looks <= 1);
+  there = std::uint64_t{1} << 20;
+  group.world.advance(100ms);
+  CHECK(group.write("b", "{}")->status == msg::write_status::applied); // finds out
+  CHECK(group.write("c", "{}")->status == msg::write_status::not_done);
+  CHECK(group.fatal.empty());
+}
+
 TEST_CASE("a disk that stays full ends the process with its own exit code") {
   group_fixture group;
   group.start();

@@ -1,6 +1,7 @@
-// The folders below the base root and who may enter them.
+// The folders below the base root and who may enter them, and the memory that the daemon may use.
 // Requirements: B-10, PRE-18.
 #include "tools/holdfastd/base_root.hpp"
+#include "tools/holdfastd/usable_memory.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +9,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 using namespace holdfast::daemon;
@@ -85,4 +87,18 @@ TEST_CASE("files and plugins may be on disks of their own") {
   CHECK(std::filesystem::is_directory(place.path + "/programs"));
   CHECK_FALSE(std::filesystem::exists(layout.root + "/tftpboot"));
   CHECK_FALSE(std::filesystem::exists(layout.root + "/plugins"));
+}
+
+TEST_CASE("the memory that the daemon may use is the lowest limit of its cgroup and those above") {
+  const scratch root;
+  const std::filesystem::path top = root.path;
+  const auto host = usable_memory(top);
+  CHECK(host > 5000);
+  std::filesystem::create_directories(top / "proc/self");
+  std::filesystem::create_directories(top / "sys/fs/cgroup/slice/unit");
+  std::ofstream(top / "proc/self/cgroup") << "1:name=systemd:/other\n0::/slice/unit\n";
+  std::ofstream(top / "sys/fs/cgroup/slice/unit/memory.max") << "max\n";
+  CHECK(usable_memory(top) == host);
+  std::ofstream(top / "sys/fs/cgroup/slice/memory.max") << "5000\n";
+  CHECK(usable_memory(top) == 5000);
 }

@@ -118,6 +118,11 @@ TEST_CASE("connections leave files for the log and the members, however few ther
   CHECK(places_within(1 << 20).clients == msg::limit("clients"));
 }
 
+TEST_CASE("20,000 clients find room where there is memory, and take at most half of it elsewhere") {
+  CHECK(places_within(65'536, std::uint64_t{4} << 30).clients >= 20'000);
+  CHECK(places_within(65'536, std::uint64_t{160} << 20).clients == 1024);
+}
+
 TEST_CASE("an IPv4 address stands for itself in either notation, an IPv6 one for its network") {
   CHECK(address_owner("10.1.2.3") == "10.1.2.3");
   CHECK(address_owner("::ffff:10.1.2.3") == "10.1.2.3");

@@ -70,3 +70,16 @@ TEST_CASE("one cut at a time, and never of an empty log") {
   f.log_entries = 0;
   CHECK(decide_compaction(f) == decision::wait);
 }
+
+TEST_CASE("WAL-05 a large state is not written anew for a log much smaller than itself") {
+  auto f = facts(2'000 * mib, 10'240 * mib);
+  f.log_entries = 4'000'000;
+  CHECK(decide_compaction(f) == decision::wait);
+  f.log_entries = 10'240 * mib / 512;
+  CHECK(decide_compaction(f) == decision::cut_for_entries);
+  f.snapshot_being_sent = true;
+  f.log_bytes = 20'480 * mib;
+  CHECK(decide_compaction(f) == decision::wait);
+  ++f.log_bytes;
+  CHECK(decide_compaction(f) == decision::cut_for_hard_limit);
+}

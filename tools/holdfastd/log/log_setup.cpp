@@ -1,11 +1,13 @@
-#include "tools/holdfastd/log_setup.hpp"
+#include "tools/holdfastd/log/log_setup.hpp"
 
 #include "messages/json_text.hpp"
+#include "messages/limits.hpp"
 #include "messages/logged_fields.hpp"
 #include "messages/utf8.hpp"
+#include "tools/holdfastd/log/log_output.hpp"
 
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <syslog.h>
@@ -13,8 +15,11 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <csignal>
 #include <cstdlib>
 #include <memory>
+#include <mutex>
 
 namespace holdfast::daemon {
 
@@ -59,6 +64,40 @@ private:
   spdlog::pattern_formatter time_{"%Y-%m-%dT%H:%M:%S.%fZ", spdlog::pattern_time_type::utc, ""};
 };
 
+constexpr std::chrono::milliseconds reader_patience{250};
+
+/// Set once and never freed: threads may log, and abort, until the process is gone.
+log_output* stderr_output = nullptr;
+
+class stderr_sink final : public spdlog::sinks::base_sink<std::mutex> {
+  void sink_it_(const spdlog::details::log_msg& line) override {
+    spdlog::memory_buf_t text;
+    formatter_->format(line, text);
+    stderr_output->write({text.data(), text.size()}, line.level == spdlog::level::critical);
+  }
+  /// Only a process that ends flushes, possibly before the thread was started.
+  void flush_() override {
+    if (stderr_output->start())
+      stderr_output->drain(reader_patience);
+  }
+};
+
+/// The lines before an abort are those that explain it.
+void drain_log_and_abort(int number) {
+  stderr_output->drain(reader_patience);
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
+std::string lost_lines_text(log_formatter formatter, std::uint64_t lines) {
+  const auto pairs =
+      "event=log_lines_lost lines=" + std::to_string(lines) +
+      R"( advice="the reader of standard error did not take them; look at the journal's service or the pipe")";
+  spdlog::memory_buf_t text;
+  formatter.format({"holdfastd", spdlog::level::warn, pairs}, text);
+  return {text.data(), text.size()};
+}
+
 } // namespace
 
 std::string json_log_line(std::string_view time, std::string_view level, std::string_view line) {
@@ -77,12 +116,25 @@ std::string json_log_line(std::string_view time, std::string_view level, std::st
 }
 
 void set_up_log(std::string_view level, bool json) {
-  auto sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  auto logger = std::make_shared<spdlog::logger>("holdfastd", std::move(sink));
-  logger->set_formatter(std::make_unique<log_formatter>(json, stderr_is_journal()));
+  std::signal(SIGPIPE, SIG_IGN); // a reader that is gone ends nothing either
+  const bool priorities = stderr_is_journal();
+  stderr_output =
+      new log_output(STDERR_FILENO, msg::limit("unread-log"), [json, priorities](std::uint64_t lines) {
+        return lost_lines_text({json, priorities}, lines);
+      });
+  auto logger = std::make_shared<spdlog::logger>("holdfastd", std::make_shared<stderr_sink>());
+  logger->set_formatter(std::make_unique<log_formatter>(json, priorities));
   logger->set_level(spdlog::level::from_str(std::string(level)));
-  logger->flush_on(spdlog::level::info);
   spdlog::set_default_logger(std::move(logger));
+}
+
+void start_log_thread() {
+  if (stderr_output != nullptr && stderr_output->start())
+    std::signal(SIGABRT, drain_log_and_abort);
+}
+
+std::uint64_t lost_log_lines() {
+  return stderr_output == nullptr ? 0 : stderr_output->lost();
 }
 
 } // namespace holdfast::daemon

@@ -1,0 +1,310 @@
+// What a request or an event costs must not grow with what it does not concern (architecture §11). These tests count
+// work and look at no clock.
+#include "tests/unit/api/api_world.hpp"
+
+#include "actors/api/access/recent_table.hpp"
+#include "actors/api/objects/object_list.hpp"
+
+using namespace holdfast::api;
+using namespace holdfast::api::test;
+
+namespace {
+
+/// Counts every object and row that it gives out.
+class counted_view final : public msg::object_view {
+public:
+  explicit counted_view(msg::view_ptr inner) : inner_(std::move(inner)) {}
+  [[nodiscard]] msg::object_ref get(std::string_view prefix, std::string_view key) const override {
+    ++touched;
+    return inner_->get(prefix, key);
+  }
+  void scan(std::string_view prefix, std::string_view from,
+            const std::function<bool(std::string_view, const msg::object_ref&)>& visit) const override {
+    inner_->scan(prefix, from, [&](std::string_view key, const msg::object_ref& object) {
+      ++touched;
+      return visit(key, object);
+    });
+  }
+  [[nodiscard]] std::size_t count(std::string_view prefix) const override { return inner_->count(prefix); }
+  [[nodiscard]] msg::revision last_change(std::string_view prefix) const override {
+    return inner_->last_change(prefix);
+  }
+  [[nodiscard]] std::uint64_t applied_index() const override { return inner_->applied_index(); }
+  mutable std::size_t touched = 0;
+
+private:
+  msg::view_ptr inner_;
+};
+
+struct counted_list {
+  list_answer answer;
+  std::size_t touched = 0;
+  /// Returned, matched, total.
+  [[nodiscard]] std::string counts() const {
+    return std::to_string(answer.returned) + " " + std::to_string(answer.matched) + " " +
+           std::to_string(answer.total);
+  }
+};
+
+counted_list list_counted(world& w, std::string_view prefix, const headers& query, list_sight sight = {}) {
+  const auto view = std::make_shared<counted_view>(w.storage.store.view());
+  auto asked = parse_list_query(*find_kind(prefix), query, "GET");
+  REQUIRE(asked);
+  list_maker maker(view, *find_kind(prefix), std::move(*asked), std::move(sight));
+  while (!maker.step(7)) {
+  }
+  return {maker.take(), view->touched};
+}
+
+/// p1000 to p1999, beside the profile `global`.
+void put_thousand_profiles(world& w) {
+  msg::transaction many;
+  for (int n = 1000; n < 2000; ++n)
+    many.mutations.push_back(
+        {"profiles", "p" + std::to_string(n), R"({"Name":"p)" + std::to_string(n) + "\"}"});
+  w.storage.apply(many);
+}
+
+std::string make_named_machine(world& w, const std::string& name, const std::string& stage = "none") {
+  const auto made = w.post("machines", R"({"Name":")" + name + R"(","Stage":")" + stage + "\"}");
+  REQUIRE(made.status == 201);
+  return std::string(json::text_at(parsed(made.body), "Uuid"));
+}
+
+std::shared_ptr<test_exchange> hold_poll(world& w, const std::string& target) {
+  headers wait{{"prefer", "wait=60"}};
+  if (const auto stored = w.get(target); stored.status == 200)
+    wait.emplace_back("if-none-match", header_of(stored, "ETag"));
+  auto held = w.start(net::http_method::get, "GET", target, {}, wait);
+  REQUIRE_FALSE(held->answer);
+  return held;
+}
+
+std::string replacing(const std::string& field, const std::string& text) {
+  return R"([{"op":"replace","path":"/)" + field + R"(","value":")" + text + "\"}]";
+}
+
+/// A user who may get everything, and counts how often he was asked.
+class asked_identity final : public identity {
+public:
+  explicit asked_identity(int& asked) : asked_(asked) {}
+  [[nodiscard]] const std::string& name() const override { return name_; }
+  [[nodiscard]] bool superuser() const override { return ++asked_ > 0; }
+  [[nodiscard]] bool may(std::string_view, std::string_view, std::string_view) const override { return true; }
+  [[nodiscard]] bool may_in_part(std::string_view, std::string_view, std::string_view) const override {
+    return true;
+  }
+  [[nodiscard]] bool hidden(std::string_view, std::string_view) const override { return false; }
+  [[nodiscard]] std::optional<error_body> overreach(const msg::object_view&, const msg::transaction&,
+                                                    std::string_view) const override {
+    return std::nullopt;
+  }
+
+private:
+  int& asked_;
+  std::string name_ = "agent";
+};
+
+constexpr msg::log_time some_time{1'700'000'000'000};
+
+} // namespace
+
+TEST_CASE("contract 3.6: a filter that names keys reads those objects alone, and the counts stay") {
+  world w;
+  put_thousand_profiles(w);
+  const auto one = list_counted(w, "profiles", {{"Name", "p1500"}});
+  CHECK(one.answer.body == R"([{"Name":"p1500"}])");
+  CHECK(one.counts() == "1 1 1001");
+  CHECK(one.touched == 1);
+  const auto some =
+      list_counted(w, "profiles", {{"Key", "In(p1900,p1100,none,p1100,p1300)"}, {"Name", "Ne(p1300)"}});
+  CHECK(some.answer.body == R"([{"Name":"p1100"},{"Name":"p1900"}])");
+  CHECK(some.touched == 4);
+
+  int read = 0;
+  const auto limited = list_counted(w, "profiles", {{"Name", "In(p1100,p1900)"}},
+                                    {[](std::string_view key) { return key >= "p1500"; },
+                                     [&read](std::string_view) { return ++read == 0; }});
+  CHECK(limited.answer.body == R"([{"Name":"p1900"}])");
+  CHECK(limited.counts() == "1 1 500");
+  CHECK(read == 1);
+}
+
+TEST_CASE("contract 3.6: unique names and referred objects are looked up, also after they changed") {
+  world w;
+  std::vector<std::string> keys;
+  for (int n = 0; n < 40; ++n)
+    keys.push_back(make_named_machine(w, "m" + std::to_string(n), n < 3 ? "local" : "none"));
+  REQUIRE(w.patch("machines/" + keys[0], replacing("Name", "renamed")).status == 200);
+  REQUIRE(w.patch("machines/" + keys[1], replacing("Stage", "none")).status == 200);
+  REQUIRE(w.patch("machines/" + keys[9], replacing("Stage", "local")).status == 200);
+  REQUIRE(w.del("machines/" + keys[2]).status == 200);
+  const std::vector<std::tuple<std::string, std::string, std::size_t>> asked{{"Name", "renamed", 1},
+                                                                             {"Name", "m0", 0},
+                                                                             {"Name", "m2", 0},
+                                                                             {"Uuid", keys[5], 1},
+                                                                             {"Stage", "local", 2}};
+  for (const auto& [index, text, matched] : asked) {
+    INFO(index << "=" << text);
+    const auto found = list_counted(w, "machines", {{index, text}});
+    CHECK(found.answer.matched == matched);
+    CHECK(found.touched <= 2 * matched + 1);
+    const auto walked = list_counted(w, "machines", {{index, "Between(" + text + "," + text + ")"}});
+    CHECK(found.answer.body == walked.answer.body);
+    CHECK(found.counts() == walked.counts());
+  }
+  CHECK(list_counted(w, "machines", {{"Workflow", ""}}).answer.matched == 39); // no row says that
+  REQUIRE(w.post("reservations", R"({"Addr":"10.0.0.9","Token":"aa","Strategy":"MAC"})").status == 201);
+  CHECK(list_counted(w, "reservations", {{"Addr", "10.0.0.9"}}).answer.matched == 1);
+  CHECK(list_counted(w, "reservations", {{"Key", "10.0.0.9"}}).answer.matched == 1);
+}
+
+TEST_CASE("contract 3.6: a page ends the walk, and is what a walk through everything gives") {
+  world w;
+  put_thousand_profiles(w);
+  for (const auto* order : {"reverse", "sort"}) {
+    const auto page = list_counted(
+        w, "profiles",
+        {{"offset", "10"}, {"limit", "20"}, {order, order == std::string("sort") ? "Name" : "false"}});
+    CHECK(page.counts() == "20 1001 1001");
+    CHECK(page.touched < 40);
+  }
+  const list_sight everything{[](std::string_view) { return true; }, {}};
+  for (const auto* reverse : {"false", "true"})
+    for (const auto* offset : {"0", "7", "995", "1001", "5000"})
+      for (const auto* limit : {"0", "1", "7", "2000"}) {
+        INFO("reverse=" << reverse << " offset=" << offset << " limit=" << limit);
+        const headers query{{"reverse", reverse}, {"offset", offset}, {"limit", limit}};
+        const auto page = list_counted(w, "profiles", query);
+        const auto walked = list_counted(w, "profiles", query, everything);
+        CHECK(page.answer.body == walked.answer.body);
+        CHECK(page.counts() == walked.counts());
+      }
+}
+
+TEST_CASE("contract 3.7: a write wakes the polls of its object and no other") {
+  world w;
+  put_thousand_profiles(w);
+  std::vector<std::shared_ptr<test_exchange>> polls;
+  for (int n = 1000; n < 1200; ++n)
+    polls.push_back(hold_poll(w, "profiles/p" + std::to_string(n)));
+  const auto reads_of = [&w](const std::string& key) {
+    const auto before = w.storage.linear_reads;
+    msg::transaction tx;
+    tx.mutations = {{"profiles", key, R"({"Name":"changed"})"}};
+    w.storage.apply(tx);
+    w.loop.restart();
+    w.loop.poll();
+    return w.storage.linear_reads - before;
+  };
+  CHECK(reads_of("p1999") == 0);
+  CHECK(reads_of("p1007") == 1);
+  CHECK(polls[7]->answer);
+  const auto before = w.storage.linear_reads;
+  w.hub.missed();
+  w.loop.poll();
+  CHECK(w.storage.linear_reads - before == 199);
+  w.hub.end();
+  w.loop.poll();
+  CHECK(std::ranges::all_of(polls, [](const auto& one) { return one->answer.has_value(); }));
+  CHECK(w.hub.size() == 0);
+}
+
+TEST_CASE("contract 3.7: a poll by a unique index follows the name and the object behind it") {
+  world w;
+  const auto coming = hold_poll(w, "machines/Name:first");
+  const auto key = make_named_machine(w, "first");
+  REQUIRE(coming->answer);
+  CHECK(coming->answer->status == 200);
+
+  const auto by_name = hold_poll(w, "machines/Name:first");
+  const auto by_key = hold_poll(w, "machines/Uuid:" + key);
+  REQUIRE(w.patch("machines/" + key, replacing("Description", "x")).status == 200);
+  CHECK(by_name->answer);
+  CHECK(by_key->answer);
+
+  const auto old_name = hold_poll(w, "machines/Name:first");
+  const auto new_name = hold_poll(w, "machines/Name:second");
+  const auto profile = hold_poll(w, "profiles/Name:later");
+  REQUIRE(w.patch("machines/" + key, replacing("Name", "second")).status == 200);
+  REQUIRE(w.post("profiles", R"({"Name":"later"})").status == 201);
+  REQUIRE((old_name->answer && new_name->answer && profile->answer));
+  CHECK(old_name->answer->status == 404);
+  CHECK(new_name->answer->status == 200);
+}
+
+TEST_CASE("contract 6: of 10,000 watchers an event looks at those of its key, within one turn") {
+  world w;
+  w.events.open(w.loop.get_executor());
+  int asked = 0;
+  std::vector<std::shared_ptr<test_socket>> sockets;
+  std::vector<event_hub::session_ptr> sessions;
+  for (int n = 0; n < 10'000; ++n) {
+    sockets.push_back(std::make_shared<test_socket>());
+    sessions.push_back(w.events.open(sockets.back(), std::make_shared<asked_identity>(asked)));
+    sessions.back()->handle("register news.*.k" + std::to_string(n), some_time);
+  }
+  asked = 0;
+  w.events.publish({some_time, "news", "comes", "k9999", "x"});
+  w.events.publish({some_time, "other", "comes", "k5", "x"});
+  CHECK(sockets.back()->sent.size() == 2); // behind the acknowledgement
+  CHECK(asked == 1);
+  sessions.resize(1);
+  CHECK(w.events.size() == 1);
+  w.events.publish({some_time, "news", "comes", "k9999", "x"});
+  CHECK(asked == 1);
+}
+
+TEST_CASE("contract 6: the table of registrations misses no event that a pattern matches") {
+  const std::vector<std::string> parts{"*", "a", "a,b,c", "b,*", "a,c,d,e,f,g,h,i,j,k"};
+  for (const auto& types : parts)
+    for (const auto& keys : parts) {
+      change_hub changes;
+      event_hub hub(changes);
+      const auto socket = std::make_shared<test_socket>();
+      const auto session = hub.open(socket, std::make_shared<test_identity>());
+      const auto text = types + ".*." + keys;
+      for (const auto* verb : {"register ", "register ", "deregister "}) // one of two stays
+        session->handle(verb + text, some_time);
+      for (const auto* type : {"a", "b", "k", "z"})
+        for (const auto* key : {"a", "b", "k", "z", ""}) {
+          INFO(text << " and " << type << "." << key);
+          socket->sent.clear();
+          hub.publish({some_time, type, "comes", key, "x"});
+          CHECK(socket->sent.size() == (event_pattern::parse(text)->matches(type, "comes", key) ? 1 : 0));
+        }
+    }
+}
+
+TEST_CASE("contract 6: watchers that leave while an event is handed out cost the others nothing") {
+  world w;
+  w.events.open(w.loop.get_executor());
+  std::vector<std::shared_ptr<test_socket>> sockets;
+  std::vector<event_hub::session_ptr> sessions;
+  for (int n = 0; n < 300; ++n) {
+    sockets.push_back(std::make_shared<test_socket>());
+    sessions.push_back(w.events.open(sockets.back(), w.auth.who));
+    sessions.back()->handle(n % 3 == 0 ? "register news.*.*" : "register *.*.k", some_time);
+  }
+  w.events.publish({some_time, "news", "comes", "k", "x"});
+  REQUIRE(sockets.back()->sent.size() == 1);
+  for (std::size_t n = 0; n < sessions.size(); n += 2)
+    sessions[n].reset();
+  w.run();
+  for (std::size_t n = 1; n < sockets.size(); n += 2)
+    CHECK(sockets[n]->sent.size() == 2);
+}
+
+TEST_CASE("contract 1.1: a full table forgets the entry that was least recently used, and no other") {
+  recent_table<int, int> table(3);
+  for (const int key : {1, 2, 3})
+    table.put(key, key);
+  CHECK(table.use(1));
+  table.put(2, 20);
+  table.put(4, 4);
+  CHECK_FALSE(table.use(3));
+  REQUIRE((table.use(1) && table.use(2) && table.use(4)));
+  CHECK(*table.use(2) == 20);
+  table.clear();
+  CHECK_FALSE(table.use(1));
+}
