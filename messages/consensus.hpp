@@ -72,6 +72,10 @@ using entries_ptr = std::shared_ptr<const raft::ev::log_entries>;
 using outcomes_ptr = std::shared_ptr<const std::vector<raft::proposal_outcome>>;
 using reads_ptr = std::shared_ptr<const std::vector<raft::read_outcome>>;
 
+/// Reason of the outcome `surely_not` for a command that expects the revision of a proposal which this leader has not
+/// appended in this term. Its writer is told of a conflict.
+inline constexpr const char* proposal_lost = "it was planned over a write that is not in the log";
+
 /// Committed entries in log order. A compact entry comes with the configuration in effect at its index, which
 /// goes into the snapshot made there.
 struct apply_batch {
@@ -161,7 +165,8 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<install_atom, std::uint64_t, bool>,
     // From replay. Contexts are chosen by the sender; outcomes go to replay under the same context.
     caf::reacts_to<propose_atom, std::uint64_t, std::uint8_t, raft::payload_ptr>,
-    caf::reacts_to<read_atom, std::uint64_t>,
+    /// A command. Consensus encodes it, once it has put indexes in place of its provisional revisions.
+    caf::reacts_to<propose_atom, std::uint64_t, transaction_ptr>, caf::reacts_to<read_atom, std::uint64_t>,
     /// Applied up to this index, and who is active there.
     caf::reacts_to<applied_atom, std::uint64_t, activation>,
     // From links and peers: the peer actor of a member (null: it is gone), with the newest version of raft

@@ -18,6 +18,20 @@ struct revision {
   auto operator<=>(const revision&) const = default;
 };
 
+/// Names a write inside the active's process while its log index is not known. Never used twice in a process; 0: none.
+using proposal_id = std::uint64_t;
+inline constexpr std::uint64_t provisional_bit = std::uint64_t{1} << 63U;
+
+/// Stands in a precondition for the revision that this proposal will give. Consensus puts the index in its place, so
+/// none reaches the log.
+[[nodiscard]] constexpr revision provisional_revision(proposal_id of) {
+  return {provisional_bit | of};
+}
+/// 0: the revision is a log index.
+[[nodiscard]] constexpr proposal_id proposal_of(revision rev) {
+  return (rev.value & provisional_bit) != 0 ? rev.value & ~provisional_bit : 0;
+}
+
 /// Milliseconds since the Unix epoch as the proposer's clock saw it. Log time: replay never asks a clock.
 struct log_time {
   std::int64_t ms = 0;
@@ -57,13 +71,14 @@ struct transaction {
   std::vector<precondition> preconditions;
   std::vector<mutation> mutations;
   stored_answer answer; ///< kept only with an idempotency key
+  proposal_id proposal = 0; ///< by which later transactions may expect its revision; not encoded
 };
 
 using transaction_ptr = std::shared_ptr<const transaction>;
 
 enum class write_status : std::uint8_t {
   applied,    ///< durable on a majority and applied here
-  conflict,   ///< a precondition failed when the entry was applied: nothing changed; look again and retry
+  conflict,   ///< a precondition failed, or names a lost proposal: nothing changed; look again and retry
   repeated,   ///< the idempotency key is known: `answer` is the first answer, nothing changed
   not_done,   ///< surely not done: safe to retry
   unknown,    ///< may or may not take effect (leadership or the process was lost on the way)

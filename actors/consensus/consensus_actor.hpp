@@ -10,6 +10,7 @@
 #include "actors/consensus/digest_book.hpp"
 #include "actors/consensus/held_entries.hpp"
 #include "actors/consensus/own_health.hpp"
+#include "actors/consensus/proposal_indexes.hpp"
 #include "actors/consensus/role_lines.hpp"
 #include "actors/consensus/role_rules.hpp"
 #include "actors/consensus/successor.hpp"
@@ -79,6 +80,8 @@ private:
   template <class Event>
   void step(Event&& event);
   void propose(std::uint64_t context, std::uint8_t kind, const raft::payload_ptr& payload);
+  void propose_command(std::uint64_t context, const msg::transaction_ptr& wanted);
+  void refuse_proposal(std::uint64_t context, const char* why);
   void receive_frame(const std::string& bytes);
   void take_peer(raft::node_id id, const caf::strong_actor_ptr& peer, std::uint8_t version);
   void take_link(raft::node_id id, msg::link_state state);
@@ -149,6 +152,7 @@ private:
   raft::output out_;
   bool flush_pending_ = false;
   held_entries held_entries_;
+  proposal_indexes proposal_indexes_;
   raft::index_t found_last_; ///< end of the log when this life began
   commit_news commit_news_;
   bool news_pending_ = false;

@@ -319,27 +319,38 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
 
 boost::asio::awaitable<msg::write_result> request_context::write(msg::transaction tx,
                                                                  msg::view_ptr made_from) {
-  if (who && !who->superuser()) {
-    auto look = [&] { return who->overreach(*made_from, tx, head().target); };
-    if (auto refusal = co_await made(std::move(look)))
-      throw api_error(std::move(*refusal));
-  }
+  co_await refuse_overreach(tx, *made_from);
+  stamp(tx);
+  msg::transaction_ptr stamped = std::make_shared<const msg::transaction>(std::move(tx));
+  co_return co_await propose(std::move(stamped));
+}
+
+boost::asio::awaitable<void> request_context::refuse_overreach(const msg::transaction& tx,
+                                                               const msg::object_view& made_from) {
+  if (!who || who->superuser())
+    co_return;
+  auto look = [&] { return who->overreach(made_from, tx, head().target); };
+  if (auto refusal = co_await made(std::move(look)))
+    throw api_error(std::move(*refusal));
+}
+
+void request_context::stamp(msg::transaction& tx) const {
   if (tx.principal.empty() && who)
     tx.principal = who->name();
   if (tx.time.ms == 0)
     tx.time = shared->now();
   if (tx.idempotency_key.empty())
     tx.idempotency_key = scoped_idempotency_key();
-  std::string mark;
-  if (tx.idempotency_key.empty()) {
+  if (tx.idempotency_key.empty())
     tx.answer = {}; // kept for repeats alone, and no log entry may hold one without its key
-  } else {
-    mark = repeat_mark(head(), body_digest);
-    tx.answer.body.insert(0, mark);
-  }
+  else
+    tx.answer.body.insert(0, repeat_mark(head(), body_digest));
   refuse_too_large(*this, tx);
+}
+
+boost::asio::awaitable<msg::write_result> request_context::propose(msg::transaction_ptr tx) {
   const auto proposed_ns = steady_ns();
-  auto result = co_await shared->store.write(std::make_shared<const msg::transaction>(std::move(tx)));
+  auto result = co_await shared->store.write(std::move(tx));
   switch (result.status) {
   case msg::write_status::not_done:
   case msg::write_status::overloaded: {
@@ -357,7 +368,7 @@ boost::asio::awaitable<msg::write_result> request_context::write(msg::transactio
     break;
   case msg::write_status::repeated:
     told_at = result.index;
-    if (!take_mark(result.answer.body, mark))
+    if (!take_mark(result.answer.body, repeat_mark(head(), body_digest)))
       refuse_used_key(*this);
     break;
   case msg::write_status::conflict:

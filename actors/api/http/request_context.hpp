@@ -34,6 +34,7 @@ namespace holdfast::api {
 class work_pool;
 class file_client;
 class write_book;
+class proposed_writes;
 
 /// A request that the API makes itself, for a client that it is serving.
 struct inner_request {
@@ -155,6 +156,8 @@ struct services {
   std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
   write_book* writes = nullptr;     ///< null: nobody keeps their times
   std::uint64_t rights_changes = 0; ///< grows whenever somebody's rights may have changed
+  /// The writes that are under way, for plans to be made over them. run_write() makes it when it is null.
+  std::shared_ptr<proposed_writes> proposed{};
 };
 
 /// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the
@@ -230,6 +233,11 @@ struct request_context {
   /// 504. A change of more than most_written bytes is refused with 413 before it is proposed, a key that
   /// another request was sent under with 422 (repeat_mark.hpp).
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx, msg::view_ptr made_from);
+  /// The three steps of write(), for a writer that has something to do between them.
+  boost::asio::awaitable<void> refuse_overreach(const msg::transaction& tx,
+                                                const msg::object_view& made_from);
+  void stamp(msg::transaction& tx) const;
+  boost::asio::awaitable<msg::write_result> propose(msg::transaction_ptr tx);
   bool wrote = false; ///< a write of this request was applied: the whole request must not be repeated
   std::uint64_t written_at = 0; ///< log index of the last of these writes
   std::int64_t planned_ns = 0;  ///< when that one was proposed, by the steady clock

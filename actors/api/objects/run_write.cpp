@@ -1,13 +1,30 @@
 #include "actors/api/objects/run_write.hpp"
 
+#include "actors/api/objects/proposed/proposed_writes.hpp"
 #include "net/http/http_status.hpp"
 
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 namespace holdfast::api {
 namespace {
 
 constexpr int most_write_attempts = 16;
+/// After so many lost attempts a request is planned over no write of its objects that may still fail.
+constexpr int losses_before_caution = 3;
+/// How long a request waits for the turns of others in all. One that is quickly planned wins without a turn, so costly
+/// requests cannot keep it from an object for long.
+constexpr auto light_patience = std::chrono::seconds(2);
+constexpr auto costly_patience = std::chrono::seconds(30);
 
 using attempt = std::variant<write_plan, error_body>;
 
@@ -39,45 +56,209 @@ write_plan remembered_refusal(const error_body& refused) {
   return plan;
 }
 
+/// Takes a write out of the table when its request goes on, however it does.
+struct write_under_way {
+  write_under_way(proposed_writes& from, proposed_write_ptr added) : table(from), write(std::move(added)) {}
+  ~write_under_way() { table.end(write, applied_at); }
+  write_under_way(const write_under_way&) = delete;
+  write_under_way& operator=(const write_under_way&) = delete;
+
+  proposed_writes& table;
+  proposed_write_ptr write;
+  std::uint64_t applied_at = 0;
+};
+
+/// The attempts of one request.
+class write_run {
+public:
+  write_run(request_context& ctx, const planner& plan)
+      : ctx_(ctx), plan_(plan), proposed_(ctx.shared->proposed), idempotency_(ctx.scoped_idempotency_key()) {}
+
+  /// Nothing: it is to be called again.
+  boost::asio::awaitable<std::optional<net::http_response>> try_once();
+  /// The attempt has seen something that is not committed, and has proposed nothing.
+  [[nodiscard]] bool rests_on_proposals() const { return basis_.view && !basis_.view->shown().empty(); }
+  /// Waits until the writes that the attempt saw are decided. The next one is made over what is committed.
+  boost::asio::awaitable<void> doubt();
+
+private:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  [[nodiscard]] bool needs_no_entry(const attempt& tried) const;
+  boost::asio::awaitable<std::optional<net::http_response>> submit(write_plan& made);
+  [[nodiscard]] bool must_yield(const msg::transaction& tx) const;
+  void note_loss(const msg::transaction& tx);
+  boost::asio::awaitable<void> take_turn();
+  boost::asio::awaitable<void> wait(completion_ptr what, time_point until = time_point::max());
+  boost::asio::awaitable<void> wait_for_all(const std::vector<proposed_write_ptr>& writes);
+
+  request_context& ctx_;
+  const planner& plan_;
+  const std::shared_ptr<proposed_writes> proposed_;
+  const std::string idempotency_;
+  plan_basis basis_;
+  bool proven_ = false; ///< the attempt is made over what is committed, in a view proven current
+  bool costly_ = false;
+  int losses_ = 0;
+  std::vector<std::string> lost_on_; ///< what the last attempt would have changed, when it lost
+  std::optional<object_turns::turn> turn_;
+  time_point patient_until_ = time_point::max();
+};
+
+bool write_run::needs_no_entry(const attempt& tried) const {
+  const auto* made = std::get_if<write_plan>(&tried);
+  return made != nullptr && made->tx.mutations.empty() && idempotency_.empty();
+}
+
+boost::asio::awaitable<std::optional<net::http_response>> write_run::try_once() {
+  if (!lost_on_.empty())
+    co_await take_turn();
+  auto committed = co_await ctx_.view(proven_ ? msg::consistency::linear : msg::consistency::local);
+  basis_ = proven_ ? proposed_writes::committed_alone(std::move(committed))
+                   : proposed_->over(std::move(committed));
+  attempt tried;
+  const auto work = [this, &tried] { tried = try_plan(ctx_, plan_, basis_.view); };
+  if (!ctx_.done_here(work)) {
+    costly_ = true;
+    std::function<void()> again = work;
+    co_await ctx_.do_elsewhere(std::move(again));
+  }
+  const auto* refused = std::get_if<error_body>(&tried);
+  if (!proven_ && (refused != nullptr || needs_no_entry(tried))) {
+    co_await doubt();
+    co_return std::nullopt;
+  }
+  if (refused != nullptr && idempotency_.empty())
+    throw api_error(*refused);
+  if (refused != nullptr)
+    tried = remembered_refusal(*refused);
+  auto& made = std::get<write_plan>(tried);
+  if (needs_no_entry(tried))
+    co_return json_response(std::move(made.body), made.status);
+  if (!idempotency_.empty()) {
+    made.tx.idempotency_key = idempotency_;
+    made.tx.answer = {static_cast<std::uint16_t>(made.status), made.body};
+  }
+  co_await ctx_.refuse_overreach(made.tx, *basis_.view);
+  ctx_.stamp(made.tx);
+  co_return co_await submit(made);
+}
+
+boost::asio::awaitable<void> write_run::doubt() {
+  const auto seen = std::exchange(basis_, {}).writes_seen();
+  co_await wait_for_all(seen);
+  proven_ = true;
+}
+
+boost::asio::awaitable<void> write_run::wait_for_all(const std::vector<proposed_write_ptr>& writes) {
+  for (const auto& write : writes) {
+    auto decided = end_of(write);
+    co_await wait(std::move(decided));
+  }
+}
+
+// Nothing waits between the last verdict and the proposal, so writes enter the table in the order of the log.
+boost::asio::awaitable<std::optional<net::http_response>> write_run::submit(write_plan& made) {
+  for (;;) {
+    msg::view_ptr newest;
+    if (!proposed_->current(basis_))
+      newest = co_await ctx_.view(msg::consistency::local);
+    auto verdict = proposed_->judge(made.tx, basis_, newest.get());
+    if (verdict.outdated || must_yield(made.tx)) {
+      note_loss(made.tx);
+      co_return std::nullopt;
+    }
+    if (!verdict.wait_for)
+      break;
+    co_await wait(std::move(verdict.wait_for));
+  }
+  std::vector<proposed_write_ptr> seen;
+  msg::write_result result;
+  {
+    write_under_way mine(*proposed_, proposed_->add(std::move(made.tx), basis_));
+    // A view that is held makes each change of the store dearer.
+    seen = std::exchange(basis_, {}).writes_seen();
+    if (mine.write->tx->proposal != 0)
+      turn_.reset();
+    result = co_await ctx_.propose(mine.write->tx);
+    if (result.status == msg::write_status::applied)
+      mine.applied_at = result.index;
+    if (result.status == msg::write_status::conflict)
+      note_loss(*mine.write->tx);
+  }
+  if (result.status == msg::write_status::repeated)
+    co_return json_response(std::move(result.answer.body), result.answer.status);
+  if (result.status == msg::write_status::applied)
+    co_return json_response(std::move(made.body), made.status);
+  co_await wait_for_all(seen); // those of an earlier term may still be undecided
+  co_return std::nullopt;
+}
+
+bool write_run::must_yield(const msg::transaction& tx) const {
+  const auto& turns = proposed_->turns;
+  return !turns.empty() && std::chrono::steady_clock::now() < patient_until_ &&
+         turns.taken(object_turns::places_of(tx), turn_ ? &*turn_ : nullptr) != nullptr;
+}
+
+void write_run::note_loss(const msg::transaction& tx) {
+  ++losses_;
+  basis_ = {};
+  lost_on_ = object_turns::places_of(tx);
+  proven_ = false;
+}
+
+// Nobody waits for a turn while he has one, so no two wait for each other.
+boost::asio::awaitable<void> write_run::take_turn() {
+  const auto places = std::exchange(lost_on_, {});
+  const auto now = [] { return std::chrono::steady_clock::now(); };
+  if (patient_until_ == time_point::max())
+    patient_until_ = now() + (costly_ ? costly_patience : light_patience);
+  auto& turns = proposed_->turns;
+  turn_.reset();
+  while (auto other = turns.taken(places)) {
+    if (now() >= patient_until_)
+      co_return;
+    co_await wait(std::move(other), patient_until_);
+  }
+  turn_.emplace(turns, places);
+  while (losses_ >= losses_before_caution && now() < patient_until_) {
+    auto before = proposed_->under_way(places);
+    if (!before)
+      break;
+    co_await wait(std::move(before), patient_until_);
+  }
+}
+
+// A write ends when the store answers or its time is up, so no wait is endless.
+boost::asio::awaitable<void> write_run::wait(completion_ptr what, time_point until) {
+  if (what->done())
+    co_return;
+  const auto bell = std::make_shared<boost::asio::steady_timer>(ctx_.exchange->executor(), until);
+  what->then([weak = std::weak_ptr(bell)] {
+    if (const auto alive = weak.lock())
+      alive->cancel();
+  });
+  boost::system::error_code woken;
+  auto token = boost::asio::redirect_error(boost::asio::use_awaitable, woken);
+  co_await bell->async_wait(token);
+}
+
 } // namespace
 
 boost::asio::awaitable<net::http_response> run_write(request_context& ctx, planner plan) {
-  const std::string idempotency = ctx.scoped_idempotency_key();
-  auto how = msg::consistency::local;
+  if (!ctx.shared->proposed)
+    ctx.shared->proposed = std::make_shared<proposed_writes>();
+  write_run run(ctx, plan);
   for (int n = 0; n < most_write_attempts; ++n) {
-    const auto view = co_await ctx.view(how);
-    attempt tried;
-    const auto work = [&tried, &ctx, &plan, &view] { tried = try_plan(ctx, plan, view); };
-    if (!ctx.done_here(work)) {
-      std::function<void()> again = work;
-      co_await ctx.do_elsewhere(std::move(again));
+    try {
+      if (auto answer = co_await run.try_once())
+        co_return std::move(*answer);
+    } catch (const api_error&) { // too large, too costly, or beyond the asker's rights
+      if (!run.rests_on_proposals())
+        throw;
     }
-    if (auto* refused = std::get_if<error_body>(&tried)) {
-      if (how == msg::consistency::local) {
-        how = msg::consistency::linear;
-        continue;
-      }
-      if (idempotency.empty())
-        throw api_error(*refused);
-      tried = remembered_refusal(*refused);
-    }
-    auto& made = std::get<write_plan>(tried);
-    if (made.tx.mutations.empty() && idempotency.empty()) {
-      if (how == msg::consistency::linear)
-        co_return json_response(std::move(made.body), made.status);
-      how = msg::consistency::linear;
-      continue;
-    }
-    if (!idempotency.empty()) {
-      made.tx.idempotency_key = idempotency;
-      made.tx.answer = {static_cast<std::uint16_t>(made.status), made.body};
-    }
-    auto result = co_await ctx.write(std::move(made.tx), view);
-    if (result.status == msg::write_status::repeated)
-      co_return json_response(std::move(result.answer.body), result.answer.status);
-    if (result.status == msg::write_status::applied)
-      co_return json_response(std::move(made.body), made.status);
-    how = msg::consistency::linear;
+    if (run.rests_on_proposals())
+      co_await run.doubt();
   }
   throw api_error(
       {"", "", ctx.head().method_name, {"Too many concurrent changes, try again"}, http_status::conflict});

@@ -73,6 +73,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [this](propose_atom, std::uint64_t context, std::uint8_t, const raft::payload_ptr&) {
         refuse_proposal(context);
       },
+      [this](propose_atom, std::uint64_t context, const transaction_ptr&) { refuse_proposal(context); },
       [this](read_atom, std::uint64_t context) { refuse_read(context); },
       [this](applied_atom, std::uint64_t index, const activation&) { note_applied(index); },
       // Members, votes and leases are a matter of consensus.

@@ -39,8 +39,14 @@ public:
   }
   asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) override {
     REQUIRE(msg::check(*tx) == msg::codec_error::none); // else no log entry could hold it
-    if (before_write)
+    ++writes;
+    if (slowly)
+      co_return co_await slowly(std::move(tx));
+    if (before_write) {
+      auto known = std::exchange(shared->proposed, nullptr); // neither writer knows of the other
       std::exchange(before_write, {})();
+      shared->proposed = std::move(known);
+    }
     co_return apply(*tx);
   }
   msg::write_result apply(const msg::transaction& tx) {
@@ -58,7 +64,10 @@ public:
 
   replay::object_store store;
   std::function<void()> before_write;
+  std::function<asio::awaitable<msg::write_result>(msg::transaction_ptr)> slowly; ///< takes writes, when set
+  services* shared = nullptr;                                                     ///< for before_write
   int linear_reads = 0;
+  int writes = 0;
 
 private:
   change_hub& hub_;
@@ -166,6 +175,7 @@ struct world {
   event_hub events{hub};
 
   world() {
+    storage.shared = &shared;
     add_all_routes(routes, events, nullptr);
     while (auto tx = plan_builtins(storage.store.view()))
       storage.apply(*tx);

@@ -288,11 +288,13 @@ TEST_CASE("what an object was judged by counts as it is when the object is writt
 
   // A machine asks of its profiles only that they are there: their changes cost it no second look.
   w.storage.linear_reads = 0;
+  w.storage.writes = 0;
   w.storage.before_write = [&] {
     CHECK(w.patch("profiles/late", R"([{"op":"add","path":"/Params/x","value":1}])").status == 200);
   };
   CHECK(w.post("machines", machine(R"(,"Profiles":["late"])")).status == 201);
   CHECK(w.storage.linear_reads == 0);
+  CHECK(w.storage.writes == 2);
 }
 
 TEST_CASE("C-08 a repeat with the same Idempotency-Key gets the first answer") {

@@ -1,6 +1,7 @@
 // The order that makes an acknowledgement worth something: proposal, disk, commit, apply, answer. The disk is
 // an actor that writes down what it is asked and says "durable" when the test wants it.
 #include "group_fixture.hpp"
+#include "messages/transaction_codec.hpp"
 
 #include <doctest/doctest.h>
 
@@ -150,6 +151,46 @@ TEST_CASE("writes that come while the disk is busy share the next request, and e
     REQUIRE(others[i]->has_value());
     CHECK((*others[i])->index == (*first)->index + 1 + i);
   }
+}
+
+TEST_CASE("a write that is planned over a proposal expects its index in the log; over a lost one it gets no "
+          "entry") {
+  paper_group group;
+  group.become_active();
+  const auto propose = [&](msg::proposal_id id, msg::proposal_id over) {
+    auto tx = *testing::group_fixture::put("a", "{}");
+    tx.proposal = id;
+    if (over != 0)
+      tx.preconditions.push_back(
+          {"things", "a", msg::expectation::revision, msg::provisional_revision(over)});
+    auto place = group.world.begin<msg::write_result>(group.replay, msg::write_atom::value,
+                                                      std::make_shared<const msg::transaction>(tx));
+    group.world.settle();
+    return place;
+  };
+  const auto first = propose(1, 0);
+  const auto first_index = group.disk->asked.back()->entries.back().index.value;
+  for (const auto* key :
+       {"b", "c", "d", "e", "f", "g"}) // entries in between, which the writer knows nothing of
+    group.write(key);
+  const auto second = propose(2, 1);
+  const auto logged =
+      msg::decode_transaction(msg::as_bytes(*group.disk->asked.back()->entries.back().payload));
+  REQUIRE(logged.tx.preconditions.size() == 1);
+  CHECK(logged.tx.preconditions.front().rev.value == first_index);
+  const auto too_many = propose(3, 2);
+  REQUIRE(too_many->has_value());
+  CHECK((*too_many)->status == msg::write_status::overloaded);
+  group.durable();
+  REQUIRE(second->has_value());
+  CHECK((*first)->status == msg::write_status::applied);
+  CHECK((*second)->status == msg::write_status::applied);
+
+  const auto asked = group.disk->asked.size();
+  const auto orphan = propose(4, 3);
+  REQUIRE(orphan->has_value());
+  CHECK((*orphan)->status == msg::write_status::conflict);
+  CHECK(group.disk->asked.size() == asked);
 }
 
 TEST_CASE("a linearizable read waits for every write that was acknowledged before it, and no proposal is "

@@ -1,0 +1,89 @@
+#include "actors/api/objects/proposed/proposed_view.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace holdfast::api {
+
+std::string place_of(std::string_view prefix, std::string_view key) {
+  std::string out;
+  out.reserve(prefix.size() + 1 + key.size());
+  out.append(prefix).append(1, '\0').append(key); // no prefix holds that byte
+  return out;
+}
+
+const msg::object_ref& proposed_view::show(const proposed_object& object) const {
+  const auto& change = object.change();
+  auto place = place_of(change.prefix, change.key);
+  if (const auto known = shown_.find(place); known != shown_.end())
+    return known->second.record;
+  shown_object made{object, nullptr};
+  if (change.json)
+    made.record = std::make_shared<const msg::object_record>(msg::object_record{*change.json, object.rev()});
+  return shown_.emplace(std::move(place), std::move(made)).first->second.record;
+}
+
+const proposed_object* proposed_view::first_from(std::string_view prefix, std::string_view from) const {
+  const proposed_object* found = nullptr;
+  proposed_.visit_from(place_of(prefix, from),
+                       [&found](const pmap::shared_string&, const proposed_object& object) {
+                         found = &object;
+                         return false;
+                       });
+  return found != nullptr && found->change().prefix == prefix ? found : nullptr;
+}
+
+const proposed_object* proposed_view::after(const proposed_object& object) const {
+  return first_from(object.change().prefix, object.change().key + '\0');
+}
+
+msg::object_ref proposed_view::get(std::string_view prefix, std::string_view key) const {
+  const auto* found = proposed_.empty() ? nullptr : proposed_.find(place_of(prefix, key));
+  return found != nullptr ? show(*found) : committed_->get(prefix, key);
+}
+
+void proposed_view::scan(
+    std::string_view prefix, std::string_view from,
+    const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const {
+  const auto* next = first_from(prefix, from);
+  if (next == nullptr)
+    return committed_->scan(prefix, from, visit);
+  const auto visit_next = [&] {
+    const auto& object = *std::exchange(next, after(*next));
+    const auto& record = show(object);
+    return !record || visit(object.change().key, record);
+  };
+  bool more = true;
+  committed_->scan(prefix, from, [&](std::string_view key, const msg::object_ref& stored) {
+    while (more && next != nullptr && next->change().key < key)
+      more = visit_next();
+    if (more)
+      more = next != nullptr && next->change().key == key ? visit_next() : visit(key, stored);
+    return more;
+  });
+  while (more && next != nullptr)
+    more = visit_next();
+}
+
+std::size_t proposed_view::count(std::string_view prefix) const {
+  auto out = committed_->count(prefix);
+  for (const auto* one = first_from(prefix, {}); one != nullptr; one = after(*one)) {
+    if (show(*one))
+      ++out;
+    if (committed_->get(prefix, one->change().key))
+      --out;
+  }
+  return out;
+}
+
+msg::revision proposed_view::last_change(std::string_view prefix) const {
+  auto out = committed_->last_change(prefix);
+  for (const auto* one = first_from(prefix, {}); one != nullptr; one = after(*one)) {
+    std::ignore = show(*one);
+    out = std::max(out, one->rev());
+  }
+  return out;
+}
+
+} // namespace holdfast::api
