@@ -113,6 +113,9 @@ rights_change rights_changed(const std::vector<msg::change>& batch, bool machine
 
 rights_change api_auth::on_changes(const std::vector<msg::change>& batch) {
   auto changed = rights_changed(batch, machines_known_);
+  if (!machines_known_ &&
+      std::ranges::any_of(batch, [](const auto& one) { return one.prefix == "machines"; }))
+    ++uncounted_batches_;
   if (!changed.none())
     forget();
   return changed;
@@ -148,6 +151,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   // Rights may change while this coroutine waits. An identity made from an older view is used once and not
   // kept.
   const auto changes = shared_.rights_changes;
+  const auto uncounted = uncounted_batches_;
   entry made;
   identity_ptr who;
   if (const auto* pair = std::get_if<basic_credential>(&*given))
@@ -155,7 +159,11 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   else
     who = co_await bearer(head, std::get<bearer_credential>(*given), made);
   made.who = who;
-  machines_known_ = machines_known_ || who->name().starts_with(machine_holder);
+  if (who->name().starts_with(machine_holder)) {
+    machines_known_ = true;
+    if (uncounted != uncounted_batches_) // it may have been of this machine
+      ++shared_.rights_changes;
+  }
   if (!header.empty() && changes == shared_.rights_changes)
     remember(header, std::move(made));
   co_return who;

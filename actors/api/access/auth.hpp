@@ -110,6 +110,7 @@ private:
   recent_table<net::sha256_digest, std::monostate, digest_hash> verified_{msg::limit("checked-passwords")};
   /// A machine has used its token here. Its streams may live as long as this object, so this stays true.
   bool machines_known_ = false;
+  std::uint64_t uncounted_batches_ = 0; ///< that changed machines before that
   login_gate gate_;
   counters counters_;
   std::string decoy_hash_;

@@ -313,6 +313,18 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("§1.2 the first machine's token is not remembered from a view that its deletion has overtaken") {
+  system_world world;
+  const std::string id = "11111111-2222-3333-4444-555555555555";
+  REQUIRE(world.call("POST", "machines", R"({"Uuid":")" + id + R"(","Name":"m1"})").status == 201);
+  world.login = "Bearer " + world.token("machines/" + id + "/token?ttl=1h");
+  msg::transaction deletion;
+  deletion.mutations.push_back({"machines", id, std::nullopt});
+  world.store->overtakes_read = std::make_shared<const msg::transaction>(std::move(deletion));
+  (void)world.get("info"); // under way with the deletion: either answer is right
+  CHECK(world.get("info").status == 403);
+}
+
 TEST_CASE("C-08 a password change is repeated with its key, and a key is its user's own") {
   system_world world;
   world.add_user("anna", "pass word", R"([])");

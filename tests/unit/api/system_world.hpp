@@ -32,7 +32,10 @@ public:
     ++reads;
     if (!serving)
       co_return msg::read_result{nullptr, "no leader"};
-    co_return msg::read_result{store.view(), {}};
+    auto view = store.view();
+    if (auto overtaking = std::exchange(overtakes_read, nullptr))
+      co_await write(std::move(overtaking));
+    co_return msg::read_result{std::move(view), {}};
   }
   asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) override {
     REQUIRE(msg::check(*tx) == msg::codec_error::none); // else no log entry could hold it
@@ -58,6 +61,8 @@ public:
   bool serving = true;
   bool ends_after_write = false; ///< serves no reads once it has written
   msg::write_status outcome = msg::write_status::applied;
+  msg::transaction_ptr
+      overtakes_read; ///< is applied and told before the next reader gets the view from before it
   int reads = 0;
 
 private:
