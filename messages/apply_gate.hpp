@@ -63,6 +63,12 @@ public:
   [[nodiscard]] std::uint64_t ceiling() const { return ceiling_.load(std::memory_order_acquire); }
   void set_ceiling(std::uint64_t index) { ceiling_.store(index, std::memory_order_release); }
 
+  /// Never lowers it, whoever else sets it meanwhile.
+  void raise_ceiling(std::uint64_t index) {
+    for (auto seen = ceiling(); seen < index && !ceiling_.compare_exchange_weak(seen, index);) {
+    }
+  }
+
   [[nodiscard]] write_bar bar() const { return bar_.load(std::memory_order_acquire); }
   void set_bar(write_bar why) { bar_.store(why, std::memory_order_release); }
 

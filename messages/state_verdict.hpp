@@ -1,41 +1,71 @@
 // What the state-hash entries have shown on this node so far (WAL-06). Replay writes it. The cluster
-// compares it with the other members' verdicts before it gives any state up, and notes in `trouble` what came
-// of that. Event loop only.
+// compares it with the other members' verdicts before it gives any state up, and notes in trouble() what came
+// of that. Any thread.
 #pragma once
 
 #include "messages/entry_kinds.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace holdfast::msg {
 
-struct state_verdict {
-  struct seen {
-    std::uint64_t index = 0;
-    state_digest own; ///< of this node's state at that index
-  };
+class state_verdict {
+public:
   /// The newest index at which this node's state equalled the proposer's, also while it is doubted.
-  std::uint64_t same = 0;
-  std::uint64_t differs = 0; ///< the first index at which this node's state was doubted; 0: it is not
-  std::string trouble;       ///< by the cluster: why nothing is served any more, and what to do; for people
-  std::deque<seen> recent;   ///< of the last state-hash entries, newest last
+  std::atomic<std::uint64_t> same = 0;
+  /// The first index at which this node's state was doubted; 0: it is not.
+  std::atomic<std::uint64_t> differs = 0;
 
-  static constexpr std::size_t most_recent = 64;
+  /// Why nothing is served any more, and what to do; for people. Empty: the cluster has not given up.
+  [[nodiscard]] std::string trouble() const {
+    const std::lock_guard held(mutex_);
+    return trouble_;
+  }
+  void set_trouble(std::string text) {
+    const std::lock_guard held(mutex_);
+    trouble_ = std::move(text);
+  }
+
+  /// This node's state at the index of a state-hash entry. The last 64 are kept.
   void note(std::uint64_t index, const state_digest& own) {
-    recent.push_back({index, own});
-    if (recent.size() > most_recent)
-      recent.pop_front();
+    const std::lock_guard held(mutex_);
+    recent_.push_back({index, own});
+    if (recent_.size() > most_recent)
+      recent_.pop_front();
   }
   [[nodiscard]] std::optional<state_digest> own_at(std::uint64_t index) const {
-    const auto found =
-        std::find_if(recent.begin(), recent.end(), [index](const seen& one) { return one.index == index; });
-    return found == recent.end() ? std::nullopt : std::optional{found->own};
+    const std::lock_guard held(mutex_);
+    const auto found = std::ranges::find(recent_, index, &seen::index);
+    return found == recent_.end() ? std::nullopt : std::optional{found->own};
   }
+
+  /// The state that all this was about is gone.
+  void reset() {
+    const std::lock_guard held(mutex_);
+    same = 0;
+    differs = 0;
+    trouble_.clear();
+    recent_.clear();
+  }
+
+private:
+  struct seen {
+    std::uint64_t index = 0;
+    state_digest own;
+  };
+  static constexpr std::size_t most_recent = 64;
+
+  mutable std::mutex mutex_;
+  std::string trouble_;
+  std::deque<seen> recent_; ///< newest last
 };
 using state_verdict_ptr = std::shared_ptr<state_verdict>;
 

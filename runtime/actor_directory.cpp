@@ -1,5 +1,6 @@
 #include "runtime/actor_directory.hpp"
 
+#include "messages/log_line.hpp"
 #include "runtime/mark_ring.hpp"
 #include "runtime/message_recorder.hpp"
 
@@ -95,7 +96,23 @@ std::int64_t actor_card::began_ns() const {
   return recorder_->began_ns();
 }
 
+void actor_card::log_slow_step(std::uint64_t busy_ns) {
+  constexpr std::int64_t minute_ns = 60'000'000'000;
+  const auto message = recorder_->now();
+  if (message.began_ns < quiet_until_ns_)
+    return;
+  quiet_until_ns_ = message.began_ns + minute_ns;
+  msg::log_line("slow_step")
+      .with("name", name_)
+      .with("message", word_text(message.word))
+      .with("us", busy_ns / 1000)
+      .info();
+}
+
 void actor_card::handled(std::uint64_t busy_ns) {
+  constexpr std::uint64_t slow_step_ns = 5'000'000;
+  if (busy_ns > slow_step_ns && unit() != nullptr)
+    log_slow_step(busy_ns);
   recorder_->handled(busy_ns);
   messages_.fetch_add(1, std::memory_order_relaxed);
   busy_ns_.fetch_add(busy_ns, std::memory_order_relaxed);
@@ -140,6 +157,8 @@ card_ptr actor_directory::open(std::string_view name, std::string_view parent) {
   if (found != cards_.end())
     return found->second;
   auto card = std::make_shared<actor_card>(std::string(name), std::string(parent), marks_);
+  if (const auto above = cards_.find(parent); above != cards_.end())
+    card->run_in(above->second->unit());
   cards_.emplace(card->name(), card);
   return card;
 }

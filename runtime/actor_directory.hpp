@@ -40,6 +40,11 @@ public:
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& parent() const { return parent_; }
+  /// The lane that the actor runs in (runtime/lane.hpp); null: that of the requests. A message that takes an actor of another
+  /// lane more than 5 ms is logged, once a minute at most.
+  [[nodiscard]] caf::execution_unit* unit() const { return unit_.load(std::memory_order_relaxed); }
+  /// For the next life, and for children whose cards are opened later. The lane outlives the actors.
+  void run_in(caf::execution_unit* unit) { unit_.store(unit, std::memory_order_relaxed); }
 
   /// A new life begins: what was queued in the last one is gone.
   void born(std::uint64_t actor_id, std::int64_t wall_ms);
@@ -76,10 +81,14 @@ public:
   [[nodiscard]] msg::actor_row row() const;
 
 private:
+  void log_slow_step(std::uint64_t busy_ns);
+
   const std::string name_;
   const std::string parent_;
   const std::unique_ptr<message_recorder> recorder_;
   const std::shared_ptr<mark_ring> marks_;
+  std::atomic<caf::execution_unit*> unit_{nullptr};
+  std::int64_t quiet_until_ns_ = 0; ///< about slow steps; the actor's own thread
   std::atomic<std::uint64_t> id_{0};
   std::atomic<std::uint64_t> messages_{0};
   std::atomic<std::uint64_t> earlier_messages_{0};

@@ -7,8 +7,8 @@
 
 namespace holdfast::runtime {
 
-actor_host::actor_host(boost::asio::io_context& io, caf_text_sink sink)
-    : config_(io, std::move(sink)), system_(std::make_unique<caf::actor_system>(config_)),
+actor_host::actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core)
+    : config_(io, core, std::move(sink)), system_(std::make_unique<caf::actor_system>(config_)),
       asker_(std::make_unique<asker>(*system_, io)) {
   system_->await_actors_before_shutdown(false); // end_actors() waits, with a limit
 }
@@ -18,8 +18,8 @@ actor_host::~actor_host() {
   system_.reset();
 }
 
-void actor_host::bind_loop_thread() {
-  dynamic_cast<asio_scheduler&>(system_->scheduler()).bind_thread();
+asio_scheduler& actor_host::scheduler() {
+  return dynamic_cast<asio_scheduler&>(system_->scheduler());
 }
 
 bool actor_host::end_actors(const caf::actor& root, std::chrono::milliseconds limit) {

@@ -1,4 +1,4 @@
-// The actor system of one process, living on one io_context, and the order in which it may end:
+// The actor system of one process, living on one io_context or two (asio_scheduler.hpp), and the order in which it may end:
 //
 //   actor_host host(io, sink);
 //   std::thread loop([&] { host.bind_loop_thread(); io.run(); });
@@ -21,7 +21,8 @@ namespace holdfast::runtime {
 
 class actor_host {
 public:
-  actor_host(boost::asio::io_context& io, caf_text_sink sink);
+  /// `core`: the core's own loop; null: `io` runs everything.
+  actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core = nullptr);
   ~actor_host();
   actor_host(const actor_host&) = delete;
   actor_host& operator=(const actor_host&) = delete;
@@ -29,11 +30,13 @@ public:
   [[nodiscard]] caf::actor_system& system() { return *system_; }
   [[nodiscard]] asker& ask() { return *asker_; }
 
-  /// Call on the thread that runs the io_context, before it runs it.
-  void bind_loop_thread();
+  [[nodiscard]] asio_scheduler& scheduler();
+
+  /// Call on the thread that runs `io`, before it runs it.
+  void bind_loop_thread() { scheduler().bind_thread(); }
 
   /// Asks `root` to shut down (it ends its children) and waits for every actor. False when some were still
-  /// alive after `limit`: CAF's destructor would then wait for them for ever. Any thread but the loop's.
+  /// alive after `limit`: CAF's destructor would then wait for them for ever. Any thread but a loop's.
   [[nodiscard]] bool end_actors(const caf::actor& root, std::chrono::milliseconds limit);
 
 private:

@@ -1,5 +1,5 @@
-// CAF's actor clock on one Asio timer. Timeouts and delayed messages of all actors share a single
-// steady_timer of the event loop, so an idle process wakes for nobody and no second thread keeps time.
+// CAF's actor clock on one Asio timer. Timeouts and delayed messages of all actors of one event loop share a single
+// steady_timer of that loop, so an idle process wakes for nobody and no further thread keeps time.
 //
 // Calls may come from any thread (an actor may be cleaned up on a detached thread); whatever arrives off the
 // loop thread is posted to it. Before the loop runs and after it ended, call on the thread that was bound

@@ -1,15 +1,19 @@
-// The CAF scheduler module of this daemon: every event-based actor runs on the one thread that runs the
-// io_context (architecture §2). A request from an HTTP coroutine to an actor and back then costs no thread
-// hop.
+// The CAF scheduler module of this daemon: every event-based actor runs in one of three lanes (runtime/lane.hpp, architecture §2).
+//
+//   requests   on the loop that serves clients; every actor whose card names no other
+//   core       at home on the core's loop, and run on the spot by whoever brings a single job
+//   links      on the core's loop alone: actors that own sockets
+//
+// Without a loop for the core there is the first lane alone.
 //
 // Rules that come with it:
-//  - an actor may not block: it would hold up every timer and every connection of the process;
-//  - `scheduler.max-throughput` must be finite (actor_host sets it): otherwise an actor that keeps sending to
-//    itself never yields;
-//  - the actor system must not be destroyed on the loop thread.
+//  - an actor may not block: it would hold up every timer and every connection of its loop;
+//  - actors of different lanes share nothing that changes;
+//  - the actor system must not be destroyed on a loop's thread.
 #pragma once
 
 #include "runtime/asio_clock.hpp"
+#include "runtime/lane.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <caf/actor_system_config.hpp>
@@ -17,20 +21,20 @@
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
-#include <deque>
 #include <functional>
-#include <mutex>
+#include <optional>
 
 namespace holdfast::runtime {
 
 /// Takes the lines CAF itself writes: unexpected messages and exceptions nobody handled. Any thread.
 using caf_text_sink = std::function<void(caf::actor_id who, const std::string& text)>;
 
-/// The configuration the scheduler finds its event loop in. Never parse files or arguments into it: CAF would
+/// The configuration the scheduler finds its event loops in. Never parse files or arguments into it: CAF would
 /// read ./caf-application.ini.
 struct loop_config : caf::actor_system_config {
-  loop_config(boost::asio::io_context& loop, caf_text_sink text_sink);
+  loop_config(boost::asio::io_context& loop, boost::asio::io_context* core_loop, caf_text_sink text_sink);
   boost::asio::io_context& io;
+  boost::asio::io_context* core_io; ///< may be null
   caf_text_sink sink;
 };
 
@@ -41,40 +45,43 @@ public:
   /// CAF's module factory; see loop_config.
   static caf::actor_system::module* make(caf::actor_system& system, caf::detail::type_list<>);
 
-  /// Call on the thread that runs the io_context, before it runs the loop.
-  void bind_thread();
+  /// Call on the thread that runs that loop, before it runs it.
+  void bind_thread() { clock_.bind_thread(); }
+  void bind_core_thread() { core_->clock.bind_thread(); }
 
-  /// The unit actors resume on; for code on the loop thread that enqueues messages by itself.
-  caf::execution_unit* unit() { return &unit_; }
+  /// Null without a loop for the core.
+  [[nodiscard]] lane* core_lane() { return core_ ? &core_->state : nullptr; }
+  [[nodiscard]] lane* links_lane() { return core_ ? &core_->links : nullptr; }
 
-  asio_clock& clock() noexcept override { return clock_; }
-  void enqueue(caf::resumable* job) override;
+  /// The actors of the lane `requests` have a clock of their own, so no timer of the others waits for a request.
+  asio_clock& clock() noexcept override;
+  void enqueue(caf::resumable* job) override { requests_.exec_later(job); }
 
 protected:
   void start() override;
   void stop() override;
 
 private:
-  struct loop_unit final : caf::execution_unit {
-    explicit loop_unit(asio_scheduler* owner);
-    void exec_later(caf::resumable* job) override;
-    asio_scheduler* scheduler;
+  /// Schedules in the lane `requests`, whichever lane the sender has.
+  struct default_unit final : caf::execution_unit {
+    explicit default_unit(asio_scheduler& owner) : execution_unit(&owner.system()), scheduler(owner) {}
+    void exec_later(caf::resumable* job) override { scheduler.enqueue(job); }
+    asio_scheduler& scheduler;
+  };
+  struct core_parts {
+    core_parts(boost::asio::io_context& loop, caf::execution_unit& context)
+        : io(loop), clock(loop), state(loop, context), links(loop, context) {}
+    boost::asio::io_context& io;
+    asio_clock clock;
+    lane state;
+    lane links;
   };
 
-  void schedule_drain();
-  void take_remote();
-  void drain();
-  void run_one(caf::resumable* job);
-
-  loop_unit unit_;
-  boost::asio::io_context& io_;
-  caf_text_sink sink_;
+  const loop_config& config_;
+  default_unit unit_;
   asio_clock clock_;
-  std::atomic<std::thread::id> loop_thread_{};
-  std::deque<caf::resumable*> ready_; // loop thread only
-  bool drain_scheduled_ = false;
-  std::mutex remote_mutex_;
-  std::deque<caf::resumable*> remote_; // jobs from other threads
+  lane requests_;
+  std::optional<core_parts> core_;
 };
 
 } // namespace holdfast::runtime

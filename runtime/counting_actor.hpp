@@ -38,7 +38,8 @@ using wake_atom = caf::atom_constant<caf::atom("wake")>;
 template <class Base>
 class counting_actor : public Base {
 public:
-  counting_actor(caf::actor_config& cfg, card_ptr card) : Base(cfg), card_(std::move(card)) {
+  counting_actor(caf::actor_config& cfg, card_ptr card)
+      : Base(cfg), card_(std::move(card)), unit_(card_->unit()) {
     card_->born(this->id(), msg::wall_ms());
     // CAF ends an actor whose handler threw, whatever is returned here; the requester gets the text.
     this->set_exception_handler([this](caf::scheduled_actor*, std::exception_ptr& thrown) {
@@ -55,7 +56,11 @@ public:
     // would seem to have a message that it never handles.
     if (!over_.load(std::memory_order_relaxed))
       card_->arrived(element.get());
-    Base::enqueue(std::move(element), unit);
+    Base::enqueue(std::move(element), own_unit(unit));
+  }
+
+  void launch(caf::execution_unit* unit, bool lazy, bool hide) override {
+    Base::launch(own_unit(unit), lazy, hide);
   }
 
   caf::invoke_message_result consume(caf::mailbox_element& element) override {
@@ -79,13 +84,12 @@ public:
   bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
     const bool orderly = !reason || reason == caf::exit_reason::user_shutdown;
     const auto text = orderly ? std::string{} : this->system().render(reason);
-    if (!std::exchange(abandoned_, true))
+    if (!std::exchange(abandoned_, true)) {
       abandon();
-    over_.store(true, std::memory_order_relaxed);
-    const bool first = Base::cleanup(std::move(reason), unit);
-    if (first)
-      card_->died(text);
-    return first;
+      over_.store(true, std::memory_order_relaxed);
+      card_->died(text); // before the supervisor hears of it, who may give the card to the next life at once
+    }
+    return Base::cleanup(std::move(reason), unit);
   }
 
 protected:
@@ -96,6 +100,11 @@ protected:
   [[nodiscard]] const card_ptr& card() const { return card_; }
 
 private:
+  /// CAF would run the actor wherever its sender runs.
+  [[nodiscard]] caf::execution_unit* own_unit(caf::execution_unit* of_sender) const {
+    return unit_ != nullptr ? unit_ : of_sender;
+  }
+
   /// The atom that a message begins with; 0 for one without, as an answer is.
   static std::uint64_t word_of(const caf::mailbox_element& element) {
     const auto& content = element.content();
@@ -112,6 +121,7 @@ private:
   }
 
   card_ptr card_;
+  caf::execution_unit* const unit_; ///< its lane; null: that of the requests
   bool abandoned_ = false;
   std::atomic<bool> over_ = false; ///< the actor has ended; senders read it on any thread
 };

@@ -26,10 +26,8 @@ constexpr auto part_limit = 150ms;   ///< of a status call that asks others as w
 } // namespace
 
 awaitable<msg::read_result> replay_client::read(msg::consistency how) {
-  if (how == msg::consistency::local && newest_->view) {
-    newest_->asked_for = true;
-    co_return msg::read_result{newest_->view, {}};
-  }
+  if (auto view = how == msg::consistency::local ? newest_->read() : nullptr)
+    co_return msg::read_result{std::move(view), {}};
   auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
   if (asked)
     co_return std::move(*asked.value);

@@ -16,6 +16,7 @@
 #include "net/tls/signature.hpp"
 #include "net/tls/tls_context.hpp"
 #include "runtime/asker.hpp"
+#include "runtime/published.hpp"
 #include "runtime/watched_value.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
@@ -66,7 +67,9 @@ struct cluster_config {
   std::function<void(group_plan)> plan_next_life; ///< of the consensus group
   /// Gives this node's log to another raft id, in the cluster with that id. Blocking, while nobody uses the log.
   std::function<std::string(const std::string& raft_id, const std::string& cluster_id)> rename_log;
-  std::function<void()> forget_feed;          ///< told indices of the old log mean nothing in the new one
+  /// What this node runs with, for other threads.
+  std::shared_ptr<runtime::published<msg::ha_state_ptr>> shown_state =
+      std::make_shared<runtime::published<msg::ha_state_ptr>>();
   std::shared_ptr<net::tls_slot> cluster_tls; ///< the API's context for fellow members
   /// Where this node's place in the cluster is shown to the API; null: nobody looks.
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing;

@@ -148,7 +148,7 @@ void health::write_vitals(const msg::consensus_status& status, msg::json_object&
       .flag("Draining", status.own.draining)
       .text("Illness", status.own.illness)
       .flag("RoleMovesOften", status.role_moves_often)
-      .number("StateDiffers", config_.verdict ? config_.verdict->differs : 0);
+      .number("StateDiffers", config_.verdict ? config_.verdict->differs.load() : 0);
 }
 
 awaitable<msg::cluster_answer> health::report() {

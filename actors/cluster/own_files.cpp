@@ -16,7 +16,9 @@ constexpr std::size_t largest_own_state = std::size_t{1} << 20;
 } // namespace
 
 own_files::own_files(const cluster_config& config, known_facts& known)
-    : known_(known), store_(real_files(), config.base_root) {}
+    : known_(known), store_(real_files(), config.base_root), shown_(config.shown_state) {
+  shown_->set(known_.state);
+}
 
 own_files::~own_files() {
   thread_.join();
@@ -32,6 +34,7 @@ awaitable<std::string> own_files::keep_state(msg::ha_state next) {
   next.valid = true;
   const auto made = std::make_shared<const msg::ha_state>(std::move(next));
   known_.state = made;
+  shown_->set(made);
   auto work = [store = &store_, made] { return store->save(*made); };
   const auto error = co_await run(std::move(work));
   if (made == known_.state)

@@ -32,6 +32,7 @@ public:
 private:
   known_facts& known_;
   ha_state_store store_;
+  std::shared_ptr<runtime::published<msg::ha_state_ptr>> shown_;
   boost::asio::thread_pool thread_{1};
   bool unsaved_ = false;
 };

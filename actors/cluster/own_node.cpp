@@ -108,7 +108,6 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
   config_.plan_next_life(std::move(plan));
   known_.set_members(nullptr);
   known_.records = {};
-  config_.forget_feed();
   for (const std::string name : {"consensus", "api"}) {
     const auto killed =
         co_await config_.ask->ask(config_.node, 2s, msg::control_atom::value, std::string("renew"), name);

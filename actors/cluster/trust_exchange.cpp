@@ -189,7 +189,7 @@ std::vector<std::string> trust_exchange::whom_to_ask() const {
   // know as such a way to hand out roots of its own.
   const bool follows = !known_.role.leader.is_nil() && !known_.role.leader_silent;
   auto out = follows ? std::vector<std::string>() : known_.untrusted;
-  if (!config_.verdict || config_.verdict->trouble.empty())
+  if (!config_.verdict || config_.verdict->trouble().empty())
     return out;
   for (const auto& [raft_id, up] : known_.link_up) {
     if (up)

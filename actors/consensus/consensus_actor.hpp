@@ -25,6 +25,7 @@
 
 #include <raft/core.hpp>
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -54,6 +55,8 @@ struct consensus_config {
   msg::apply_gate_ptr gate = std::make_shared<msg::apply_gate>(); ///< of the process
   msg::supervising_links_actor digests; ///< carries them to the members; outlives restarts; may be null
   std::string version;                  ///< of this program
+  /// The loop that serves clients adds one at each request_pulse. It stays 0 where that loop runs this actor too.
+  std::shared_ptr<std::atomic<std::uint64_t>> request_turns = std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
 };
 
@@ -200,6 +203,7 @@ private:
   raft::index_t commit_told_; ///< to the log's writer
   raft::instant next_commit_telling_;
 
+  std::uint64_t request_turns_ = 0; ///< as last seen
   own_health health_;
   digest_book digests_;
   msg::member_digest own_;
@@ -223,7 +227,7 @@ private:
   static constexpr std::uint64_t own_context_bit = std::uint64_t{1} << 63U;
 };
 
-/// Starts it on the event loop. Any thread.
+/// Starts it in the lane of its card. Any thread.
 [[nodiscard]] msg::group_head_actor start_consensus(caf::actor_system& system, runtime::card_ptr card,
                                                     consensus_config config);
 

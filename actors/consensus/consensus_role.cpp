@@ -113,6 +113,8 @@ void consensus_impl::tell_lease() {
   told.active = letting_go_ == 0 && is_active(facts());
   told.epoch = core_->term().value;
   told.until_us = lease.until ? lease.until->us : 0;
+  if (health_.requests_stand_still()) // nobody is served at the address, also where nobody else could take it
+    told.until_us = std::min(told.until_us, lease_told_.until_us);
   const auto clear = core_->previous_lease_clear_at();
   told.clear_at_us = clear.value_or(raft::instant{}).us;
   told.settled = clear ? now() >= *clear : !core_->status().leader.is_nil();

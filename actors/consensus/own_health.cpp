@@ -11,6 +11,7 @@ namespace holdfast::consensus {
 namespace {
 
 constexpr auto supervisor_patience = std::chrono::seconds(3);
+constexpr auto requests_patience = std::chrono::seconds(2);
 constexpr auto most_counted_of_a_tick = std::chrono::milliseconds(100);
 constexpr std::uint32_t slow_sync_us = 100'000;
 constexpr std::uint64_t slower_by = 5;
@@ -86,8 +87,13 @@ void own_health::ticked(raft::instant now, raft::duration meant) {
     *supervisor_silent_ += std::min<raft::duration>(passed, most_counted_of_a_tick);
   const auto second = now.us / 1'000'000;
   if (seconds_.empty() || seconds_.back().second != second)
-    seconds_.push_back({second, raft::duration{0}});
+    seconds_.push_back({second, {}, {}});
   seconds_.back().most = std::max(seconds_.back().most, passed - meant);
+  if (requests_still_) {
+    *requests_still_ += std::min<raft::duration>(passed, most_counted_of_a_tick);
+    seconds_.back().requests =
+        std::max<raft::duration>(seconds_.back().requests, *requests_still_ - request_pulse);
+  }
   while (seconds_.front().second <= second - seconds_looked_at)
     seconds_.pop_front();
 }
@@ -99,8 +105,18 @@ raft::duration own_health::loop_late() const {
                   seconds_[seconds_.size() - std::min<std::size_t>(2, seconds_.size())].most);
 }
 
+bool own_health::requests_stand_still() const {
+  return requests_still_ && *requests_still_ >= requests_patience;
+}
+
+bool own_health::requests_hang() const {
+  return requests_still_ && *requests_still_ >= std::chrono::minutes(1);
+}
+
 health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   health_verdict out;
+  if (requests_stand_still())
+    name_illness(out, 2, "its event loop for requests has stood still for 2 s");
   judge_service(facts, out);
   judge_room(facts, out);
   judge_supervisor(out);
@@ -154,8 +170,9 @@ void own_health::judge_room(const health_facts& facts, health_verdict& out) {
 }
 
 void own_health::judge_loop(const health_facts& facts, raft::instant now, health_verdict& out) {
-  const auto late = std::count_if(seconds_.begin(), seconds_.end(),
-                                  [](const late_second& one) { return one.most > late_turn; });
+  const auto late = std::count_if(seconds_.begin(), seconds_.end(), [](const late_second& one) {
+    return std::max(one.most, one.requests) > late_turn;
+  });
   if (late >= 2)
     show_sign(out, 9);
   const auto in_time = [](const msg::member_digest& other) { return !other.shows(9); };

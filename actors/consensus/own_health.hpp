@@ -10,6 +10,7 @@
 
 #include <raft/core.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -41,21 +42,30 @@ struct health_verdict {
   std::string figures;     ///< what was measured, for people
 };
 
+/// So often the loop that serves clients gives a sign of life to a core that has a thread of its own.
+inline constexpr auto request_pulse = std::chrono::milliseconds(100);
+
 class own_health {
 public:
   /// The loop has turned: a timer that was to come after `meant` is here.
   void ticked(raft::instant now, raft::duration meant);
   /// The supervisor spoke. Before its first word nothing is expected of it.
   void pulse() { supervisor_silent_ = raft::duration{0}; }
+  /// The loop that serves clients gave a sign of life. Before its first one nothing is expected of it.
+  void requests_turned() { requests_still_ = raft::duration{0}; }
+  /// For 2 s; and for a minute.
+  [[nodiscard]] bool requests_stand_still() const;
+  [[nodiscard]] bool requests_hang() const;
   /// To be called at least once a second, with times that do not go back.
   [[nodiscard]] health_verdict judge(const health_facts& facts, raft::instant now);
-  /// The most that the loop was late in the last second or two.
+  /// The most that the core's loop was late in the last second or two.
   [[nodiscard]] raft::duration loop_late() const;
 
 private:
   struct late_second {
     std::int64_t second = 0;
-    raft::duration most{0};
+    raft::duration most{0};     ///< of the core's loop
+    raft::duration requests{0}; ///< of the loop that serves clients
   };
 
   /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
@@ -68,6 +78,7 @@ private:
 
   std::optional<raft::instant> last_tick_;
   std::optional<raft::duration> supervisor_silent_;
+  std::optional<raft::duration> requests_still_;
   std::deque<late_second> seconds_; ///< of the last ten, those in which the loop turned
   std::optional<raft::instant> slow_since_;
   std::optional<raft::instant> late_since_;

@@ -1,7 +1,7 @@
 // links: owns the peer network of this node. It follows the configuration in effect: for each other member
 // one pair of diallers (log traffic, bulk) and, while there is a link for log traffic, one peer actor. While
 // this node has no link of its own to a member, the link that the member dialled serves instead, because the
-// configuration here may be too old to name the member or its address. Everything happens on the event loop's
+// configuration here may be too old to name the member or its address. Everything happens on its executor's
 // thread, on which net also calls its observer.
 #pragma once
 
@@ -133,7 +133,7 @@ private:
   bool watches_tick_ = false;                       ///< one is on its way
 };
 
-/// Starts it on the event loop. Any thread.
+/// Starts it in the lane of its card. Any thread.
 [[nodiscard]] msg::digest_links_actor start_links(caf::actor_system& system, runtime::card_ptr card,
                                                   links_config config);
 

@@ -70,7 +70,7 @@ private:
   write_promise open_gate(std::uint32_t format);
   void take_own_outcome(const raft::proposal_outcome& outcome);
   [[nodiscard]] std::string refusal() const;
-  [[nodiscard]] const std::string& doubt() const;
+  [[nodiscard]] std::string doubt() const;
   [[nodiscard]] bool active() const;
 
   // Entries.
@@ -84,6 +84,7 @@ private:
   void check_digest(std::uint64_t index, const msg::state_hash_mark& mark);
   void doubt_state(std::uint64_t index);
   void judged(std::uint64_t index, bool right);
+  void answer_applied();
   void tell_changes();
   void tell_missed();
   void consider_cut();
@@ -124,6 +125,7 @@ private:
   std::unordered_map<std::uint64_t, write_promise> proposed_;  ///< by context
   std::unordered_map<std::uint64_t, write_promise> committed_; ///< by index
   std::vector<msg::change> changes_;                           ///< of the batch in hand
+  std::vector<std::pair<write_promise, msg::write_result>> answers_; ///< of the same
 
   std::vector<read_promise> next_round_;
   std::vector<read_promise> this_round_;
@@ -138,7 +140,7 @@ private:
   bool hash_due_ = false;   ///< commands were applied since the last state_hash entry
 };
 
-/// Starts it on the event loop. Any thread.
+/// Starts it in the lane of its card. Any thread.
 [[nodiscard]] msg::replay_group_actor start_replay(caf::actor_system& system, runtime::card_ptr card,
                                                    replay_config config);
 

@@ -1,4 +1,4 @@
-// The daemon's end of the guard, on the event loop. It takes over each worker that the keeper makes, passes
+// The daemon's end of the guard, on the core's loop. It takes over each worker that the keeper makes, passes
 // the worker's words on, and notices when the worker is gone or silent. It outlives restarts of the vip
 // actor. Loop thread alone; nothing blocks.
 #pragma once

@@ -118,7 +118,7 @@ private:
   bool guard_died_ = false; ///< the next guard is not ready yet
 };
 
-/// Starts it on the event loop. Any thread.
+/// Starts it in the lane of its card. Any thread.
 [[nodiscard]] msg::vip_actor start_vip(caf::actor_system& system, runtime::card_ptr card, vip_config config);
 
 } // namespace holdfast::vip

@@ -22,12 +22,18 @@ std::string_view to_string(refusal why) {
 
 void refusal_book::note(misuse seen) {
   count(seen.why);
+  const std::lock_guard held(mutex_);
   const bool known = std::ranges::any_of(noted_, [&seen](const misuse& one) {
     return one.why == seen.why &&
            (seen.why == refusal::old_root ? one.root == seen.root : one.node_id == seen.node_id);
   });
   if (!known && noted_.size() < most_noted)
     noted_.push_back(std::move(seen));
+}
+
+std::vector<misuse> refusal_book::take() {
+  const std::lock_guard held(mutex_);
+  return std::exchange(noted_, {});
 }
 
 } // namespace holdfast::net

@@ -1,12 +1,14 @@
 // Whose certificates were refused on the links between members and on the members' calls. Each refusal is counted.
 // Kept by name are those that only somebody with a key of this cluster can cause, for a stranger can cause as many
-// others as he likes. Bounded. Loop thread only.
+// others as he likes. Bounded. Any thread.
 // Requirements: REM-07, TLS-11.
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,12 +45,13 @@ public:
     return counts_.at(static_cast<std::size_t>(why));
   }
   /// Those noted since the last call: one for each name of a member, and one for each old root.
-  [[nodiscard]] std::vector<misuse> take() { return std::exchange(noted_, {}); }
+  [[nodiscard]] std::vector<misuse> take();
 
 private:
   static constexpr std::size_t most_noted =
       16; ///< between two calls of take(); further ones are counted alone
-  std::array<std::uint64_t, refusal_kinds> counts_{};
+  std::array<std::atomic<std::uint64_t>, refusal_kinds> counts_{};
+  std::mutex mutex_; ///< of noted_
   std::vector<misuse> noted_;
 };
 

@@ -40,6 +40,11 @@ consensus_group::consensus_group(caf::actor_system& system, runtime::directory_p
     : system_(system), directory_(std::move(directory)), setup_(std::move(setup)), replay_(system),
       consensus_(system), log_writer_(system) {}
 
+void consensus_group::run_in(runtime::lane* core) {
+  setup_.disk.core = core;
+  directory_->open("replay", "node")->run_in(core);
+}
+
 node::child_group consensus_group::as_child() {
   return {"consensus",          {"log_writer", "replay", "consensus"}, true, true, [this] { return start(); },
           [this] { stopped(); }};
@@ -60,6 +65,7 @@ void consensus_group::prepare_standby_life() {
 
 msg::group_head_actor consensus_group::start_head() {
   auto card = directory_->open("consensus", "node");
+  card->run_in(setup_.follows ? nullptr : setup_.disk.core);
   if (setup_.follows)
     return standby::start_sink(system_, std::move(card), setup_.sink);
   auto consensus_config = setup_.consensus;
@@ -76,6 +82,7 @@ std::vector<caf::actor> consensus_group::start() {
     setup_.disk.first = {plan_->self, plan_->cluster,     plan_->founder,
                          false,       plan_->votes_again, plan_->copied};
     setup_.follows = plan_->follows.value_or(setup_.follows);
+    setup_.replay.feed->told.reset(); // the indexes of this life are those of another log
     plan_.reset();
   }
   if (standby_plan_)

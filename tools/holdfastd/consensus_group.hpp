@@ -45,6 +45,12 @@ public:
   /// The same for a node of a synchronous pair: what `plan` wants is done to the log, and a sink stands in the place of
   /// consensus where the node follows. Holds for all further lives. Loop thread.
   void plan_standby_life(msg::standby_life plan) { standby_plan_ = std::move(plan); }
+  /// Consensus and replay run in that lane, which outlives this object; null: in that of the requests, as a sink always does.
+  void run_in(runtime::lane* core);
+  /// See consensus_config::request_turns.
+  [[nodiscard]] std::shared_ptr<std::atomic<std::uint64_t>> request_turns() const {
+    return setup_.consensus.request_turns;
+  }
   void set_sink(standby::sink_config sink) { setup_.sink = std::move(sink); }
   void set_digest_links(msg::supervising_links_actor links) { setup_.consensus.digests = std::move(links); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }

@@ -1,4 +1,4 @@
-// Everything that lives while the daemon serves, in the order in which it may go: loop, actor system, the
+// Everything that lives while the daemon serves, in the order in which it may go: loops, actor system, the
 // group that holds the replicated state, the API's listener, the root supervisor.
 #pragma once
 
@@ -22,6 +22,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <memory>
+#include <thread>
 
 namespace holdfast::daemon {
 
@@ -32,7 +33,7 @@ public:
   service(const settings& settings, const prepared& with, vip::guard_handle guard,
           std::shared_ptr<node::journal> journal);
 
-  /// Runs the loop on a thread of its own until SIGTERM, SIGINT or a need to be started again, then ends
+  /// Runs the loops on threads of their own until SIGTERM, SIGINT or a need to be started again, then ends
   /// everything. Main thread.
   [[nodiscard]] msg::exit_code serve();
 
@@ -57,6 +58,9 @@ private:
   [[nodiscard]] std::shared_ptr<cluster::cluster> make_member();
   [[nodiscard]] api::instance_parts make_parts();
   void start_root();
+  /// Of the links, the virtual address and the timers of consensus.
+  [[nodiscard]] boost::asio::io_context& core_context();
+  void start_loops();
   void feed_watchdog();
   /// With --metrics-listen. Throws std::runtime_error when it cannot listen.
   void offer_metrics();
@@ -72,18 +76,23 @@ private:
   /// False when something still waits for the disk.
   bool wait_for_instances();
   boost::asio::awaitable<void> take_address_off();
-  void end(std::thread& loop_thread, msg::exit_code code);
+  void end(msg::exit_code code);
 
   const settings& settings_;
   const prepared& with_;
   program_watch installed_;
   std::shared_ptr<node::journal> journal_;
   net::event_loop loop_;
+  net::event_loop core_loop_; ///< does not run with `--io-threads none`
+  std::thread loop_thread_;
+  std::thread core_thread_;
   runtime::actor_host host_;
   runtime::directory_ptr directory_ = std::make_shared<runtime::actor_directory>();
   std::shared_ptr<runtime::bulk_pace> pace_ = std::make_shared<runtime::bulk_pace>();
   std::shared_ptr<runtime::latency_buckets> syncs_ = std::make_shared<runtime::latency_buckets>();
   std::shared_ptr<replay::change_feed> feed_ = std::make_shared<replay::change_feed>();
+  std::shared_ptr<runtime::published<msg::ha_state_ptr>> ha_state_ =
+      std::make_shared<runtime::published<msg::ha_state_ptr>>();
   msg::apply_gate_ptr gate_ = std::make_shared<msg::apply_gate>();
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place_ =
       std::make_shared<runtime::watched_value<msg::standby_place_ptr>>();
@@ -110,6 +119,7 @@ private:
   std::shared_ptr<transfer::file_worker> file_worker_ = std::make_shared<transfer::file_worker>();
   msg::node_actor root_;
   boost::asio::steady_timer watchdog_;
+  std::uint64_t core_job_ = 0; ///< that the core had in hand when the watchdog last looked; loop thread
   signal_inbox signals_;
   bool ending_ = false; ///< loop thread
 };

@@ -6,7 +6,11 @@
 #include "tools/holdfastd/service_notify.hpp"
 #include "tools/holdfastd/status_text.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <boost/asio/use_future.hpp>
 
 #include <chrono>
 #include <utility>
@@ -19,6 +23,15 @@ boost::asio::awaitable<std::optional<std::string>> metrics_of(std::shared_ptr<ap
   if (!instance)
     co_return std::nullopt;
   co_return co_await instance->metrics();
+}
+
+boost::asio::awaitable<void> count_turns(std::shared_ptr<std::atomic<std::uint64_t>> turns) {
+  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+  for (;;) {
+    ++*turns;
+    pause.expires_after(consensus::request_pulse);
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
 }
 
 } // namespace
@@ -43,6 +56,45 @@ api::node_figures service::figures() {
   out.elections = member_->elections();
   out.consensus_ids = member_->consensus_ids();
   return out;
+}
+
+void service::start_loops() {
+  // The core begins after the supervisor's first turn, which is posted already. Consensus tells members and role once at its
+  // start, and whoever is to hear that must live by then.
+  if (settings_.core_thread)
+    core_thread_ =
+        std::thread([this, all_live = boost::asio::post(loop_.context(), boost::asio::use_future)] {
+          net::name_this_thread("core");
+          host_.scheduler().bind_core_thread();
+          all_live.wait();
+          core_loop_.run();
+        });
+  loop_thread_ = std::thread([this] {
+    net::name_this_thread("loop");
+    host_.bind_loop_thread();
+    if (settings_.core_thread)
+      boost::asio::co_spawn(loop_.context(), count_turns(group_.request_turns()), boost::asio::detached);
+    feed_watchdog();
+    if (somebody_is_notified())
+      boost::asio::co_spawn(loop_.context(), keep_status_text(), boost::asio::detached);
+    loop_.run();
+  });
+}
+
+// The word passes through both loops and past the core's lane: what hangs one of them also stops this.
+void service::feed_watchdog() {
+  const auto interval = watchdog_interval();
+  if (!interval)
+    return;
+  const auto* core = host_.scheduler().core_lane();
+  const auto job = core != nullptr ? core->job_in_hand() : 0;
+  if (std::exchange(core_job_, job) != job || job == 0)
+    boost::asio::post(core_context(), [this] { boost::asio::post(loop_.context(), notify_watchdog); });
+  watchdog_.expires_after(*interval / 2);
+  watchdog_.async_wait([this](const boost::system::error_code& failed) {
+    if (!failed)
+      feed_watchdog();
+  });
 }
 
 boost::asio::awaitable<void> service::keep_status_text() {

@@ -100,8 +100,11 @@ std::string take_long_span(settings& into, const std::string& value) {
 
 /// Taken for the start scripts that name it; one that counts on further threads must hear that there are
 /// none.
-std::string take_threads(settings&, const std::string& value) {
-  return value == "0" ? "" : "0, the only number this version knows: one event loop serves every session";
+std::string take_threads(settings& into, const std::string& value) {
+  into.core_thread = value != "none";
+  return value == "0" || value == "1" || value == "none"
+             ? ""
+             : "0, 1 or none: in this version one event loop serves every session";
 }
 
 /// "64MiB", "1GiB", "512KiB"; 64 KiB to 1 GiB.
@@ -286,7 +289,8 @@ constexpr auto rows = std::to_array<option_row>({
      "well-known one",
      take_path<&settings::admin_password_file>},
     {"--io-threads", "", "RS_IO_THREADS", kind::text, "N", "0", "Node",
-     "further event loops for HTTP sessions: none in this version, any other number is refused",
+     "event loops for requests, beside the thread of consensus: 1, or 0 for as many as this version can use, "
+     "which is 1; none: one thread does both",
      take_threads},
     {"--log-limit", "", "RS_LOG_LIMIT", kind::text, "SIZE", "64MiB", "Node",
      "length of the replicated log below which it is not cut; it is when it is also four times the last "

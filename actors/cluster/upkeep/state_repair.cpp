@@ -92,12 +92,13 @@ awaitable<bool> state_repair::judge_if_doubted() {
   if (known_.closed || !known_.members())
     co_return false;
   const auto doubted = std::exchange(doubted_, 0);
-  const auto at = config_.verdict->differs != 0 ? config_.verdict->differs : doubted;
+  const auto differs = config_.verdict->differs.load();
+  const auto at = differs != 0 ? differs : doubted;
   const auto gave_up = repairs_.gave_up_at();
   const bool may_repair = repairs_.may_repair(static_cast<std::uint64_t>(msg::wall_ms()));
   if (at == 0 && gave_up != 0 && config_.verdict->same < gave_up) // started again, with a state that is wrong
     caf::anon_send(config_.judged_replay, msg::judged_atom::value, gave_up, false);
-  const bool mine = at != 0 && config_.verdict->differs == at; // else it is the other one's doubt
+  const bool mine = differs != 0; // else it is the other one's doubt
   const bool waits = mine && stays_out_at_ == at && !may_repair;
   const auto now = std::chrono::steady_clock::now();
   if (at == 0 || (waits && now < compare_again_))
@@ -135,8 +136,8 @@ awaitable<void> state_repair::take_as_right(std::uint64_t index, std::uint64_t d
 /// A later state hash at which this member's state is the proposer's again is worth a look at the others'.
 /// Each one is compared once: the next comes soon.
 awaitable<void> state_repair::take_equal_state() {
-  const auto same = config_.verdict->same;
-  const auto differs = config_.verdict->differs;
+  const auto same = config_.verdict->same.load();
+  const auto differs = config_.verdict->differs.load();
   const bool ends_doubt = differs != 0 && same > differs;
   if (same <= equal_tried_ || (!ends_doubt && !repairs_.awaits(same)))
     co_return;
@@ -194,7 +195,7 @@ awaitable<void> state_repair::stay_out(std::uint64_t index, comparison how) {
                     " differs from the majority's at index " + std::to_string(index) +
                     ", also after its log was set aside " + std::to_string(repairs_.size()) + " times" +
                     (how.agreed.empty() ? "" : ": " + how.agreed);
-  config_.verdict->trouble = what + "; " + state_advice;
+  config_.verdict->set_trouble(what + "; " + state_advice);
   if (known)
     co_return;
   msg::log_line("state_not_repaired")

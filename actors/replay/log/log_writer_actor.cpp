@@ -196,8 +196,11 @@ std::string log_writer_impl::perform_waiting() {
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - began).count();
   config_.syncs->add(static_cast<std::uint64_t>(took));
   longest_sync_us_ = std::max(longest_sync_us_, static_cast<std::uint64_t>(took));
-  send(consensus_, msg::persisted_atom::value, performed);
   tell_synced(std::move(written));
+  {
+    const runtime::lane::visit visit(config_.core, mailbox().empty());
+    send(consensus_, msg::persisted_atom::value, performed);
+  }
   if (!std::exchange(hint_pending_, true))
     delayed_send(this, hint_delay, hint_atom::value);
   return full;

@@ -14,6 +14,7 @@
 #include "messages/standby.hpp"
 #include "runtime/bulk_pace.hpp"
 #include "runtime/counting_actor.hpp"
+#include "runtime/lane.hpp"
 #include "runtime/latency_buckets.hpp"
 #include "runtime/time_histogram.hpp"
 
@@ -35,6 +36,8 @@ struct log_writer_config {
   wal::log_options options;
   raft::limits limits;
   msg::fatal_handler fatal;
+  /// The lane of consensus, if the writer may run it on the spot after a sync (runtime/lane.hpp); else null.
+  runtime::lane* core = nullptr;
   /// Free bytes of the file system the log is on; empty: not looked at. Below the floor nothing new is
   /// accepted, so that a write is refused as surely not done and none is caught in the middle. It is asked after
   /// each sync; while more than 1 GiB is free above the floor, only after one in 100 ms.

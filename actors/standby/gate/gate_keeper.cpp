@@ -182,7 +182,10 @@ void gate_keeper::raise(std::uint64_t ceiling) {
     ceiling = last;
   if (ceiling == last)
     return;
-  config_.gate->set_ceiling(ceiling);
+  if (last == msg::apply_gate::open)
+    config_.gate->set_ceiling(ceiling);
+  else
+    config_.gate->raise_ceiling(ceiling);
   caf::anon_send(config_.head, msg::ceiling_atom::value);
 }
 

@@ -20,7 +20,7 @@
 
 namespace holdfast::vip {
 
-/// The daemon's view of the guard. All calls on the thread of the event loop; none blocks.
+/// The daemon's view of the guard. All calls on the thread of the core's loop; none blocks.
 class guard_handle {
 public:
   guard_handle(net::unique_fd control, pid_t keeper);

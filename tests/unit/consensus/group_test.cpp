@@ -23,11 +23,12 @@ TEST_CASE("a fresh node founds its cluster, becomes active and stores what it ac
   CHECK(group.read("a", msg::consistency::local) == R"({"x":1})");
   // Somebody looked: the next view stands there without being asked for, and it is the newest.
   group.write("a", R"({"x":2})");
-  REQUIRE(group.feed->local_view->view);
-  CHECK(group.feed->local_view->view->get("things", "a")->json == R"({"x":2})");
-  // Nobody looked at that one: none is made, and none that is old stays.
+  REQUIRE(group.feed->local_view->read());
+  CHECK(group.feed->local_view->read()->get("things", "a")->json == R"({"x":2})");
+  // Nobody looks at the next one: then none is made, and none that is old stays.
+  group.write("a", R"({"x":0})");
   group.write("a", R"({"x":3})");
-  CHECK_FALSE(group.feed->local_view->view);
+  CHECK_FALSE(group.feed->local_view->read());
   CHECK(group.read("a", msg::consistency::local) == R"({"x":3})");
   CHECK(std::filesystem::exists(group.path("wal/base.0")));
 }

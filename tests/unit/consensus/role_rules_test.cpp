@@ -33,6 +33,7 @@ struct patient {
   msg::member_digest third = sound_digest();
   raft::instant now{1'000'000'000};
   bool supervised = true;
+  raft::duration requests_held_each_second{0};
   raft::duration late_each_second{0};
   health_verdict verdict;
 
@@ -50,6 +51,8 @@ struct patient {
     if (supervised)
       health.pulse();
     health.ticked(now, 25ms);
+    if (raft::duration{now.us % 1'000'000} >= requests_held_each_second)
+      health.requests_turned();
     verdict = health.judge(facts, now);
   }
 
@@ -280,4 +283,29 @@ TEST_CASE("of 10,000 random digests none moves the role to a member that is as i
     }
   }
   CHECK(moves > 2000);
+}
+
+TEST_CASE("a core that is in time judges the loop that serves clients: standing still is R2, being late R9") {
+  patient hung;
+  hung.requests_held_each_second = 1s;
+  CHECK(hung.run(60s) == 2s);
+  CHECK(hung.verdict.rule == 2);
+  CHECK(hung.verdict.cannot_serve);
+  CHECK_FALSE(hung.health.requests_hang());
+  for (int turns = 0; turns < 58 * 40; ++turns)
+    hung.turn(25ms);
+  CHECK(hung.health.requests_hang());
+  hung.requests_held_each_second = 0s;
+  hung.turn(25ms);
+  CHECK_FALSE(hung.verdict.cannot_serve);
+
+  patient late;
+  late.requests_held_each_second = 400ms;
+  CHECK(late.run(60s) <= 11s);
+  CHECK(late.verdict.rule == 9);
+  CHECK(late.health.loop_late() == 0s);
+
+  patient busy;
+  busy.requests_held_each_second = 150ms;
+  CHECK(busy.run(60s) == 60s);
 }

@@ -76,7 +76,7 @@ TEST_CASE("closing the asker fails what is open and what comes later") {
   auto open = boost::asio::co_spawn(loop.io, loop.host.ask().ask(silent, 60s, silent_atom::value),
                                     boost::asio::use_future);
   CHECK(loop_fixture::eventually([&] { return directory.find("silent")->row().messages == 1; }));
-  loop.host.ask().close();
+  boost::asio::post(loop.io, [&loop] { loop.host.ask().close(); });
   CHECK(open.get().status == ask_status::timed_out);
   CHECK(loop.run(loop.host.ask().ask(silent, 60s, add_atom::value, 1)).status == ask_status::timed_out);
   caf::anon_send_exit(silent, caf::exit_reason::user_shutdown);

@@ -63,6 +63,13 @@ def metric(node, name):
     return found and float(found.group(1))
 
 
+def longest_step(node):
+    """Of consensus and replay since the member's start, in ms; with the time for which the kernel put their thread aside."""
+    with contextlib.closing(node.client(timeout=30)) as client:
+        text = client.request("GET", "/metrics")[2].decode()
+    return max(map(float, re.findall(r'^holdfast_actor_longest_seconds{.*"(?:consensus|replay)".*} (\S+)$', text, re.MULTILINE))) * 1000
+
+
 def term(system):
     return max(metric(node, "holdfast_consensus_term") for node in system.nodes)
 
@@ -101,7 +108,8 @@ def under_attack(system, runs, seconds):
         late.sample()
     assert attack.statuses or runs == 1, "no costly request was answered"
     answered = ", ".join(f"{count} with {status}" for status, count in sorted(collections.Counter(attack.statuses).items()))
-    return {"puts": puts, "late": late.ms, "terms": [term(system) - first_term], "answered": answered or "none"}
+    return {"puts": puts, "late": late.ms, "terms": [term(system) - first_term], "steps": [longest_step(active)],
+            "answered": answered or "none"}
 
 
 def harm(bench):
@@ -119,6 +127,7 @@ def harm(bench):
         lineup.row(f"elections in {runs * seconds} s of costly requests", "", part("terms"), ("worst", "<=", 0),
                    lambda *labels: "answered: " + " | ".join(got[label]["answered"] for label in labels if label in got))
         lineup.row("  the active's heartbeats are late by", "ms", part("late"), ("worst", "<=", 20))
+        lineup.row("  the longest step of its core", "ms", part("steps"), ("worst", "<=", 5))
         lineup.load_row(f"  {HONEST_RATE} honest puts a second, p99 of {seconds} s", "us", part("puts"), "p99_us",
                         ("worst", "<=", 20_000))
         lineup.row("  the same without costly requests", "us", column(quiet, "p99_us"))
