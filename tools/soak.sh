@@ -5,7 +5,8 @@
 #
 # First planted mistakes (consensus, log, virtual address) in random order, for at most a quarter of the time: each must be
 # caught. Then the slope check, once: whatever still rises under steady load is a failure. Then, when an hour or more is left, the
-# long checks of page, alerts, packages and synchronous pairs, once, which take about 70 minutes. Then, in turns: fresh simulator
+# long checks of page, alerts, packages and synchronous pairs, once, which take about 70 minutes; with an hour and a half left
+# after these, the search for data races (tools/races.sh). Then, in turns: fresh simulator
 # seeds on both cores, rounds of kill -9 under load, hunts with real clusters (power cuts, joins cut short, faults around the
 # virtual address, files, trust roots that are replaced without end), and every chaos scenario once, in random order. Each gets a
 # share of the time left; the slope check (3 minutes), a hunt and a scenario begin only when they fit: an hour or two reaches
@@ -14,7 +15,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 case "${1:-}" in
-  "" | -h | --help) sed -n '2,13p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
+  "" | -h | --help) sed -n '2,14p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
 esac
 seconds=$(awk -v hours="$1" 'BEGIN { s = int(hours * 3600); if (s < 1) exit 1; print s }') ||
   { echo "soak.sh: '$1' is not a number of hours" >&2; exit 2; }
@@ -98,7 +99,7 @@ closing() {
   done
   [ -z "$unreached_slopes" ] || echo "$unreached_slopes"
   [ "${#never[@]}" -eq 0 ] || echo "not reached: ${#never[@]} scenarios: ${never[*]}"
-  for kind in mutants slopes operating pairs upgrades simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
+  for kind in mutants slopes operating pairs upgrades races simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
     counts+=("$kind ${passed[$kind]:-0} passed ${skipped[$kind]:-0} skipped,")
   done
   [ -z "$failed" ] || echo "FAILED: $failed"
@@ -133,6 +134,10 @@ if [ "$(left)" -ge 3600 ]; then
   echo "== upgrades"
   step upgrades python3 tests/integration/rolling_upgrade.py "$daemon" build/test/tools/holdfast/holdfast --quiet-machine
   step upgrades python3 tests/integration/mixed_versions.py "$daemon" --every-mix build/test/tools/holdfast/holdfast
+fi
+if [ "$(left)" -ge 5400 ]; then
+  echo "== races"
+  step races ./tools/races.sh --swarm "$(($(share 6 3600) / 60))"
 fi
 base=$(date +%s)
 while [ "$round" -eq 0 ] || [ "$(left)" -ge "$least" ]; do
