@@ -225,6 +225,7 @@ void http_connection::start_answer(std::string& out, const http_response& respon
   line.length = length;
   line.framing = framing;
   line.version = parser_ && parser_->is_header_done() ? parser_->get().version() : 11;
+  close_in_turn();
   line.close = must_close();
   line.date = shared_->date;
   append_head(out, line);

@@ -117,6 +117,7 @@ http_connection::http_connection(std::shared_ptr<http_shared> shared, tcp::socke
   }
   stream_.emplace(std::move(socket), *context_);
   in_.reserve(4096);
+  close_after_ = shared_->turns.has_value(); // who comes while others are sent away does not stay
   shared_->places.enter(*this, address_owner(peer_ip_));
 }
 
@@ -367,6 +368,17 @@ asio::awaitable<void> http_connection::handle() {
   // The next request begins behind the body, so the rest of the body must be read first.
   if (!body_done_ && !must_close() && !gone_)
     close_after_ = !co_await drain_body() || close_after_;
+}
+
+/// Before the head of an answer is written, so that the client is told.
+void http_connection::close_in_turn() {
+  auto& turns = shared_->turns;
+  if (!turns || must_close())
+    return;
+  const auto now = std::chrono::steady_clock::now();
+  close_after_ = now >= turns->next;
+  if (close_after_)
+    turns->next = now + turns->step;
 }
 
 bool http_connection::must_close() const {

@@ -42,6 +42,12 @@ struct http_shared {
   connection_places places;
   byte_budget unread;                   ///< answers that clients have not taken yet
   std::shared_ptr<unread_texts> events; ///< the same of websockets
+  /// Set while the server sends its clients away in turn: the first answer at `next` or later closes its connection.
+  struct closing_turns {
+    std::chrono::steady_clock::duration step;
+    std::chrono::steady_clock::time_point next;
+  };
+  std::optional<closing_turns> turns;
   bool stopping = false;
   bool orphaned = false;                     ///< the server is gone: connections end without it
   std::chrono::steady_clock::time_point now; ///< refreshed by the sweep; good to one tick
@@ -121,6 +127,7 @@ private:
   [[nodiscard]] http_response unread_refusal(const http_head& head) const;
   void start_answer(std::string& out, const http_response& response, std::uint64_t length,
                     body_framing framing);
+  void close_in_turn();
   [[nodiscard]] bool must_close() const;
   void watch();
   void mark_gone();

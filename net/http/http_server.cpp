@@ -47,6 +47,7 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
   void take_waiting();
   asio::awaitable<void> wait_for_nobody(steady_clock::time_point end);
+  asio::awaitable<void> send_away_in_turn();
   void start_sweep();
   void sweep();
   void cut_late();
@@ -174,6 +175,28 @@ asio::awaitable<void> http_server::state::wait_for_nobody(steady_clock::time_poi
   }
 }
 
+/// Serves as before, but one answer in each step closes its connection. It ends when few connections are left, or when
+/// a turn finds no answer: then the rest is idle.
+asio::awaitable<void> http_server::state::send_away_in_turn() {
+  const auto& limits = shared->limits();
+  const auto& open = shared->open;
+  if (open.size() <= limits.stop_together)
+    co_return;
+  const auto began = steady_clock::now();
+  const steady_clock::duration spread = limits.stop_spread;
+  auto& turns = shared->turns.emplace();
+  turns.step = std::min<steady_clock::duration>(limits.stop_step, spread / std::ssize(open));
+  turns.next = began;
+  while (open.size() > limits.stop_together) {
+    const auto until = std::min(began + spread, turns.next + limits.stop_grace);
+    if (steady_clock::now() >= until)
+      break;
+    shared->changed.expires_at(until);
+    error_code ec;
+    co_await shared->changed.async_wait(redirect_error(use_awaitable, ec));
+  }
+}
+
 void http_server::state::cut_all() {
   const auto connections = shared->open;
   for (const auto& connection : connections)
@@ -227,6 +250,7 @@ net_address http_server::listen(const net_address& where) {
 asio::awaitable<void> http_server::stop(std::chrono::milliseconds drain) {
   const auto self = state_;
   auto& common = *self->shared;
+  co_await self->send_away_in_turn();
   const auto end = steady_clock::now() + drain;
   common.stopping = true;
   self->refresh_clock();

@@ -41,7 +41,10 @@ struct http_limits {
   std::chrono::milliseconds write_time{20'000};     ///< for an answer, beyond its bytes / answer_rate
   std::chrono::milliseconds linger_time{2'000};     ///< for a client to take the last answer before a close
 
-  std::chrono::milliseconds stop_grace{100}; ///< a stopping server says "Connection: close" for so long first
+  std::size_t stop_together = 8; ///< a stopping server with more connections sends busy clients away in turn
+  std::chrono::milliseconds stop_step{30};      ///< between two of them, at most
+  std::chrono::milliseconds stop_spread{1'500}; ///< for all of them, at most
+  std::chrono::milliseconds stop_grace{100};    ///< then every answer says "Connection: close" for so long
   std::chrono::milliseconds stop_linger{300}; ///< then waits so long for clients still to ask or to leave
 
   std::size_t websocket_message = 64 * 1024;        ///< received message; longer: close 1009
@@ -87,10 +90,11 @@ public:
   /// IPv4 too. May be called several times. Throws std::runtime_error naming the address and the reason.
   net_address listen(const net_address& where);
 
-  /// Ends without a reset for clients that behave. First each answer says "Connection: close", so that busy
-  /// clients leave by themselves. Then connections that wait to be accepted are taken in, and no later ones;
+  /// Ends without a reset for clients that behave. First answers say "Connection: close", so that busy clients
+  /// leave by themselves: many of them one after the other, lest all shake hands elsewhere at once (VER-05).
+  /// Then connections that wait to be accepted are taken in, and no later ones;
   /// idle connections are closed in order, and requests that have arrived are answered. What is left after
-  /// `drain` is cut.
+  /// `drain`, which begins after http_limits::stop_spread at the latest, is cut.
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
   [[nodiscard]] http_server_stats stats() const;

@@ -2,6 +2,7 @@
 #include "server_talk.hpp"
 
 #include <array>
+#include <list>
 
 namespace holdfast::net::test {
 
@@ -104,6 +105,66 @@ TEST_CASE("a stopping server tells busy clients first, and is done as soon as no
     }
   });
   until(fixture.io, 1s, [&] { return stopped; });
+}
+
+TEST_CASE("VER-05 a stopping server sends many busy clients away in turn, and serves the others meanwhile") {
+  http_limits limits;
+  limits.stop_together = 2;
+  limits.stop_step = 1h; // so the first turn is the only one
+  limits.stop_spread = 10h;
+  limits.stop_grace = 1h;
+  server_fixture fixture(echo, limits);
+  bool stopped = false;
+  const auto is_sent_away = [](raw_client& client) -> asio::awaitable<bool> {
+    co_await client.write("GET /next HTTP/1.1\r\nHost: x\r\n\r\n");
+    const auto answer = co_await client.read_to("/next \n");
+    CHECK(answer.starts_with("HTTP/1.1 200 OK\r\n"));
+    co_return answer.find("Connection: close\r\n") != std::string::npos;
+  };
+  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+    std::list<raw_client> busy;
+    for (int i = 0; i < 4; ++i)
+      co_await busy.emplace_back(fixture.io, fixture.at).connect();
+    asio::co_spawn(fixture.io, fixture.server->stop(1h), [&](std::exception_ptr) { stopped = true; });
+    for (auto& client : busy) {
+      const bool away = co_await is_sent_away(client);
+      CHECK(away == (&client == &busy.front()));
+    }
+    raw_client fresh(fixture.io, fixture.at);
+    co_await fresh.connect();
+    bool away = co_await is_sent_away(fresh);
+    CHECK(away);
+    fresh.close();
+    for (int i = 0; i < 2; ++i) {
+      busy.front().close();
+      busy.pop_front();
+    }
+    asio::steady_timer tick(fixture.io);
+    while (fixture.server->stats().open > 2) {
+      tick.expires_after(1ms);
+      co_await tick.async_wait(asio::use_awaitable);
+    }
+    for (auto& client : busy) { // the last few go together
+      away = co_await is_sent_away(client);
+      CHECK(away);
+      client.close();
+    }
+  });
+  until(fixture.io, 5s, [&] { return stopped; });
+}
+
+TEST_CASE("VER-05 many idle connections do not hold a stop up") {
+  http_limits limits;
+  limits.stop_together = 1;
+  limits.stop_spread = 1h;
+  limits.stop_grace = 10ms;
+  server_fixture fixture(echo, limits);
+  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+    std::list<raw_client> idle;
+    for (int i = 0; i < 3; ++i)
+      co_await idle.emplace_back(fixture.io, fixture.at).connect();
+    co_await fixture.server->stop(20ms);
+  });
 }
 
 TEST_CASE("a swapped certificate is shown to new connections while the old ones go on") {
