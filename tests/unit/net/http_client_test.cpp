@@ -80,6 +80,33 @@ TEST_CASE("the client reuses its connection, and sends and receives bodies of an
   CHECK(fixture.server->stats().accepted == 1);
 }
 
+TEST_CASE("calls that come at once wait for a few dials, and none waits long behind dials that hang") {
+  constexpr std::size_t calls = 6;
+  asio::io_context io;
+  tcp::acceptor mute(io, {asio::ip::address_v4::loopback(), 0}); // it never answers a handshake
+  http_url where;
+  where.host = "127.0.0.1";
+  where.port = mute.local_endpoint().port();
+  http_client_options options;
+  options.connect_time = 60s;
+  http_client client(io.get_executor(), options);
+  const auto began = std::chrono::steady_clock::now();
+  std::size_t ended = 0;
+  for (std::size_t i = 0; i < calls; ++i)
+    asio::co_spawn(io, client.send(where, request_of("GET", "/"), 60s, 100),
+                   [&ended](std::exception_ptr, const client_response&) { ++ended; });
+  within(io, 10s, [&]() -> asio::awaitable<void> {
+    std::vector<tcp::socket> dialled;
+    while (dialled.size() < calls) {
+      auto next = co_await mute.async_accept(asio::use_awaitable);
+      dialled.push_back(std::move(next));
+      if (dialled.size() == 3)
+        CHECK(std::chrono::steady_clock::now() - began >= 250ms);
+    }
+  });
+  until(io, 10s, [&] { return ended == calls; });
+}
+
 TEST_CASE("an answer is read piece by piece, and dropping it early costs only its connection") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
