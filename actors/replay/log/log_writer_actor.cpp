@@ -115,6 +115,7 @@ void log_writer_impl::open() {
        disk_->log().last_index().value);
   send(consensus_, msg::recovered_atom::value, opened.found);
   save_hint();
+  reclaim(); // files that the last run set aside and did not finish deleting
 }
 
 /// Puts the damaged log aside and begins an empty one, which the other members fill (WAL-07). The damaged

@@ -39,15 +39,13 @@ public:
   explicit log_writer_fixture(run_job how = in_place) {
     std::string pattern = (std::filesystem::temp_directory_path() / "holdfast-writer-XXXXXX").string();
     root_ = mkdtemp(pattern.data());
-    auto disk = small_log(files, root_);
-    disk.fatal = [this](const msg::fatal_report& report) { fatal.push_back(report); };
-    disk.free_bytes = [this] { return free_bytes; };
-    disk.run_job = std::move(how);
-    writer = world.system().spawn<replay::log_writer_impl>(directory_.open("log_writer", "node"), disk);
+    config_ = small_log(files, root_);
+    config_.fatal = [this](const msg::fatal_report& report) { fatal.push_back(report); };
+    config_.free_bytes = [this] { return free_bytes; };
+    config_.run_job = std::move(how);
     consensus_ = world.system().spawn([this](caf::event_based_actor*) { return listening_consensus(); });
     replay_ = world.system().spawn([](caf::event_based_actor*) { return deaf_replay(); });
-    tell(msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(consensus_),
-         caf::actor_cast<caf::strong_actor_ptr>(replay_));
+    start();
   }
   ~log_writer_fixture() {
     for (const auto& actor : {caf::actor_cast<caf::actor>(writer), consensus_, replay_})
@@ -57,6 +55,13 @@ public:
   }
   log_writer_fixture(const log_writer_fixture&) = delete;
   log_writer_fixture& operator=(const log_writer_fixture&) = delete;
+
+  /// The writer is killed in whatever it does, and another one opens its files.
+  void restart() {
+    caf::anon_send_exit(writer, caf::exit_reason::kill);
+    world.settle();
+    start();
+  }
 
   static void in_place(replay::snapshot_job& job, const std::function<void()>& done) {
     replay::run(job);
@@ -133,6 +138,12 @@ public:
   msg::log_writer_actor writer;
 
 private:
+  void start() {
+    writer = world.system().spawn<replay::log_writer_impl>(directory_.open("log_writer", "node"), config_);
+    tell(msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(consensus_),
+         caf::actor_cast<caf::strong_actor_ptr>(replay_));
+  }
+
   static raft::config members() {
     return raft::make_config({*raft::parse_node_id("11111111-2222-4333-8444-555555555555")});
   }
@@ -160,6 +171,7 @@ private:
 
   runtime::actor_directory directory_;
   std::filesystem::path root_;
+  replay::log_writer_config config_;
   caf::actor consensus_;
   caf::actor replay_;
   std::uint64_t sequence_ = 0;

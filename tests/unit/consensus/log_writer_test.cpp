@@ -51,6 +51,19 @@ TEST_CASE("WAL-09 the log's length is what stands behind its base") {
   CHECK(bytes() == 0);
 }
 
+TEST_CASE("WAL-09 files that were being deleted when the writer ended go after its next start") {
+  log_writer_fixture disk;
+  for (std::uint64_t generation = 1; generation <= 3; ++generation)
+    disk.cut(generation + 1, generation);
+  REQUIRE(disk.exists("base.1.drop"));
+  disk.restart();
+  disk.world.advance(1s);
+  CHECK(disk.fatal.empty());
+  CHECK_FALSE(disk.exists("base.1.drop"));
+  CHECK_FALSE(disk.exists("log.1.drop"));
+  CHECK(disk.exists("base.2"));
+}
+
 TEST_CASE("entries that wait for the disk are written before a received snapshot takes the log's place") {
   log_writer_fixture disk;
   const auto base = disk.make_base(5, 500);
