@@ -56,7 +56,7 @@ def log_in(cli, node):
     cli.run("info", "get")
     assert token_kept() not in ("stale", "")
     refused = cli.run("info", "get", code=1, RS_KEY="rocketskates:wrong-pass", HOME="/nonexistent")
-    assert "users: Access Denied" in refused and "refused the user name or password of rocketskates" in refused, refused
+    assert "Error: users: Access Denied" in refused and "refused the user name or password of rocketskates" in refused, refused
     assert "wrong-pass" not in refused, refused
     assert "Invalid token" in cli.run("info", "get", code=1, RS_TOKEN="nonsense")
     assert "127.0.0.1" in cli.run("info", "get", code=1, RS_ENDPOINT="https://127.0.0.1:1")

@@ -99,6 +99,26 @@ TEST_CASE("C-23 a member that sends nothing any more does not answer, although n
   CHECK(seen.silence(*seen.find("b")) == "it sends nothing");
 }
 
+TEST_CASE("C-23 a member is away since the others miss it, also when the stream began later") {
+  model seen;
+  feed_lines(seen, {hello_of("a")});
+  feed_lines(seen, sample_of("a", 60'000));
+  feed_lines(seen, {told("away", "c", R"("Away":true,"SinceMs":60000)"), gone("c").back()});
+  const auto says = [&seen](const char* words) {
+    return plain_text(draw_status(seen, 120), true).find(words) != std::string::npos;
+  };
+  CHECK(says("away for 0s"));
+  auto sample = sample_of("a", 60'000);
+  sample.insert(sample.end() - 1, told("link", "a", R"("Peer":"c","Up":false,"SilentMs":3000)", 60'000));
+  feed_lines(seen, sample);
+  CHECK(says("away for 3s"));
+  // A leader counts only from its election on.
+  feed_lines(seen, {told("finding", "a",
+                         R"("Rule":"member-away","Severity":"error","Member":"c","Since":20000,"Ended":0)",
+                         60'000)});
+  CHECK(says("away for 40s"));
+}
+
 TEST_CASE("C-23 --until holds when it does on all members, and says where it does not") {
   auto seen = well_cluster();
   for (const char* source :

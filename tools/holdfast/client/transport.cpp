@@ -23,11 +23,12 @@ std::string error_text(const reply& answer) {
   const std::string model = field("Model");
   const std::string key = field("Key");
   std::string text = field("Type");
+  const auto and_then = [&text](const std::string& more) { return text.empty() ? more : text + ": " + more; };
   if (!model.empty())
-    text += ": " + model + (key.empty() ? "" : "/" + key);
+    text = and_then(model + (key.empty() ? "" : "/" + key));
   const auto& messages = body["Messages"];
   if (messages.Size() == 1 && messages[0].IsString())
-    return text + ": " + messages[0].GetString();
+    return and_then(messages[0].GetString());
   for (const auto& message : messages.GetArray())
     text += std::string{"\n  "} + (message.IsString() ? message.GetString() : to_compact(message));
   return text;

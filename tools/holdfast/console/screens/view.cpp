@@ -25,6 +25,22 @@ std::map<std::int64_t, double> past_of(const model& seen, const member* of, std:
   return out;
 }
 
+/// The line `away` tells only when this stream missed the member. The others may have missed it long before the stream began.
+std::int64_t away_for_ms(const model& seen, const member& one) {
+  auto longest = seen.now_ms() - one.away->whole("SinceMs");
+  for (const auto& other : seen.members()) {
+    for (const auto& [key, found] : other.findings) {
+      if (found->text("Rule") == "member-away" && found->text("Member") == one.id)
+        longest = std::max(longest, seen.now_ms() - found->whole("Since"));
+    }
+    for (const auto& link : other.links) {
+      if (seen.answers(other) && link->text("Peer") == one.id)
+        longest = std::max(longest, link->whole("SilentMs"));
+    }
+  }
+  return longest;
+}
+
 } // namespace
 
 row member_row(const scene& now, const member& one) {
@@ -32,7 +48,7 @@ row member_row(const scene& now, const member& one) {
   if (now.seen.answers(one))
     return out;
   const auto why = now.seen.silence(one);
-  const auto since = one.away ? " for " + as_span(now.seen.now_ms() - one.away->whole("SinceMs")) : "";
+  const auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
   out.cells.push_back(why.empty() ? cell{"no answer yet", 0, tone::faint}
                                   : cell{"!! away" + since + ": " + why, 0, tone::bad});
   return out;
