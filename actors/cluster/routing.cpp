@@ -88,6 +88,9 @@ void routing::journal_active(const std::string& active_id) {
   const auto term = known_.role.term.value;
   if (active_id.empty() || (active_id == active_ && term == active_term_))
     return;
+  // A newcomer hears who is active before its store has that member's name. A later look writes the entry.
+  if (active_id != known_.state->consensus_id && !known_.records.members.contains(active_id))
+    return;
   const auto before = std::exchange(active_, active_id);
   active_term_ = term;
   const auto from = name_of_member(before, known_, config_);

@@ -56,6 +56,8 @@ def test_one_socket_shows_all(cluster):
             expect({line["Name"] for line in first if line["Kind"] == kind} == NAMES, f"{kind} of all members before `done`: {stream.of_kind('away')}")
         expect({line["Name"] for line in stream.of_kind("node", Active=True)} == {name_of(cluster, active)}, "one is active")
         expect(stream.of_kind("actor", Name="server-1", Actor="peer:server-2"), "a peer's actor has its member's name")
+        named = {line["Text"] for line in journal_of(passive) if line["Event"] == "active_changed"}
+        expect(named and not any(own_id(active) in text for text in named), f"also newcomers call the active by its name: {named}")
         stream.finding("default-password")
         stream.until(lambda: set(stream.findings()) == {("default-password", "")}, "no finding but the well-known password")
         cluster.put(passive, "seen", "x")
