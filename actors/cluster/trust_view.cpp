@@ -2,6 +2,7 @@
 
 #include "messages/entry_kinds.hpp"
 #include "net/base64.hpp"
+#include "net/random.hpp"
 #include "net/tls/trust_roots.hpp"
 
 namespace holdfast::cluster {
@@ -18,9 +19,17 @@ msg::trust_facts_ptr trust_from(const msg::cluster_facts& records) {
 
 bool opens_cluster(const msg::ha_state& state, const msg::cluster_facts& records) {
   if (records.format() < msg::member_keys_format)
-    return true;
+    return records.token.current.empty() || state.token == records.token.current;
   return !records.token.current.empty() && state.token == records.token.current &&
          net::rank_of(net::to_certificates(state.roots)).signs >= records.trust.cut_below;
+}
+
+std::optional<msg::token_record> token_after_removal(const msg::cluster_facts& records) {
+  if (records.format() >= msg::member_keys_format)
+    return std::nullopt;
+  msg::token_record out;
+  out.current = net::random_hex(32);
+  return out;
 }
 
 std::vector<std::string> keys_for_tickets(const std::vector<msg::trust_root>& roots,

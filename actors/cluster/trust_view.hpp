@@ -7,6 +7,7 @@
 #include "messages/trust_rules.hpp"
 #include "net/tls/identity.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,11 @@ namespace holdfast::cluster {
 /// The root that signs and the token of `state` are those by which a newcomer gets in. After a removal they are
 /// not, until the rotation has replaced both. Throws net::identity_error when a root cannot be read.
 [[nodiscard]] bool opens_cluster(const msg::ha_state& state, const msg::cluster_facts& records);
+
+/// What takes the place of the cluster's token when a member is removed. From format 2 on nothing does: the rotation makes
+/// the next one when it can be sealed with a key that the removed member lacks. Before that, nothing is sealed, and a
+/// member of 0.1.0 may be active next, which never makes a token: so here is a random one.
+[[nodiscard]] std::optional<msg::token_record> token_after_removal(const msg::cluster_facts& records);
 
 /// Keys whose release tickets count (vip.hpp): a removed member still has those of older roots. Throws
 /// net::identity_error when a root cannot be read.

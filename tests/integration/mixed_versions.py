@@ -122,7 +122,7 @@ def come_and_go(mixed, active, daemon):
                                    extra=["--drp-id", f"guest-{len(cluster.workplace.nodes)}", *cluster.extra])
     guest.daemon = daemon
     guest.start()
-    # The removal before this one has the cluster's token replaced, which an introduction may still name.
+    # The removal before this one has replaced the cluster's token, and the role may have gone to the other version since.
     wait_for(lambda: quietly(lambda: cluster.enroll(guest, via=active)), 60, f"{guest.address} to be enrolled", step=0.5)
     wait_member(cluster, guest)
     wait_for(lambda: cluster.local(guest, mixed.written[-1]) == "x", 20, "the newcomer to have the data")

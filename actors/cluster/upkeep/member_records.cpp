@@ -2,6 +2,7 @@
 
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/cluster/trust_view.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
 #include "messages/standby_records.hpp"
@@ -46,13 +47,19 @@ std::optional<msg::trust_record> distrust_after(const msg::cluster_facts& facts,
 void end_trust(const msg::object_view& view, const std::string& node, msg::transaction& tx) {
   const std::string prefix(msg::cluster_prefix);
   const auto standby = std::string(msg::standby_keys) + node;
-  if (view.get(prefix, standby))
+  const bool follows = view.get(prefix, standby) != nullptr;
+  if (follows)
     tx.mutations.push_back({prefix, standby, std::nullopt});
-  if (const auto cut = distrust_after(msg::read_cluster_facts(view), node, tx.principal)) {
-    tx.mutations.push_back({prefix, std::string(msg::trust_key), to_json(*cut)});
-    tx.mutations.push_back(
-        {std::string(msg::cluster_secrets_prefix), std::string(msg::token_key), std::nullopt});
-  }
+  const auto facts = msg::read_cluster_facts(view);
+  const auto cut = distrust_after(facts, node, tx.principal);
+  if (!cut)
+    return;
+  tx.mutations.push_back({prefix, std::string(msg::trust_key), to_json(*cut)});
+  // A removed member gets no more entries, but the stream of a standby may still bring it this one.
+  std::optional<std::string> token;
+  if (const auto next = token_after_removal(facts); next && !follows)
+    token = to_json(*next);
+  tx.mutations.push_back({std::string(msg::cluster_secrets_prefix), std::string(msg::token_key), token});
 }
 
 } // namespace

@@ -56,6 +56,26 @@ TEST_CASE("REM-07 after a removal nobody is introduced until a newer root signs 
   CHECK(opens_cluster(state, facts_of_format(1))); // where an active of 0.1.0 replaces nothing
 }
 
+TEST_CASE("REM-07 VER-01 a removal beside members of 0.1.0 leaves another token, by which newcomers get in") {
+  auto facts = facts_of_format(1);
+  facts.token.current = "known to the removed one";
+  facts.token.previous = "this one too";
+  facts.token.holder = "of both";
+  msg::ha_state state;
+  state.token = facts.token.current;
+  const auto next = token_after_removal(facts);
+  REQUIRE(next);
+  CHECK(next->current.size() == 64);
+  CHECK(next->current != token_after_removal(facts)->current);
+  CHECK(next->previous.empty());
+  CHECK(next->holder.empty());
+  facts.token = *next;
+  CHECK_FALSE(opens_cluster(state, facts)); // the introduction would name the earlier one
+  state.token = next->current;
+  CHECK(opens_cluster(state, facts));
+  CHECK_FALSE(token_after_removal(facts_of_format(msg::member_keys_format))); // it could be unsealed
+}
+
 TEST_CASE(
     "REM-07 the release tickets of a removed member prove nothing: it has the keys of earlier roots alone") {
   const auto root = [](std::uint64_t number) {
