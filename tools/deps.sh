@@ -5,7 +5,7 @@ set -euo pipefail
 
 build_packages=(g++ meson ninja-build pkg-config ccache lld
   libcaf-dev libboost1.81-dev libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev
-  libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libsystemd-dev libxxhash-dev libjemalloc-dev libarchive-dev doctest-dev libbenchmark-dev python3
+  libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev doctest-dev libbenchmark-dev python3
   libsodium-dev python3-yaml curl)
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
   openssl e2fsprogs attr procps libfuse3-dev tmux chromium chromium-driver python3-selenium python3-venv)

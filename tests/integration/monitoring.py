@@ -38,7 +38,7 @@ class Watched:
         self.cluster.form()
 
     def status_text(self, node):
-        """The newest one. All sockets are emptied: a full one would hold its daemon up."""
+        """The newest one. All sockets are emptied, so that each has room for the next."""
         for member, told in self.told.items():
             while message := quietly(lambda t=told: t.recv(4096).decode()):
                 if message.startswith("STATUS="):

@@ -305,10 +305,7 @@ def notifications(place):
             assert node.terminate() == 0
             hears("STOPPING=1")
         except TimeoutError:
-            if not heard:
-                skip_part("what systemd hears: built without libsystemd")
-            else:
-                raise AssertionError(f"systemd heard only {heard}") from None
+            raise AssertionError(f"systemd heard only {heard}") from None
     if node.process.poll() is None:
         node.kill()
 

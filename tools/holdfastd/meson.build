@@ -1,5 +1,5 @@
 # The daemon: its options, the layout of its base root, log and systemd, and what assembles the rooms. Tests reach all but main.
-daemon_deps = [node_dep, cluster_dep, consensus_dep, replay_dep, api_dep, peer_dep, vip_dep, jemalloc_dep, systemd_dep]
+daemon_deps = [node_dep, cluster_dep, consensus_dep, replay_dep, api_dep, peer_dep, vip_dep, jemalloc_dep]
 daemon_lib = static_library('holdfast_daemon',
   'base_root.cpp',
   'command_line.cpp',
@@ -22,7 +22,6 @@ daemon_lib = static_library('holdfast_daemon',
   'status_text.cpp',
   'log/log_output.cpp',
   'usable_memory.cpp',
-  cpp_args: systemd_dep.found() ? ['-DHOLDFAST_HAS_SYSTEMD'] : [],
   include_directories: root_inc, dependencies: daemon_deps)
 daemon_dep = declare_dependency(link_with: daemon_lib, dependencies: daemon_deps)
 holdfastd_exe = executable('holdfastd', 'main.cpp', dependencies: daemon_dep, install: true, install_dir: get_option('sbindir'))

@@ -89,8 +89,8 @@ void service::feed_watchdog() {
   const auto* core = host_.scheduler().core_lane();
   const auto job = core != nullptr ? core->job_in_hand() : 0;
   if (std::exchange(core_job_, job) != job || job == 0)
-    boost::asio::post(core_context(), [this] { boost::asio::post(loop_.context(), notify_watchdog); });
-  watchdog_.expires_after(*interval / 2);
+    boost::asio::post(core_context(), [] { static_cast<void>(notify_watchdog()); });
+  watchdog_.expires_after(*interval / 8); // a word that meets a full socket is followed by others in time
   watchdog_.async_wait([this](const boost::system::error_code& failed) {
     if (!failed)
       feed_watchdog();
@@ -104,9 +104,8 @@ boost::asio::awaitable<void> service::keep_status_text() {
     auto text =
         status ? status_text(*status, member_->state()->consensus_enabled, *place_->get(), installed_.look())
                : "the replicated state does not answer";
-    if (text != told)
-      notify_status(text);
-    told = std::move(text);
+    if (text != told && notify_status(text))
+      told = std::move(text);
     pause.expires_after(std::chrono::seconds(1));
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
