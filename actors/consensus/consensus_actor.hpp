@@ -23,6 +23,7 @@
 #include "messages/vip.hpp"
 #include "runtime/counting_actor.hpp"
 
+#include <raft/codec.hpp>
 #include <raft/core.hpp>
 
 #include <atomic>
@@ -100,7 +101,7 @@ private:
   void flush();
   void send_messages(const std::vector<raft::message>& messages);
   void note_hand_over(const raft::message& message);
-  void send_message(const raft::message& message);
+  void send_message(const raft::message& message, raft::output_encoder& encoder);
   void tell_commit_news();
   void persist(raft::output& out);
   void release_promises();

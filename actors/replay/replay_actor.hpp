@@ -5,7 +5,9 @@
 // says what is known: the write was surely not done, or its fate is unknown.
 //
 // A linearizable read waits until two things happened: a round that began after the read was asked named an
-// index, and that index was applied. Reads that arrive while a round is out share the next one.
+// index, and that index was applied. Reads that arrive while a round is out share the next one. That one
+// begins when no round is out any more, or a millisecond after the last: between near members many reads
+// share few rounds, and between distant ones a read takes one round trip instead of up to two.
 #pragma once
 
 #include "actors/replay/change_feed.hpp"
@@ -21,6 +23,7 @@
 #include <chrono>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <unordered_map>
@@ -43,8 +46,11 @@ struct replay_config {
 };
 
 using reclaim_atom = caf::atom_constant<caf::atom("reclaim")>;
-/// The flag: the next step of what is under way; false: something began to wait.
-using replay_self = msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>>;
+/// Reads wait, and the last round may be old enough for another one.
+using next_round_atom = caf::atom_constant<caf::atom("nextround")>;
+/// The flag of reclaim_atom: the next step of what is under way; false: something began to wait.
+using replay_self =
+    msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>, caf::reacts_to<next_round_atom>>;
 
 class replay_impl final : public runtime::counting_actor<replay_self::base> {
 public:
@@ -100,6 +106,7 @@ private:
 
   // Reads.
   read_promise read(msg::consistency how);
+  void consider_round();
   void begin_round();
   void take_read(const raft::read_outcome& outcome);
   void serve_reads();
@@ -128,8 +135,9 @@ private:
   std::vector<std::pair<write_promise, msg::write_result>> answers_; ///< of the same
 
   std::vector<read_promise> next_round_;
-  std::vector<read_promise> this_round_;
-  std::uint64_t round_context_ = 0; ///< 0: no round is out
+  std::map<std::uint64_t, std::vector<read_promise>> rounds_; ///< that are out, by context
+  caf::actor_clock::time_point last_round_;                   ///< when it began
+  bool round_timer_ = false;                                  ///< a next_round_atom is on its way
   std::deque<waiting_read> confirmed_;
 
   log_facts facts_;

@@ -2,6 +2,8 @@
 
 #include <raft/quorum.hpp>
 
+#include <algorithm>
+#include <array>
 #include <concepts>
 #include <type_traits>
 
@@ -19,8 +21,10 @@ public:
   explicit writer(std::string& to) : to_{to} {}
 
   void number(std::uint64_t v, unsigned bytes) {
-    for (unsigned i = 0; i < bytes; ++i)
-      to_.push_back(static_cast<char>((v >> (8U * i)) & 0xFFU));
+    std::array<char, sizeof v> little{};
+    for (unsigned i = 0; i < little.size(); ++i)
+      little[i] = static_cast<char>((v >> (8U * i)) & 0xFFU);
+    to_.append(little.data(), bytes);
   }
   void bytes(std::string_view s) {
     number(s.size(), 4);
@@ -206,8 +210,13 @@ void body(Io& io, is<vote_response> auto& b) {
   fields(io, b.pre, b.granted, b.asked_term, b.lease_remaining, b.lease_term, b.older_lease_remaining);
 }
 template <class Io>
+void before_entries(Io& io, is<append_request> auto& b) {
+  fields(io, b.prev_index, b.prev_term, b.commit, b.leader_last, b.handover_epoch);
+}
+template <class Io>
 void body(Io& io, is<append_request> auto& b) {
-  fields(io, b.prev_index, b.prev_term, b.commit, b.leader_last, b.handover_epoch, b.entries);
+  before_entries(io, b);
+  fields(io, b.entries);
 }
 template <class Io>
 void body(Io& io, is<append_response> auto& b) {
@@ -262,6 +271,31 @@ bool emplace_body(message_body& to, std::size_t position) {
   }
 }
 
+std::uint8_t type_of(const message_body& b) {
+  return static_cast<std::uint8_t>(b.index() + 1);
+}
+
+void write_head(writer& w, const message& m) {
+  w.number(m.version, 1);
+  w.number(type_of(m.body), 1);
+  fields(w, m.cluster, m.from, m.to, m.term);
+}
+
+/// Room for the whole of an append, and of the other messages that are frequent.
+std::size_t room_for(const message& m) {
+  constexpr std::size_t without_entries = 112;
+  std::size_t size = without_entries;
+  if (const auto* append = std::get_if<append_request>(&m.body))
+    for (const entry& e : append->entries)
+      size += min_entry_bytes + payload_size(e);
+  return size;
+}
+
+/// Payloads are shared and never change, so their addresses tell.
+bool same_entry(const entry& a, const entry& b) {
+  return a.payload == b.payload && a.index == b.index && a.term == b.term && a.kind == b.kind;
+}
+
 bool is_spoken(std::uint8_t version) {
   return version >= protocol_version && version <= newest_version;
 }
@@ -296,9 +330,7 @@ const char* to_string(decode_error e) {
 
 void encode(const message& m, std::string& to) {
   writer w{to};
-  w.number(m.version, 1);
-  w.number(m.body.index() + 1, 1);
-  fields(w, m.cluster, m.from, m.to, m.term);
+  write_head(w, m);
   std::visit([&](const auto& b) { body(w, b); }, m.body);
   if (const auto* beat = std::get_if<heartbeat>(&m.body); beat && m.version == version_with_lease)
     field(w, beat->lease);
@@ -306,8 +338,28 @@ void encode(const message& m, std::string& to) {
 
 std::string encode(const message& m) {
   std::string bytes;
+  bytes.reserve(room_for(m));
   encode(m, bytes);
   return bytes;
+}
+
+std::shared_ptr<const std::string> output_encoder::encode(const message& m) {
+  const auto* append = std::get_if<append_request>(&m.body);
+  if (!append || append->entries.empty())
+    return std::make_shared<const std::string>(raft::encode(m));
+  if (!entries_ || !std::ranges::equal(*entries_, append->entries, same_entry)) {
+    bytes_ = std::make_shared<const std::string>(raft::encode(m));
+    entries_ = &append->entries;
+    return bytes_;
+  }
+  std::string bytes;
+  bytes.reserve(bytes_->size());
+  writer w{bytes};
+  write_head(w, m);
+  before_entries(w, *append);
+  bytes.append(*bytes_, bytes.size()); // what stands before the entries has a fixed size
+  ++copies_;
+  return std::make_shared<const std::string>(std::move(bytes));
 }
 
 std::variant<message, decode_error> decode_message(std::string_view bytes, const limits& lim) {

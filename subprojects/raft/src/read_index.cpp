@@ -1,10 +1,12 @@
 // Linearizable reads without the log (thesis §6.4). A read is served at the commit index of a round that was
 // sent after the read was asked. Rounds grow within a leadership and carry its term, so an answer can never
-// confirm another read than the one it was sent for. At most one batch waits; what comes meanwhile forms the
-// next.
+// confirm another read than the one it was sent for. A read does not wait for the rounds before its own: up to
+// max_read_rounds are under way, and what comes beyond them forms the next batch. So the host decides how
+// many reads share a round, by asking once for all of them.
 #include <raft/core.hpp>
 
 #include <algorithm>
+#include <iterator>
 
 namespace holdfast::raft {
 
@@ -12,6 +14,11 @@ namespace {
 
 read_outcome refused_read(context_id context, const char* reason) {
   return {.context = context, .ok = false, .index = {}, .reason = reason};
+}
+
+void refuse_reads(const std::vector<waiting_read>& reads, const char* reason, output& out) {
+  for (const waiting_read& r : reads)
+    out.reads.push_back(refused_read(r.context, reason));
 }
 
 read_index_response unconfirmed(std::uint64_t session, std::uint64_t sequence) {
@@ -49,11 +56,11 @@ void core::add_read(waiting_read r) {
   lead.new_reads.push_back(r);
 }
 
-/// Starts the next batch when none is on its way. Before the first entry of the own term is committed the
+/// Starts the next batch unless too many are on their way. Before the first entry of the own term is committed the
 /// commit index may be behind what an earlier leader has acknowledged.
 void core::push_reads() {
   leader_role& lead = *leading();
-  if (!lead.new_reads.empty() && lead.batches.empty() && commit_ >= lead.first_own)
+  if (!lead.new_reads.empty() && lead.batches.size() < max_read_rounds && commit_ >= lead.first_own)
     start_round();
 }
 
@@ -95,11 +102,12 @@ void core::fail_reads(const char* reason) {
 }
 
 void core::forward_reads() {
-  if (forwarded_.out || forwarded_.waiting.empty() || leader().is_nil() || leading())
+  if (forwarded_.out.size() >= max_read_rounds || forwarded_.waiting.empty() || leader().is_nil() ||
+      leading())
     return;
-  forwarded_.out = forwarded_reads::batch{++forwarded_.sequence, now_, std::move(forwarded_.waiting)};
+  forwarded_.out.push_back({++forwarded_.sequence, now_, std::move(forwarded_.waiting)});
   forwarded_.waiting.clear();
-  send_answer(leader(), read_index_request{forwarded_.session, forwarded_.out->sequence});
+  send_answer(leader(), read_index_request{forwarded_.session, forwarded_.out.back().sequence});
 }
 
 void core::on(const message& m, const read_index_request& b) {
@@ -115,34 +123,39 @@ void core::on(const message& m, const read_index_request& b) {
   add_read(r);
 }
 
+/// An answer serves its own batch and all earlier ones, since their reads were asked before its question left.
 void core::on(const message&, const read_index_response& b) {
-  if (!forwarded_.out || b.session != forwarded_.session || b.sequence != forwarded_.out->sequence)
+  auto& asked = forwarded_.out;
+  const auto answered = std::ranges::find(asked, b.sequence, &forwarded_reads::batch::sequence);
+  if (b.session != forwarded_.session || answered == asked.end())
     return;
-  for (const waiting_read& r : forwarded_.out->reads)
-    out_->reads.push_back({r.context, b.ok, b.index, b.ok ? "" : "the leader could not confirm the read"});
-  forwarded_.out.reset();
+  const auto end = std::next(answered);
+  for (auto batch = asked.begin(); batch != end; ++batch)
+    for (const waiting_read& r : batch->reads)
+      out_->reads.push_back({r.context, b.ok, b.index, b.ok ? "" : "the leader could not confirm the read"});
+  asked.erase(asked.begin(), end);
   forward_reads();
 }
 
 void core::fail_forwarded(const char* reason) {
-  if (forwarded_.out)
-    for (const waiting_read& r : forwarded_.out->reads)
-      out_->reads.push_back(refused_read(r.context, reason));
-  for (const waiting_read& r : forwarded_.waiting)
-    out_->reads.push_back(refused_read(r.context, reason));
-  forwarded_.out.reset();
+  for (const forwarded_reads::batch& batch : forwarded_.out)
+    refuse_reads(batch.reads, reason, *out_);
+  refuse_reads(forwarded_.waiting, reason, *out_);
+  forwarded_.out.clear();
   forwarded_.waiting.clear();
 }
 
 void core::expire_reads() {
-  if (forwarded_.out) {
-    const instant oldest = forwarded_.out->reads.front().asked;
-    if (now_ - oldest >= limits_.read_timeout) {
-      fail_forwarded("nobody confirmed the read in time");
-    } else if (now_ - forwarded_.out->sent >= limits_.heartbeat_interval && !leader().is_nil()) {
-      forwarded_.out->sent = now_; // the request or its answer may be lost; asking twice is harmless
-      send_answer(leader(), read_index_request{forwarded_.session, forwarded_.out->sequence});
-    }
+  auto& asked = forwarded_.out;
+  while (!asked.empty() && now_ - asked.front().reads.front().asked >= limits_.read_timeout) {
+    refuse_reads(asked.front().reads, "nobody confirmed the read in time", *out_);
+    asked.pop_front();
+    forward_reads();
+  }
+  // A question or its answer may be lost. Asking twice is harmless, and the newest question asks for all.
+  if (!asked.empty() && now_ - asked.back().sent >= limits_.heartbeat_interval && !leader().is_nil()) {
+    asked.back().sent = now_;
+    send_answer(leader(), read_index_request{forwarded_.session, asked.back().sequence});
   }
   leader_role* lead = leading();
   if (!lead)

@@ -64,3 +64,27 @@ TEST_CASE("a configuration survives its bytes, and one that must not be is refus
   std::swap(unsorted.members[0], unsorted.members[1]);
   CHECK(std::get<decode_error>(decode_config(encode_config(unsorted), lim)) == decode_error::bad_value);
 }
+
+TEST_CASE("entries for several followers are encoded once, to the bytes that each would get alone") {
+  std::vector<message> messages = sample_messages();
+  message next = messages[2];
+  auto& append = std::get<append_request>(next.body);
+  const auto add = [&] {
+    ++next.to.low;
+    messages.push_back(next);
+  };
+  add();
+  ++append.commit.value; // followers may be told different ones
+  add();
+  append.entries.back().payload = std::make_shared<const std::string>("another");
+  add();
+  ++append.entries.front().term.value;
+  add();
+  append.entries.pop_back();
+  add();
+  add();
+  output_encoder encoder;
+  for (const message& m : messages)
+    CHECK(*encoder.encode(m) == encode(m));
+  CHECK(encoder.copies() == 3);
+}

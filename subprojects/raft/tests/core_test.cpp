@@ -54,6 +54,36 @@ core make_leader(output& out) {
   return lead(std::move(b), out);
 }
 
+/// That leader with all its entries committed by n2, and an empty output.
+core settled_leader(output& out, instant& now) {
+  core c = make_leader(out);
+  now = c.peers().front().last_heard;
+  c.step({now, ev::persisted{out.persist.sequence}}, out);
+  append_response ack;
+  ack.match = {2};
+  c.step({now, ev::receive{from(2, 3, ack)}}, out);
+  out.clear();
+  return c;
+}
+
+template <class Body>
+std::vector<Body> sent_to(node_number receiver, const output& out) {
+  std::vector<Body> found;
+  for (const auto* messages : {&out.send_now, &out.send_after_persist})
+    for (const message& m : *messages)
+      if (m.to == id_of(receiver) && std::holds_alternative<Body>(m.body))
+        found.push_back(std::get<Body>(m.body));
+  return found;
+}
+
+std::vector<context_id> served(const output& out) {
+  std::vector<context_id> reads;
+  for (const read_outcome& read : out.reads)
+    if (read.ok)
+      reads.push_back(read.context);
+  return reads;
+}
+
 } // namespace
 
 TEST_CASE("an entry of an earlier term is not committed by counting, only with one of the own term") {
@@ -227,6 +257,85 @@ TEST_CASE("a read is not confirmed by answers to a round that was sent before it
   c.step({now, ev::receive{from(2, 3, answer)}}, out);
   REQUIRE(out.reads.size() == 1);
   CHECK(out.reads[0].ok);
+}
+
+TEST_CASE("a read begins no round before the leader's first entry is committed") {
+  output out;
+  core c = make_leader(out);
+  out.clear();
+  c.step({c.peers().front().last_heard, ev::read{1}}, out);
+  CHECK(sent_to<heartbeat>(2, out).empty());
+}
+
+TEST_CASE("a read begins its round while earlier ones are under way, up to a bound") {
+  output out;
+  instant now;
+  core c = settled_leader(out, now);
+  for (context_id read = 1; read <= max_read_rounds + 2; ++read)
+    c.step({now, ev::read{read}}, out);
+  const auto beats = sent_to<heartbeat>(2, out);
+  REQUIRE(beats.size() == max_read_rounds);
+  out.clear();
+  const auto answer = [&](std::uint64_t round) {
+    c.step({now, ev::receive{from(2, 3, heartbeat_response{round, false, 0, {2}})}}, out);
+  };
+  answer(beats[1].round);
+  CHECK(served(out) == std::vector<context_id>{1, 2});
+  const auto shared = sent_to<heartbeat>(2, out); // by the two that were too many
+  REQUIRE(shared.size() == 1);
+  answer(beats.back().round);
+  CHECK(served(out).size() == max_read_rounds);
+  answer(shared[0].round);
+  CHECK(served(out).size() == max_read_rounds + 2);
+}
+
+TEST_CASE("a follower asks for each read at once, and an answer serves no read that was asked later") {
+  core c{boot_of(1, 3)};
+  output out;
+  const auto at = [&](duration since, event_body body) {
+    out.clear();
+    c.step({instant{0} + since, ev::receive{from(2, 3, heartbeat{})}}, out);
+    c.step({instant{0} + since, std::move(body)}, out);
+  };
+  const auto ask = [&](duration since, context_id read) {
+    at(since, ev::read{read});
+    const auto questions = sent_to<read_index_request>(2, out);
+    REQUIRE_FALSE(questions.empty());
+    return ev::receive{
+        from(2, 3, read_index_response{questions.back().session, questions.back().sequence, true, {}})};
+  };
+  const auto first = ask(0ms, 1);
+  const auto second = ask(10ms, 2);
+  const auto third = ask(20ms, 3);
+  SUBCASE("the first answer is late") {
+    at(30ms, second);
+    CHECK(served(out) == std::vector<context_id>{1, 2});
+    at(31ms, first);
+    CHECK(out.reads.empty());
+    at(32ms, second);
+    CHECK(out.reads.empty());
+    at(33ms, third);
+    CHECK(served(out) == std::vector<context_id>{3});
+  }
+  SUBCASE("all answers are lost: the newest question is repeated, and each read has its own time") {
+    at(120ms, ev::tick{});
+    CHECK(sent_to<read_index_request>(2, out).size() == 1);
+    at(500ms, ev::tick{});
+    at(900ms, ev::tick{});
+    at(1005ms, ev::tick{});
+    REQUIRE(out.reads.size() == 1);
+    CHECK_FALSE(out.reads[0].ok);
+    at(1006ms, third);
+    CHECK(served(out) == std::vector<context_id>{2, 3});
+  }
+  SUBCASE("questions beyond the bound wait for an answer") {
+    for (context_id read = 4; read <= max_read_rounds; ++read)
+      ask(20ms, read);
+    at(20ms, ev::read{100});
+    CHECK(sent_to<read_index_request>(2, out).empty());
+    at(21ms, first);
+    CHECK(sent_to<read_index_request>(2, out).size() == 1);
+  }
 }
 
 TEST_CASE("a member whose committed entries are not the leader's stops instead of acknowledging more") {

@@ -211,6 +211,68 @@ TEST_CASE("a linearizable read waits for every write that was acknowledged befor
   CHECK(late->view->get("things", "a") != nullptr);
 }
 
+TEST_CASE("a read waits a millisecond at most for its round, and no earlier round serves it") {
+  runtime::test_world world;
+  runtime::actor_directory directory;
+  replay::replay_config config;
+  config.feed = std::make_shared<replay::change_feed>();
+  const msg::replay_group_actor store =
+      world.system().spawn<replay::replay_impl>(directory.open("replay", "node"), config);
+  const auto rounds = std::make_shared<std::vector<std::uint64_t>>();
+  const auto distant = world.system().spawn([rounds] {
+    return caf::behavior{[rounds](msg::read_atom, std::uint64_t context) { rounds->push_back(context); },
+                         [](msg::applied_atom, std::uint64_t, const msg::activation&) {}};
+  });
+  caf::anon_send(store, msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(distant),
+                 caf::strong_actor_ptr{});
+  caf::anon_send(store, msg::snapshot_atom::value, msg::state_image_ptr{}, std::uint64_t{0},
+                 std::uint64_t{0});
+  const auto read = [&] {
+    auto place = world.begin<msg::read_result>(store, msg::read_atom::value, msg::consistency::linear);
+    world.settle();
+    return place;
+  };
+  const auto confirm = [&](std::size_t round) {
+    const std::vector<raft::read_outcome> outcomes{{rounds->at(round), true, {}, ""}};
+    caf::anon_send(store, msg::read_atom::value,
+                   std::make_shared<const std::vector<raft::read_outcome>>(outcomes));
+    world.settle();
+  };
+  const auto first = read();
+  const auto second = read();
+  const auto third = read();
+  CHECK(rounds->size() == 1);
+  world.advance(1ms);
+  CHECK(rounds->size() == 2); // one for both
+  world.advance(5ms);
+  const auto fourth = read();
+  REQUIRE(rounds->size() == 3);
+  confirm(0);
+  CHECK(first->has_value());
+  CHECK_FALSE(second->has_value());
+  confirm(1);
+  CHECK((second->has_value() && third->has_value()));
+  CHECK_FALSE(fourth->has_value());
+
+  const auto fifth = read(); // between near members the answer comes before the millisecond is over
+  confirm(2);
+  CHECK(rounds->size() == 4);
+  auto last = fifth;
+  for (std::size_t more = 0; more < raft::max_read_rounds + 5; ++more) {
+    world.advance(1ms);
+    last = read();
+  }
+  CHECK(rounds->size() == 3 + raft::max_read_rounds);
+  caf::anon_send_exit(caf::actor_cast<caf::actor>(store), caf::exit_reason::kill);
+  world.settle();
+  for (const auto& waiting : {fifth, last}) {
+    REQUIRE(waiting->has_value());
+    CHECK((*waiting)->view == nullptr);
+  }
+  caf::anon_send_exit(distant, caf::exit_reason::kill);
+  world.advance(1s);
+}
+
 TEST_CASE("beyond the bound of what may be under way, writes are refused before anything is proposed") {
   paper_group group;
   group.become_active();

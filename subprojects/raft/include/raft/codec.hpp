@@ -35,10 +35,12 @@
 #include <raft/config.hpp>
 #include <raft/message.hpp>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 namespace holdfast::raft {
 
@@ -56,6 +58,21 @@ enum class decode_error : std::uint8_t {
 void encode(const message& m, std::string& to);
 [[nodiscard]] std::string encode(const message& m);
 [[nodiscard]] std::variant<message, decode_error> decode_message(std::string_view bytes, const limits& lim);
+
+/// Encodes the messages of one output, to the same bytes as encode(). An append with the entries of the one
+/// before it gets a copy of their bytes, so a further follower costs one allocation and one copy. The appends
+/// must stay alive and unchanged while the encoder is used.
+class output_encoder {
+public:
+  [[nodiscard]] std::shared_ptr<const std::string> encode(const message& m);
+  /// How many messages got such a copy.
+  [[nodiscard]] std::size_t copies() const { return copies_; }
+
+private:
+  const std::vector<entry>* entries_ = nullptr; ///< of the last append that was encoded whole
+  std::shared_ptr<const std::string> bytes_;    ///< of that append
+  std::size_t copies_ = 0;
+};
 
 /// The version of an encoded message, for a transport that must not send what the other end cannot read; 0
 /// when there is none.

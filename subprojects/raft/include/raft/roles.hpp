@@ -46,6 +46,9 @@ struct candidate_role {
   duration retry{0}; ///< drawn; counts from when the own vote is durable, zero once it does
 };
 
+/// Rounds that reads may start, and questions that a follower may send, before the oldest is answered.
+inline constexpr std::size_t max_read_rounds = 64;
+
 /// Reads that wait for one round. `remote` nil: asked here.
 struct waiting_read {
   node_id remote;
@@ -150,8 +153,8 @@ struct forwarded_reads {
     instant sent;
     std::vector<waiting_read> reads;
   };
-  std::vector<waiting_read> waiting; ///< arrived while a batch was out
-  std::optional<batch> out;
+  std::vector<waiting_read> waiting; ///< arrived while no further batch could leave
+  std::deque<batch> out;             ///< oldest first, none is empty
 };
 
 } // namespace holdfast::raft
