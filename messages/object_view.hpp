@@ -2,8 +2,10 @@
 // no writer; dropping it frees what nobody else holds. Any thread may read a view.
 #pragma once
 
+#include "messages/object_record.hpp"
 #include "messages/transaction.hpp"
 
+#include <charconv>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -13,12 +15,12 @@
 
 namespace holdfast::msg {
 
-/// One stored object. `json` is compact JSON exactly as it was put.
-struct object_record {
-  std::string json;
-  revision rev;
-};
-using object_ref = std::shared_ptr<const object_record>;
+/// What an object adds to object_view::sum(): the number that its text begins with, or 0 without one below 2^64.
+[[nodiscard]] inline std::uint64_t number_of(const object_record& object) noexcept {
+  std::uint64_t out = 0;
+  std::from_chars(object.json.data(), object.json.data() + object.json.size(), out);
+  return out;
+}
 
 class object_view {
 public:
@@ -33,6 +35,27 @@ public:
 
   /// Number of objects under a prefix. O(1).
   [[nodiscard]] virtual std::size_t count(std::string_view prefix) const = 0;
+
+  /// The key that has `position` keys before it; empty: there is none. O(log n) in a view of the store; others walk.
+  [[nodiscard]] virtual std::string key_at(std::string_view prefix, std::size_t position) const {
+    std::string out;
+    scan(prefix, {}, [&](std::string_view key, const object_ref&) {
+      if (position == 0)
+        out = key;
+      return position-- > 0;
+    });
+    return out;
+  }
+
+  /// Sum of number_of() over a prefix, modulo 2^64: for a counter that is kept in parts. O(1) in a view of the store; others walk.
+  [[nodiscard]] virtual std::uint64_t sum(std::string_view prefix) const {
+    std::uint64_t out = 0;
+    scan(prefix, {}, [&out](std::string_view, const object_ref& object) {
+      out += number_of(*object);
+      return true;
+    });
+    return out;
+  }
 
   /// Largest revision ever applied under a prefix, deletes included (0: never touched). Lets list caches and
   /// long polls tell "nothing changed" without a scan.

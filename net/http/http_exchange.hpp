@@ -45,13 +45,24 @@ struct http_head {
   [[nodiscard]] std::optional<std::string_view> query_value(std::string_view name) const;
 };
 
+/// A text that others hold too, with whatever keeps it alive.
+struct shared_text {
+  shared_text() = default;
+  shared_text(std::shared_ptr<const std::string> whole) : text(*whole), owner(std::move(whole)) {}
+  shared_text(std::string_view part, std::shared_ptr<const void> of) : text(part), owner(std::move(of)) {}
+  explicit operator bool() const { return owner != nullptr; }
+
+  std::string_view text;
+  std::shared_ptr<const void> owner;
+};
+
 struct http_response {
   unsigned status = http_status::ok;
   std::string content_type = "application/json";
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
-  std::shared_ptr<const std::string> shared; ///< instead of `body`: a text that others hold too
-  [[nodiscard]] std::string_view text() const { return shared ? std::string_view(*shared) : body; }
+  shared_text shared; ///< instead of `body`
+  [[nodiscard]] std::string_view text() const { return shared ? shared.text : body; }
 };
 
 /// What comes of a message at once.

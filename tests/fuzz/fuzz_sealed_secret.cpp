@@ -35,7 +35,9 @@ struct sealed_store {
     store.apply(1, **sealed);
     state = store.state();
   }
-  [[nodiscard]] std::string stored(std::string_view name) const { return (*state.find(prefix, name))->json; }
+  [[nodiscard]] std::string stored(std::string_view name) const {
+    return std::string((*state.find(prefix, name))->json);
+  }
 
   msg::ha_state_ptr file;
   replay::store_state state;
@@ -58,7 +60,7 @@ std::string shown_with(std::string_view name, std::string_view text) {
   store.show(prefix, seal.opened());
   const auto object = store.view()->get(prefix, key);
   require(object != nullptr);
-  return object->json;
+  return std::string(object->json);
 }
 
 } // namespace

@@ -46,7 +46,7 @@ replay::object_store& store_of(std::uint64_t count) {
 }
 
 void parse_object(benchmark::State& state) {
-  const auto text = store_of(1).view()->get("profiles", "bench-0")->json;
+  const std::string text(store_of(1).view()->get("profiles", "bench-0")->json);
   for (auto _ : state)
     benchmark::DoNotOptimize(json::parse(text));
   state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(text.size()));
@@ -64,7 +64,7 @@ void plan_one_replace(benchmark::State& state) {
 BENCHMARK(plan_one_replace);
 
 void patch_object(benchmark::State& state) {
-  const auto text = store_of(1).view()->get("profiles", "bench-0")->json;
+  const std::string text(store_of(1).view()->get("profiles", "bench-0")->json);
   for (auto _ : state) {
     const auto body = json::parse(R"([{"op":"test","path":"/Name","value":"bench-0"},
                                       {"op":"replace","path":"/Description","value":"other"}])");
@@ -86,7 +86,8 @@ void list_objects(benchmark::State& state) {
     list_maker maker(view, profiles(), *std::move(query), {});
     while (!maker.step(256)) {
     }
-    benchmark::DoNotOptimize(maker.take());
+    auto list = maker.take();
+    benchmark::DoNotOptimize(list.body.next(list.body.size()));
   }
 }
 BENCHMARK(list_objects)->Arg(0)->Arg(1)->Unit(benchmark::kMillisecond);

@@ -12,8 +12,8 @@ namespace {
 using lack_or_none = std::optional<missing_right>;
 using name_set = std::set<std::string, std::less<>>;
 
-json::document parsed(const std::string* text) {
-  if (text != nullptr)
+json::document parsed(std::optional<std::string_view> text) {
+  if (text)
     if (auto doc = json::parse(*text); doc && doc->IsObject())
       return std::move(*doc);
   return json::document(rapidjson::kObjectType);
@@ -63,8 +63,8 @@ public:
     if (prefix == passwords_prefix)
       return change.json ? others_rights(change.key, "the password of users/" + change.key) : lack_or_none();
     const auto stored = before_.get(prefix, change.key);
-    auto was = parsed(stored ? &stored->json : nullptr);
-    auto is = parsed(change.json ? &*change.json : nullptr);
+    auto was = parsed(stored ? std::optional(stored->json) : std::nullopt);
+    auto is = parsed(change.json);
     if (prefix == "tenants")
       return tenant_change(was, is, giver);
     if (prefix == users_prefix)
@@ -82,7 +82,7 @@ private:
     for (const auto& change : tx_.mutations) {
       if (change.prefix != "roles" || change.key != role)
         continue;
-      auto changed = parsed(change.json ? &*change.json : nullptr);
+      auto changed = parsed(change.json);
       return change.json ? std::optional(claims_of(changed, "Claims")) : std::nullopt;
     }
     return before_.get("roles", role) ? std::optional(role_claims(before_, role)) : std::nullopt;

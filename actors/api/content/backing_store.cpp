@@ -12,7 +12,7 @@ namespace holdfast::api {
 namespace {
 
 /// Stored objects are compact and begin with the groups' fields; those without a bundle are writable.
-bool is_writable(const kind& desc, const std::string& text) {
+bool is_writable(const kind& desc, std::string_view text) {
   constexpr std::size_t head = 512;
   return !desc.has(bundled) ||
          std::string_view(text).substr(0, head).find("\"ReadOnly\":true") == std::string_view::npos;
@@ -30,9 +30,8 @@ std::string backing_meta() {
 
 } // namespace
 
-bool writable_walk::step(
-    std::size_t objects,
-    const std::function<void(const kind&, std::string_view, const std::string&)>& visit) {
+bool writable_walk::step(std::size_t objects,
+                         const std::function<void(const kind&, std::string_view, std::string_view)>& visit) {
   const auto& prefixes = all_kinds();
   for (; prefix_ < prefixes.size(); ++prefix_, next_key_.clear()) {
     const auto& desc = prefixes[prefix_];
@@ -57,7 +56,7 @@ bool writable_walk::step(
 }
 
 bool backing_counts::step(std::size_t objects) {
-  const bool done = walk_.step(objects, [this](const kind& desc, std::string_view, const std::string&) {
+  const bool done = walk_.step(objects, [this](const kind& desc, std::string_view, std::string_view) {
     if (current_ != &desc)
       close();
     current_ = &desc;
@@ -79,12 +78,12 @@ std::string backing_counts::summary() const {
 }
 
 bool backing_text::step(std::size_t objects) {
-  return walk_.step(objects, [this](const kind& desc, std::string_view key, const std::string& text) {
+  return walk_.step(objects, [this](const kind& desc, std::string_view key, std::string_view text) {
     add(desc, key, text);
   });
 }
 
-void backing_text::add(const kind& desc, std::string_view key, const std::string& text) {
+void backing_text::add(const kind& desc, std::string_view key, std::string_view text) {
   if (!asker_.superuser() && (!asker_.may(desc.name, "get", key) || asker_.hidden(desc.name, key)))
     return;
   if (current_ != &desc) {
@@ -96,7 +95,10 @@ void backing_text::add(const kind& desc, std::string_view key, const std::string
   current_ = &desc;
   sections_ += json::quoted(key);
   sections_ += ':';
-  sections_ += hides_secret(&asker_, desc.name, key) ? without_secret(text) : text;
+  if (hides_secret(&asker_, desc.name, key))
+    sections_ += without_secret(text);
+  else
+    sections_ += text;
 }
 
 std::string backing_text::take() {

@@ -19,9 +19,8 @@ class writable_walk {
 public:
   explicit writable_walk(msg::view_ptr view) : view_(std::move(view)) {}
   /// Looks at up to so many objects and hands the writable ones out. True when all were seen.
-  bool
-  step(std::size_t objects,
-       const std::function<void(const kind& desc, std::string_view key, const std::string& json)>& visit);
+  bool step(std::size_t objects,
+            const std::function<void(const kind& desc, std::string_view key, std::string_view json)>& visit);
 
 private:
   msg::view_ptr view_;
@@ -56,7 +55,7 @@ public:
   [[nodiscard]] std::string take();
 
 private:
-  void add(const kind& desc, std::string_view key, const std::string& text);
+  void add(const kind& desc, std::string_view key, std::string_view text);
 
   writable_walk walk_;
   const identity& asker_;

@@ -381,7 +381,7 @@ std::string shown_pack(const identity& who, const std::string& text) {
 
 std::optional<std::string> content_text(const msg::object_view& view, std::string_view name) {
   const auto stored = view.get(contents_prefix, name);
-  return stored ? std::optional(stored->json) : std::nullopt;
+  return stored ? std::optional<std::string>(stored->json) : std::nullopt;
 }
 
 void restore_lower_layer(transaction_draft& draft, const kind& desc, std::string_view key) {

@@ -97,7 +97,7 @@ public:
   awaitable<void> run();
 
 private:
-  [[nodiscard]] bool may_list(const kind& desc, std::string_view key, const std::string& stored) const;
+  [[nodiscard]] bool may_list(const kind& desc, std::string_view key, std::string_view stored) const;
   [[nodiscard]] bool is_old(const msg::change& change);
   awaitable<bool> may_go_on();
   awaitable<bool> send(std::string text);
@@ -118,7 +118,7 @@ private:
 };
 
 /// The same that a list would show.
-bool object_stream::may_list(const kind& desc, std::string_view key, const std::string& stored) const {
+bool object_stream::may_list(const kind& desc, std::string_view key, std::string_view stored) const {
   if (asker_->superuser())
     return true;
   if (!asker_->may(desc.name, "list", key) || asker_->hidden(desc.name, key))
@@ -174,7 +174,7 @@ awaitable<bool> object_stream::send_objects(const kind& desc) {
                       .text("Prefix", desc.name)
                       .text("Key", key)
                       .number("Rev", object->rev.value)
-                      .raw("Object", shown_to(asker_.get(), desc.name, key, object->json))
+                      .raw("Object", shown_to(asker_.get(), desc.name, key, std::string(object->json)))
                       .take();
       const bool went = co_await send(std::move(text));
       if (!went)
@@ -242,16 +242,16 @@ awaitable<bool> object_stream::send_change(const msg::change& change, bool last)
     index_ = std::max(index_, change.object->rev.value - (last ? 0 : 1));
   if (!may_list(*desc, change.key, change.object->json))
     co_return true;
-  auto text =
-      msg::json_object()
-          .text("Type", "change")
-          .number("Index", index_)
-          .text("Prefix", change.prefix)
-          .text("Key", change.key)
-          .number("Rev", change.object->rev.value)
-          .raw("Object", removed ? std::string("null")
-                                 : shown_to(asker_.get(), change.prefix, change.key, change.object->json))
-          .take();
+  auto text = msg::json_object()
+                  .text("Type", "change")
+                  .number("Index", index_)
+                  .text("Prefix", change.prefix)
+                  .text("Key", change.key)
+                  .number("Rev", change.object->rev.value)
+                  .raw("Object", removed ? std::string("null")
+                                         : shown_to(asker_.get(), change.prefix, change.key,
+                                                    std::string(change.object->json)))
+                  .take();
   co_return co_await send(std::move(text));
 }
 

@@ -72,7 +72,7 @@ enum class log_removal : std::uint8_t {
 /// than one write may remove.
 [[nodiscard]] log_removal drop_job_log(transaction_draft& draft, std::string_view job);
 
-/// Room that all logs take of most_logged_by_all. Up to 256 short objects are read.
+/// Room that all logs take of most_logged_by_all. O(1); writes that are under way do not count.
 [[nodiscard]] std::size_t job_log_room(const msg::object_view& view);
 
 /// Throws ValidationError 422 `Job <key> does not exist` unless it does.

@@ -83,12 +83,7 @@ void change_log_room(transaction_draft& draft, std::string_view job, std::size_t
 }
 
 std::size_t job_log_room(const msg::object_view& view) {
-  std::size_t all = 0;
-  view.scan(job_log_room_prefix, "", [&](std::string_view, const msg::object_ref& object) {
-    all += parse_room(object->json);
-    return true;
-  });
-  return all;
+  return view.sum(job_log_room_prefix);
 }
 
 } // namespace holdfast::api

@@ -73,10 +73,11 @@ void list_maker::find_page() {
   out_.matched = out_.total;
   const auto from = std::min(query_.offset, out_.matched);
   out_.returned = std::min(query_.limit.value_or(out_.matched), out_.matched - from);
-  to_skip_ = query_.reverse ? out_.matched - from - out_.returned : from;
-  scanned_ = count_only_;
-  if (!count_only_)
-    rows_.reserve(out_.returned);
+  scanned_ = count_only_ || out_.returned == 0;
+  if (scanned_)
+    return;
+  next_key_ = view_->key_at(desc_.name, query_.reverse ? out_.matched - from - out_.returned : from);
+  rows_.reserve(out_.returned);
 }
 
 /// Takes the filter that leaves the fewest keys.
@@ -116,10 +117,6 @@ void list_maker::scan(std::size_t objects) {
     }
     if (page_alone_ && rows_.size() == out_.returned)
       return false;
-    if (to_skip_ > 0) {
-      --to_skip_;
-      return true;
-    }
     if (sight_.visible && !sight_.visible(key))
       return true;
     if (sight_.visible)
@@ -150,15 +147,18 @@ void list_maker::keep(std::string_view key, const msg::object_ref& object) {
   const auto doc = json::parse(object->json);
   if (!doc || !passes(query_.filters, *doc))
     return;
-  rows_.push_back({object, query_.sort ? index_value(*query_.sort, *doc) : filter_value{}, hides_secret});
+  rows_.push_back({object, static_cast<std::uint32_t>(orders_.size()), hides_secret});
+  if (query_.sort)
+    orders_.push_back(index_value(*query_.sort, *doc));
 }
 
 void list_maker::arrange() {
   constexpr std::uint64_t a_row = 64; // some 16 comparisons
   msg::work_meter::spend(query_.sort ? rows_.size() * a_row : rows_.size());
   if (query_.sort)
-    std::stable_sort(rows_.begin(), rows_.end(),
-                     [](const row& a, const row& b) { return less_value(a.order, b.order); });
+    std::stable_sort(rows_.begin(), rows_.end(), [this](const row& a, const row& b) {
+      return less_value(orders_[a.order], orders_[b.order]);
+    });
   if (query_.reverse)
     std::reverse(rows_.begin(), rows_.end());
   if (!page_alone_) {
@@ -167,27 +167,22 @@ void list_maker::arrange() {
   }
   to_ = at_ + std::min(query_.limit.value_or(rows_.size()), rows_.size() - at_);
   out_.returned = to_ - at_;
-  if (count_only_)
-    return;
-  std::size_t bytes = 2;
-  for (auto n = at_; n < to_; ++n)
-    bytes += rows_[n].object->json.size() + 1;
-  out_.body.reserve(bytes);
-  out_.body = at_ == to_ ? "[]" : "[";
+  if (!count_only_)
+    out_.body.reserve(out_.returned);
 }
 
 void list_maker::write(std::size_t objects) {
   for (const auto end = std::min(to_, at_ + objects); at_ < end; ++at_) {
-    const auto& object = rows_[at_].object->json;
-    const auto blanked = rows_[at_].hides_secret ? without_secret(object) : std::string();
-    const auto& stored = rows_[at_].hides_secret ? blanked : object;
+    auto& one = rows_[at_];
     constexpr std::size_t bytes_a_unit = 32;
-    msg::work_meter::spend(1 + stored.size() / bytes_a_unit);
-    if (query_.reshapes())
-      out_.body += present_object(desc_, query_, stored);
-    else
-      out_.body += stored;
-    out_.body += at_ + 1 == to_ ? ']' : ',';
+    msg::work_meter::spend(1 + one.object->json.size() / bytes_a_unit);
+    if (!one.hides_secret && !query_.reshapes()) {
+      out_.body.add(std::move(one.object));
+      continue;
+    }
+    const auto allowed = one.hides_secret ? without_secret(one.object->json) : std::string(one.object->json);
+    const auto shown = present_object(desc_, query_, allowed);
+    out_.body.add(std::move(one.object), shown);
   }
 }
 

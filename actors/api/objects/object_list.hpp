@@ -1,11 +1,13 @@
 // The body of a list and its counts (contract §3.4, §3.6). Stored text is spliced as it is unless a filter,
 // an order or a slim form needs a look inside. A filter that names keys, unique values or a referred object reads only
-// the objects that the store's rows give for it, and a page without filters ends the walk at its last object. Pure: any thread.
+// the objects that the store's rows give for it, and a page without filters walks from its first object to its last. Pure: any thread.
 #pragma once
 
 #include "actors/api/objects/filters.hpp"
+#include "actors/api/text/stored_array.hpp"
 #include "messages/object_view.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -15,7 +17,7 @@
 namespace holdfast::api {
 
 struct list_answer {
-  std::string body;
+  stored_array body;
   std::size_t returned = 0; ///< objects in the body
   std::size_t matched = 0;  ///< after filters, before offset and limit
   std::size_t total = 0;    ///< all the asker may see
@@ -30,7 +32,7 @@ struct list_sight {
 /// Makes a list in steps, so that a long one never holds the event loop: the view cannot change in between.
 class list_maker {
 public:
-  /// With `count_only` the body stays empty.
+  /// With `count_only` no object is added to the body.
   list_maker(msg::view_ptr view, const kind& desc, list_query query, list_sight sight,
              bool count_only = false);
 
@@ -43,7 +45,7 @@ public:
 private:
   struct row {
     msg::object_ref object;
-    filter_value order;
+    std::uint32_t order = 0; ///< position in `orders_`, when the list is sorted
     bool hides_secret = false;
   };
   void find_page();
@@ -62,10 +64,10 @@ private:
   bool scanned_ = false;
   std::string next_key_;
   bool page_alone_ = false; ///< the counts are known, and `rows_` gets nothing but the page
-  std::size_t to_skip_ = 0; ///< objects before that page, in key order
   std::optional<std::vector<std::string>> candidates_; ///< sorted: no other key passes the filters
   std::size_t next_candidate_ = 0;
   std::vector<row> rows_;
+  std::vector<filter_value> orders_;
   std::size_t at_ = 0; ///< next row to write
   std::size_t to_ = 0; ///< end of the rows to write
   list_answer out_;

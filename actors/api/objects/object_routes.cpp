@@ -14,6 +14,9 @@
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 namespace holdfast::api {
 namespace {
 
@@ -22,6 +25,8 @@ using net::http_method;
 using net::http_response;
 
 constexpr std::size_t objects_a_step = 256;
+/// Bytes of a list that are made in one turn of the loop. A longer list is streamed.
+constexpr std::size_t list_piece = std::size_t{256} << 10;
 
 /// `view` outlives the result.
 list_query decode_query(const request_context& ctx, const kind& desc, const msg::object_view& view) {
@@ -57,10 +62,10 @@ std::function<bool(std::string_view)> blanked(const request_context& ctx, const 
   };
 }
 
-awaitable<http_response> list_objects(request_context& ctx) {
+/// The view ends with this call, so that a slow client keeps no version of the whole store alive.
+awaitable<list_answer> make_list(request_context& ctx, bool head) {
   const auto& desc = kind_of(ctx);
   const auto view = co_await ctx.view();
-  const bool head = ctx.head().method == http_method::head;
   auto make = [&] {
     auto query = decode_query(ctx, desc, *view);
     if (query.counts_only)
@@ -71,11 +76,38 @@ awaitable<http_response> list_objects(request_context& ctx) {
     return maker.take();
   };
   auto list = co_await ctx.made(std::move(make));
-  auto answer = json_response(std::move(list.body));
+  co_return list;
+}
+
+/// A client that takes all as fast as it comes must leave the loop to others between two pieces.
+awaitable<std::string> next_list_piece(stored_array& body, boost::asio::any_io_executor loop) {
+  co_await boost::asio::post(loop, boost::asio::use_awaitable);
+  co_return body.next(list_piece);
+}
+
+awaitable<void> list_objects(request_context& ctx) {
+  const bool head = ctx.head().method == http_method::head;
+  auto list = co_await make_list(ctx, head);
+  const auto size = list.body.size();
+  auto answer = json_response({});
   answer.headers.emplace_back("X-DRP-LIST-COUNT", std::to_string(list.returned));
   answer.headers.emplace_back("X-DRP-LIST-FILTER-COUNT", std::to_string(list.matched));
   answer.headers.emplace_back("X-DRP-LIST-TOTAL-COUNT", std::to_string(list.total));
-  co_return answer;
+  if (head || size <= list_piece) {
+    if (!head)
+      answer.body = list.body.next(size);
+    co_await ctx.exchange->respond(std::move(answer));
+    co_return;
+  }
+  // All of it counts: when the objects are replaced meanwhile, this list alone keeps them in memory.
+  net::byte_budget::share held(ctx.shared->streamed, ctx.who ? ctx.who->name() : std::string());
+  if (!held.resize(size))
+    throw api_error(unavailable("GET", "Too many lists are on their way to clients that do not read them; "
+                                       "take those, or end their connections, then try again"));
+  std::function<awaitable<std::string>()> next = [&list, &ctx] {
+    return next_list_piece(list.body, ctx.exchange->executor());
+  };
+  co_await ctx.exchange->respond_stream(std::move(answer), size, std::move(next));
 }
 
 awaitable<http_response> get_object(request_context& ctx) {
@@ -95,11 +127,12 @@ awaitable<http_response> get_object(request_context& ctx) {
     answer = empty_response(http_status::not_modified);
   } else if (ctx.head().query.empty() && !hides_secret(ctx.who.get(), desc.name, state.key)) {
     answer = json_response({});
-    answer.shared = {state.object, &state.object->json}; // not copied, however many ask for it
+    // Not copied, however many ask for it.
+    answer.shared = {state.object->json, std::make_shared<msg::object_ref>(state.object)};
   } else {
     auto present = [&] {
       const auto query = ctx.head().query.empty() ? list_query() : decode_query(ctx, desc, *state.view);
-      auto text = shown_to(ctx.who.get(), desc.name, state.key, state.object->json);
+      auto text = shown_to(ctx.who.get(), desc.name, state.key, std::string(state.object->json));
       return query.reshapes() ? present_object(desc, query, text) : text;
     };
     answer = json_response(co_await ctx.made(std::move(present)));
@@ -230,7 +263,7 @@ void add_object_routes(router& routes) {
       continue;
     const std::string all(desc.name);
     const std::string one = all + "/{key*}";
-    routes.add(http_method::get, all, admit::own_view(), list_objects);
+    routes.add({http_method::get, all, admit::own_view(), raw_handler{list_objects}});
     routes.add(http_method::post, all, admit::part_of_right(all, "create"), create_object);
     routes.add(http_method::get, one, admit::right(all, "get", "key"), get_object);
     routes.add(http_method::put, one, admit::right(all, "update", "key"), replace_object);

@@ -14,10 +14,10 @@ bool hides_secret(const identity* who, std::string_view prefix, std::string_view
   return has_secret(prefix) && !(who != nullptr && who->may(prefix, "getSecure", key));
 }
 
-std::string without_secret(const std::string& json) {
+std::string without_secret(std::string_view json) {
   auto doc = json::parse(json);
   if (!doc || !doc->IsObject())
-    return json;
+    return std::string(json);
   if (auto* secret = json::member(*doc, "Secret"))
     secret->SetString("");
   return json::compact(*doc);

@@ -16,7 +16,7 @@ class identity;
 /// True when `who` (null: nobody) must not see the `Secret` of that object.
 [[nodiscard]] bool hides_secret(const identity* who, std::string_view prefix, std::string_view key);
 /// The same object with an empty `Secret`; text that is no object comes back as it is.
-[[nodiscard]] std::string without_secret(const std::string& json);
+[[nodiscard]] std::string without_secret(std::string_view json);
 
 /// The object as `who` may see it, once the right to get it is proven.
 [[nodiscard]] std::string shown_to(const identity* who, std::string_view prefix, std::string_view key,

@@ -43,14 +43,16 @@ msg::object_ref open_secret(std::string_view name, const msg::object_ref& stored
   auto clear = key.open(*sealed, place_of(name));
   if (!clear)
     return stored;
-  return std::make_shared<const msg::object_record>(msg::object_record{std::move(*clear), stored->rev});
+  return {*clear, stored->rev};
 }
 
 prefix_table open_secrets(const prefix_table& stored, const net::seal_key& key) {
   prefix_table out;
   out.last_change = stored.last_change;
   stored.objects.visit_all([&](const pmap::shared_string& name, const msg::object_ref& object) {
-    out.objects.insert_new(name, open_secret(name.view(), object, key));
+    auto opened = open_secret(name.view(), object, key);
+    out.sum += msg::number_of(*opened);
+    out.objects.insert_new(name, std::move(opened));
     return true;
   });
   return out;
@@ -233,7 +235,7 @@ void secret_seal::take_seal_off(msg::transaction& tx) const {
   const std::string prefix(msg::cluster_secrets_prefix);
   opened_->objects.visit_all([&](const pmap::shared_string& name, const msg::object_ref& readable) {
     if (name.view() != seal_name && change_of(tx, prefix, name.view()) == nullptr)
-      tx.mutations.push_back({prefix, std::string(name.view()), readable->json});
+      tx.mutations.push_back({prefix, std::string(name.view()), std::string(readable->json)});
     return true;
   });
   tx.mutations.push_back({prefix, std::string(seal_name), std::nullopt});
@@ -271,7 +273,7 @@ void secret_seal::add_seal(msg::transaction& tx, const std::vector<msg::trust_ro
     const bool opened = *stored != readable;
     if ((clear || (fresh && opened)) && change_of(tx, prefix, name.view()) == nullptr) {
       tx.preconditions.push_back(as_it_is(name.view(), stored));
-      tx.mutations.push_back({prefix, std::string(name.view()), readable->json});
+      tx.mutations.push_back({prefix, std::string(name.view()), std::string(readable->json)});
     }
     return true;
   };

@@ -38,13 +38,6 @@ bool holds(const store_state& state, const msg::precondition& p) {
   return false;
 }
 
-msg::object_ref make_object(std::string json, std::uint64_t index) {
-  // What is kept for long keeps no slack.
-  if (json.capacity() > json.size() + json.size() / 8 + 32)
-    json.shrink_to_fit();
-  return std::make_shared<msg::object_record>(msg::object_record{std::move(json), msg::revision{index}});
-}
-
 msg::change make_change(msg::change::action what, msg::mutation& m, const msg::transaction& tx,
                         msg::object_ref object, msg::object_ref original) {
   return {what,    std::move(m.prefix), std::move(m.key),   tx.principal,
@@ -99,6 +92,17 @@ void state_snapshot::scan_changes(const msg::object_view* before, std::string_vi
 std::size_t state_snapshot::count(std::string_view prefix) const {
   const prefix_table* table = state_.find_prefix(prefix);
   return table == nullptr ? 0 : table->objects.size();
+}
+
+std::string state_snapshot::key_at(std::string_view prefix, std::size_t position) const {
+  const prefix_table* table = state_.find_prefix(prefix);
+  const pmap::shared_string* key = table == nullptr ? nullptr : table->objects.key_at(position);
+  return key == nullptr ? std::string() : std::string(key->view());
+}
+
+std::uint64_t state_snapshot::sum(std::string_view prefix) const {
+  const prefix_table* table = state_.find_prefix(prefix);
+  return table == nullptr ? 0 : table->sum;
 }
 
 msg::revision state_snapshot::last_change(std::string_view prefix) const {
@@ -190,7 +194,8 @@ void object_store::put(msg::mutation& m, std::uint64_t index, const msg::transac
     table = state_.prefixes.find_for_update(m.prefix);
   }
   table->last_change = msg::revision{index};
-  msg::object_ref made = make_object(std::move(*m.json), index);
+  msg::object_ref made(*m.json, msg::revision{index});
+  table->sum += msg::number_of(*made);
   auto& digest = state_.digest;
   const std::uint64_t added = object_hash(m.prefix, m.key, *made);
   digest.contents += added;
@@ -199,6 +204,7 @@ void object_store::put(msg::mutation& m, std::uint64_t index, const msg::transac
     const std::uint64_t removed = object_hash(m.prefix, m.key, **slot);
     digest.contents -= removed;
     digest.commands = chain(digest.commands, removed);
+    table->sum -= msg::number_of(**slot);
     msg::object_ref original = std::exchange(*slot, made);
     result.changes.push_back(
         make_change(msg::change::action::update, m, tx, std::move(made), std::move(original)));
@@ -224,6 +230,7 @@ void object_store::remove(msg::mutation& m, std::uint64_t index, const msg::tran
   digest.commands = chain(digest.commands, removed);
   prefix_table* table = state_.prefixes.find_for_update(m.prefix);
   table->objects.erase(m.key);
+  table->sum -= msg::number_of(*original);
   table->last_change = msg::revision{index};
   --state_.objects;
   msg::object_ref object = original;

@@ -43,6 +43,8 @@ public:
   void scan(std::string_view prefix, std::string_view from,
             const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const override;
   [[nodiscard]] std::size_t count(std::string_view prefix) const override;
+  [[nodiscard]] std::string key_at(std::string_view prefix, std::size_t position) const override;
+  [[nodiscard]] std::uint64_t sum(std::string_view prefix) const override;
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override;
   [[nodiscard]] std::uint64_t applied_index() const override;
   [[nodiscard]] msg::state_digest digest() const override { return state_.digest; }
@@ -81,7 +83,7 @@ public:
   explicit object_store(store_limits limits = {}, std::function<void()> began_to_wait = {});
 
   /// Applies one transaction. `index` must be above applied_index(), else std::logic_error (the host broke
-  /// the log's order). Strings of `tx` are moved into the store. Typically 1 µs for one put.
+  /// the log's order). Typically 1 µs for one put.
   apply_result apply(std::uint64_t index, msg::transaction tx);
 
   /// Notes which node is active. False: the epoch is below the known one (the entry lost a race), and nothing

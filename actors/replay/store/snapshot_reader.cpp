@@ -33,6 +33,7 @@ struct snapshot_reader::parser {
   std::uint64_t contents = 0;     ///< recomputed
   std::string table_name;
   msg::revision table_change;
+  std::uint64_t table_sum = 0;
   pmap::map_builder<pmap::shared_string, prefix_table> tables;
   pmap::map_builder<pmap::shared_string, msg::object_ref> objects;
   pmap::map_builder<std::uint64_t, remembered_ptr> answers;
@@ -114,7 +115,7 @@ bool snapshot_reader::parser::table(wire_reader& r) {
 }
 
 bool snapshot_reader::parser::close_table() {
-  prefix_table table{objects.finish(), table_change};
+  prefix_table table{objects.finish(), table_change, std::exchange(table_sum, 0)};
   state.objects += table.objects.size();
   if (!tables.append(pmap::shared_string{table_name}, std::move(table)))
     return fail("the prefixes are out of order");
@@ -132,7 +133,8 @@ bool snapshot_reader::parser::object(wire_reader& r) {
     return fail("an object has no key");
   if (rev.value == 0 || rev > table_change)
     return fail("an object is newer than the last change of its prefix");
-  auto made = std::make_shared<msg::object_record>(msg::object_record{std::string{json}, rev});
+  msg::object_ref made(json, rev);
+  table_sum += msg::number_of(*made);
   contents += object_hash(table_name, key, *made);
   if (!objects.append(pmap::shared_string{key}, std::move(made)))
     return fail("the objects are out of order");

@@ -21,6 +21,7 @@ using object_map = pmap::map<pmap::shared_string, msg::object_ref>;
 struct prefix_table {
   object_map objects;
   msg::revision last_change;
+  std::uint64_t sum = 0; ///< of msg::number_of() over the objects; derived, so in no snapshot and no hash
 };
 using prefix_map = pmap::map<pmap::shared_string, prefix_table>;
 

@@ -131,7 +131,7 @@ awaitable<std::string> contact_host::history() {
                                               msg::consistency::local);
   const auto fence =
       read && read.value->view ? read.value->view->get(msg::cluster_prefix, msg::fence_key) : nullptr;
-  co_return fence ? fence->json : std::string();
+  co_return fence ? std::string(fence->json) : std::string();
 }
 
 awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {

@@ -27,8 +27,16 @@ model_map contents(const int_map& m) {
   return found;
 }
 
+bool same_positions(const int_map& m, const model_map& model) {
+  std::size_t position = 0;
+  for (const auto& entry : model)
+    if (const int* key = m.key_at(position++); key == nullptr || *key != entry.first)
+      return false;
+  return m.key_at(position) == nullptr;
+}
+
 bool same(const int_map& m, const model_map& model) {
-  return m.well_formed() && m.size() == model.size() && contents(m) == model;
+  return m.well_formed() && m.size() == model.size() && contents(m) == model && same_positions(m, model);
 }
 
 struct version {

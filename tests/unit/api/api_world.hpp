@@ -135,6 +135,8 @@ public:
   net::http_head request;
   std::string body;
   std::optional<net::http_response> answer;
+  std::optional<std::uint64_t> announced;         ///< length of a streamed answer
+  std::function<void(std::string_view)> on_piece; ///< of a streamed answer
   bool left = false;
   std::function<void()> when_gone;
 
@@ -149,10 +151,14 @@ public:
     answer = std::move(response);
     co_return;
   }
-  asio::awaitable<void> respond_stream(net::http_response response, std::optional<std::uint64_t>,
+  asio::awaitable<void> respond_stream(net::http_response response, std::optional<std::uint64_t> length,
                                        std::function<asio::awaitable<std::string>()> next) override {
-    for (auto piece = co_await next(); !piece.empty(); piece = co_await next())
+    announced = length;
+    for (auto piece = co_await next(); !piece.empty(); piece = co_await next()) {
       response.body += piece;
+      if (on_piece)
+        on_piece(piece);
+    }
     answer = std::move(response);
   }
   asio::awaitable<std::shared_ptr<net::websocket>> upgrade() override { co_return nullptr; }

@@ -219,13 +219,13 @@ TEST_CASE("contract 3.7: a long poll that waits keeps nothing in memory that was
                             {{"if-none-match", tag}, {"prefer", "wait=60"}});
   w.loop.poll();
   REQUIRE_FALSE(held->answer);
-  const std::weak_ptr<const msg::object_record> before = w.storage.store.view()->get("templates", "large");
+  const auto before = w.storage.store.view()->get("templates", "large");
   msg::transaction tx;
   tx.mutations = {{"templates", "large", R"({"ID":"large","Contents":"after"})"}};
   w.storage.apply(tx);
   while (w.storage.store.reclaim(64)) {
   }
-  CHECK(before.expired());
+  CHECK(before.sole());
   held->left = true;
   held->when_gone();
   w.loop.poll();

@@ -3,7 +3,9 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "actors/api/access/recent_table.hpp"
+#include "actors/api/jobs/job_log.hpp"
 #include "actors/api/objects/object_list.hpp"
+#include "actors/api/objects/proposed/proposed_view.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;
@@ -26,6 +28,10 @@ public:
     });
   }
   [[nodiscard]] std::size_t count(std::string_view prefix) const override { return inner_->count(prefix); }
+  [[nodiscard]] std::string key_at(std::string_view prefix, std::size_t position) const override {
+    return inner_->key_at(prefix, position);
+  }
+  [[nodiscard]] std::uint64_t sum(std::string_view prefix) const override { return inner_->sum(prefix); }
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override {
     return inner_->last_change(prefix);
   }
@@ -38,6 +44,7 @@ private:
 
 struct counted_list {
   list_answer answer;
+  std::string body;
   std::size_t touched = 0;
   /// Returned, matched, total.
   [[nodiscard]] std::string counts() const {
@@ -53,7 +60,9 @@ counted_list list_counted(world& w, std::string_view prefix, const headers& quer
   list_maker maker(view, *find_kind(prefix), std::move(*asked), std::move(sight));
   while (!maker.step(7)) {
   }
-  return {maker.take(), view->touched};
+  auto answer = maker.take();
+  auto body = answer.body.next(answer.body.size());
+  return {std::move(answer), std::move(body), view->touched};
 }
 
 /// p1000 to p1999, beside the profile `global`.
@@ -113,19 +122,19 @@ TEST_CASE("contract 3.6: a filter that names keys reads those objects alone, and
   world w;
   put_thousand_profiles(w);
   const auto one = list_counted(w, "profiles", {{"Name", "p1500"}});
-  CHECK(one.answer.body == R"([{"Name":"p1500"}])");
+  CHECK(one.body == R"([{"Name":"p1500"}])");
   CHECK(one.counts() == "1 1 1001");
   CHECK(one.touched == 1);
   const auto some =
       list_counted(w, "profiles", {{"Key", "In(p1900,p1100,none,p1100,p1300)"}, {"Name", "Ne(p1300)"}});
-  CHECK(some.answer.body == R"([{"Name":"p1100"},{"Name":"p1900"}])");
+  CHECK(some.body == R"([{"Name":"p1100"},{"Name":"p1900"}])");
   CHECK(some.touched == 4);
 
   int read = 0;
   const auto limited = list_counted(w, "profiles", {{"Name", "In(p1100,p1900)"}},
                                     {[](std::string_view key) { return key >= "p1500"; },
                                      [&read](std::string_view) { return ++read == 0; }});
-  CHECK(limited.answer.body == R"([{"Name":"p1900"}])");
+  CHECK(limited.body == R"([{"Name":"p1900"}])");
   CHECK(limited.counts() == "1 1 500");
   CHECK(read == 1);
 }
@@ -150,7 +159,7 @@ TEST_CASE("contract 3.6: unique names and referred objects are looked up, also a
     CHECK(found.answer.matched == matched);
     CHECK(found.touched <= 2 * matched + 1);
     const auto walked = list_counted(w, "machines", {{index, "Between(" + text + "," + text + ")"}});
-    CHECK(found.answer.body == walked.answer.body);
+    CHECK(found.body == walked.body);
     CHECK(found.counts() == walked.counts());
   }
   CHECK(list_counted(w, "machines", {{"Workflow", ""}}).answer.matched == 39); // no row says that
@@ -177,9 +186,104 @@ TEST_CASE("contract 3.6: a page ends the walk, and is what a walk through everyt
         const headers query{{"reverse", reverse}, {"offset", offset}, {"limit", limit}};
         const auto page = list_counted(w, "profiles", query);
         const auto walked = list_counted(w, "profiles", query, everything);
-        CHECK(page.answer.body == walked.answer.body);
+        CHECK(page.body == walked.body);
         CHECK(page.counts() == walked.counts());
+        CHECK(page.touched <= page.answer.returned + page.answer.returned / 7 + 1); // wherever it begins
       }
+}
+
+TEST_CASE("contract 3.6: the pieces of a list make the same text, wherever they end") {
+  const msg::object_ref stored(R"({"a":"secret","b":"stays as it is"})", {1});
+  const std::vector<std::string> shown{R"({"a":"","b":"stays as it is"})", "{}", std::string(stored->json),
+                                       R"({"a":"other","b":"stays as it was"})", std::string(50, '1')};
+  std::string whole = "[" + std::string(stored->json);
+  for (const auto& one : shown)
+    whole += "," + one;
+  whole += "]";
+  for (std::size_t most = 1; most <= whole.size() + 1; ++most) {
+    stored_array array;
+    array.add(stored);
+    for (const auto& one : shown)
+      array.add(stored, one);
+    REQUIRE(array.size() == whole.size());
+    std::string got;
+    for (auto piece = array.next(most); !piece.empty(); piece = array.next(most)) {
+      REQUIRE(piece.size() <= most);
+      got += piece;
+    }
+    REQUIRE(got == whole);
+    REQUIRE(stored.sole());
+  }
+  stored_array other;
+  CHECK(other.next(1) == "[");
+  CHECK(other.next(5) == "]");
+  other = {};
+  other.add(stored, shown[1]);
+  CHECK(stored.sole()); // a short form keeps no long text alive
+  other.add(stored, shown[0]);
+  CHECK_FALSE(stored.sole()); // not copied for want of its secret
+}
+
+TEST_CASE(
+    "contract 3.6: a long list leaves in pieces, as it was when asked for, and holds no view meanwhile") {
+  world w;
+  msg::transaction many;
+  std::string whole;
+  for (int n = 100; n < 400; ++n) {
+    const auto key = "t" + std::to_string(n);
+    many.mutations.push_back(
+        {"tenants", key, R"({"Name":")" + key + R"(","X":")" + std::string(4'000, 'x') + "\"}"});
+    whole += (whole.empty() ? "[" : ",") + *many.mutations.back().json;
+  }
+  whole += "]";
+  w.storage.apply(many);
+
+  auto held = w.storage.store.view();
+  const std::weak_ptr<const msg::object_view> asked = held;
+  const auto list = std::make_shared<test_exchange>(w.loop);
+  list->request.method = net::http_method::get;
+  list->request.path = "/api/v3/tenants";
+  std::size_t pieces = 0;
+  std::size_t turns = 0;
+  list->on_piece = [&](std::string_view piece) {
+    CHECK(piece.size() <= std::size_t{256} << 10);
+    CHECK(turns == pieces++); // others came between
+    asio::post(w.loop, [&turns] { ++turns; });
+    held.reset();
+    CHECK(asked.expired());
+    CHECK(w.shared.streamed.bytes() == whole.size());
+    msg::transaction tx;
+    tx.mutations = {{"tenants", "t399", std::nullopt}};
+    w.storage.apply(tx);
+  };
+  asio::co_spawn(w.loop, w.routes.handle(list), asio::detached);
+  w.run();
+  REQUIRE(list->answer);
+  CHECK(pieces == 5);
+  CHECK(bool{list->answer->body == whole});
+  CHECK(list->announced == whole.size());
+  for (const auto* name : {"X-DRP-LIST-COUNT", "X-DRP-LIST-FILTER-COUNT", "X-DRP-LIST-TOTAL-COUNT"})
+    CHECK(header_of(*list->answer, name) == "300");
+  CHECK(w.shared.streamed.bytes() == 0);
+
+  net::byte_budget::share unread(w.shared.streamed, w.auth.who->name());
+  REQUIRE(unread.resize(msg::limit("unread-answers-user")));
+  CHECK(w.get("tenants").status == 503);
+  CHECK(w.get("tenants?limit=5").status == 200);
+}
+
+TEST_CASE("contract 5.1: an append to a job's log reads no counter but its own") {
+  world w;
+  msg::transaction tx;
+  tx.mutations = {{"jobs", "j", "{}"}};
+  for (int n = 0; n < 256; ++n)
+    tx.mutations.push_back({std::string(job_log_room_prefix), "part" + std::to_string(n), "1000"});
+  w.storage.apply(tx);
+  const auto view = std::make_shared<counted_view>(w.storage.store.view());
+  const auto proposed = std::make_shared<proposed_view>(view, proposed_table{});
+  CHECK(job_log_room(*proposed) == 256'000);
+  CHECK_FALSE(plan_log_append(proposed, "j", "PUT", "a line", {"api", some_time}).tx.mutations.empty());
+  CHECK(view->touched < 20);
 }
 
 TEST_CASE("contract 3.7: a write wakes the polls of its object and no other") {

@@ -111,7 +111,7 @@ TEST_CASE("an object is answered from where it is stored, unless something of it
   CHECK(w.post("users", R"({"Name":"anna"})").status == 201);
   const auto stored = w.storage.store.view()->get("users", "anna");
   const auto whole = w.get("users/anna");
-  CHECK(whole.shared.get() == &stored->json);
+  CHECK(static_cast<const void*>(whole.shared.text.data()) == static_cast<const void*>(stored->json.data()));
   CHECK(whole.body == stored->json);
   CHECK_FALSE(w.get("users/anna?slim=Meta").shared);
   w.auth.who = std::make_shared<test_identity>(std::set<std::string>{"users get"}, false);

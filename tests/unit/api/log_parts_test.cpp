@@ -145,7 +145,7 @@ TEST_CASE("a log ends at 1 GiB, and a deleted job leaves nothing of its log behi
   msg::transaction grown;
   grown.mutations = {{std::string(job_logs_prefix), w.job,
                       R"({"Size":0,"Chunks":0,"First":16,"Moved":)" + std::to_string(longest_log - 5) + "}"}};
-  const auto before = w.view()->get(job_logs_prefix, w.job)->json;
+  const std::string before(w.view()->get(job_logs_prefix, w.job)->json);
   w.storage.apply(grown);
   CHECK(w.append("123456") == 413);
   grown.mutations[0].json = before;

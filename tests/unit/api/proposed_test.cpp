@@ -285,7 +285,7 @@ TEST_CASE("the proposed version shows puts and deletes in key order, and notes o
   const auto scanned = [](const plan_basis& basis, std::string_view from, std::size_t most) {
     std::string out;
     basis.view->scan("p", from, [&](std::string_view key, const msg::object_ref& object) {
-      out += std::string(key) + object->json;
+      out.append(key).append(object->json);
       return out.size() < 2 * most;
     });
     return out;

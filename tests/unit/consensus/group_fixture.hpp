@@ -92,7 +92,7 @@ public:
     if (!answer->view)
       return "? " + answer->reason;
     const auto object = answer->view->get("things", key);
-    return object ? object->json : "";
+    return object ? std::string(object->json) : "";
   }
   msg::consensus_status status() {
     return world.ask<msg::consensus_status>(replay, msg::status_atom::value)

@@ -282,16 +282,16 @@ TEST_CASE("the state of a group that ended is freed at once, not with the last o
   group_fixture group;
   group.start();
   REQUIRE(group.write("a", "{}"));
-  std::weak_ptr<const msg::object_record> object;
+  msg::object_ref object;
   {
     const auto read =
         group.world.ask<msg::read_result>(group.replay, msg::read_atom::value, msg::consistency::local);
     REQUIRE(read);
     object = read->view->get("things", "a");
   }
-  CHECK_FALSE(object.expired());
+  CHECK_FALSE(object.sole());
   group.stop();
-  CHECK(object.expired());
+  CHECK(object.sole());
 }
 
 TEST_CASE("an installed snapshot is told as changes that were missed") {

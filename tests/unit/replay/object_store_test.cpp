@@ -167,7 +167,7 @@ TEST_CASE("load replaces everything; views of the old state stay whole and the o
   object_store store;
   for (std::uint64_t i = 1; i <= 20'000; ++i)
     store.apply(i, put("p", std::to_string(i), "old"));
-  std::weak_ptr<const msg::object_record> watched;
+  msg::object_ref watched;
   {
     const auto view = store.view();
     watched = view->get("p", "12345");
@@ -178,11 +178,11 @@ TEST_CASE("load replaces everything; views of the old state stay whole and the o
     CHECK(store.view()->count("p") == 1);
     CHECK(view->count("p") == 20'000);
   }
-  CHECK_FALSE(watched.expired());
+  CHECK_FALSE(watched.sole());
   std::size_t steps = 1;
   while (store.reclaim(32))
     ++steps;
-  CHECK(watched.expired());
+  CHECK(watched.sole());
   CHECK(steps > 10);
 }
 
@@ -190,7 +190,7 @@ TEST_CASE("writes alone keep up with what held views leave behind") {
   object_store store;
   for (std::uint64_t i = 1; i <= 5'000; ++i)
     store.apply(i, put("p", std::to_string(i % 2'000), "{}"));
-  std::weak_ptr<const msg::object_record> watched;
+  msg::object_ref watched;
   auto view = store.view();
   watched = view->get("p", "1999");
   for (std::uint64_t i = 5'001; i <= 9'000; ++i)
@@ -198,7 +198,7 @@ TEST_CASE("writes alone keep up with what held views leave behind") {
   view.reset();
   for (std::uint64_t i = 9'001; i <= 10'000; ++i)
     store.apply(i, put("q", "k", "{}"));
-  CHECK(watched.expired());
+  CHECK(watched.sole());
 }
 
 TEST_CASE("a hundred thousand writes with keys, each looked at, leave no old versions in memory") {
@@ -253,8 +253,7 @@ TEST_CASE("readers may be shown another table than the stored one, until somethi
   const auto digest = store.digest();
   prefix_table other;
   other.last_change = store.view()->last_change("a");
-  other.objects.insert_new(pmap::shared_string{"x"},
-                           std::make_shared<msg::object_record>(msg::object_record{"shown", {1}}));
+  other.objects.insert_new(pmap::shared_string{"x"}, msg::object_ref("shown", {1}));
   store.show("a", other);
   CHECK(store.view()->get("a", "x")->json == "shown");
   CHECK(store.view()->get("b", "x")->json == "stored");
@@ -295,4 +294,43 @@ TEST_CASE("PRE-06 a view tells what changed under a prefix since another one, al
   REQUIRE(loaded);
   store.load(std::move(*loaded));
   CHECK(told(before.get(), "_files") == "gone:1- new:-3 other:12 ");
+}
+
+TEST_CASE(
+    "architecture 11: an object is one block, with its text behind 32 bytes, and a handle is one pointer") {
+  object_store store;
+  store.apply(1, put("p", "k", std::string(410, 'x')));
+  const auto object = store.view()->get("p", "k");
+  CHECK(object->json == std::string(410, 'x'));
+  CHECK(sizeof(*object) <= 32);
+  CHECK(static_cast<const void*>(object->json.data()) == static_cast<const void*>(object.get() + 1));
+  CHECK(sizeof(object) == sizeof(void*));
+  CHECK_FALSE(object.sole());
+  store.apply(2, remove("p", "k"));
+  CHECK(object.sole());
+}
+
+TEST_CASE(
+    "architecture 11: sums and positions are what a walk gives, in old views and after a snapshot too") {
+  object_store store;
+  std::mt19937 random(7);
+  std::vector<snapshot_ptr> views;
+  for (std::uint64_t i = 1; i <= 3'000; ++i) {
+    const auto key = std::to_string(random() % 400);
+    const std::vector<std::string> texts{std::to_string(random()), "{}", "-1", std::string(30, '9')};
+    store.apply(i, random() % 3 == 0 ? remove("p", key) : put("p", key, texts[random() % texts.size()]));
+    if (i % 500 == 0)
+      views.push_back(store.snapshot());
+  }
+  object_store loaded;
+  loaded.load(read_back(snapshot_bytes(store.state())).value());
+  views.push_back(loaded.snapshot());
+  for (const auto& view : views) {
+    CHECK(view->sum("p") > 0);
+    CHECK(view->sum("p") == view->object_view::sum("p"));
+    for (std::size_t position = 0; position <= view->count("p"); ++position)
+      REQUIRE(view->key_at("p", position) == view->object_view::key_at("p", position));
+    CHECK(view->sum("none") == 0);
+    CHECK(view->key_at("none", 0).empty());
+  }
 }

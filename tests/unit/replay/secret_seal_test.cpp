@@ -65,7 +65,7 @@ struct member {
   /// What readers find.
   std::string read(std::string_view key) {
     const auto object = store.view()->get(secrets, key);
-    return object ? object->json : "";
+    return object ? std::string(object->json) : "";
   }
 
   msg::ha_state_ptr file;
@@ -156,7 +156,7 @@ TEST_CASE("when a root leaves, its key opens nothing any more; who followed the 
   member passive({first}); // its file is never written again
   found(active);
   passive.load(active);
-  const auto before = active.store.snapshot()->get(secrets, msg::base_token_secret)->json;
+  const std::string before(active.store.snapshot()->get(secrets, msg::base_token_secret)->json);
   for (const auto& roots : {std::vector{first, second}, std::vector{second, first}, std::vector{second}}) {
     const auto step = active.propose(list_roots(roots));
     REQUIRE(active.apply(step) == apply_status::applied);

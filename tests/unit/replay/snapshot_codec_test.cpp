@@ -77,7 +77,7 @@ public:
 };
 
 std::uint64_t hash_of(std::string_view prefix, std::string_view key, std::uint64_t rev, std::string json) {
-  return object_hash(prefix, key, {std::move(json), {rev}});
+  return object_hash(prefix, key, *msg::object_ref(json, {rev}));
 }
 
 bool says(const std::string& error, std::string_view part) {

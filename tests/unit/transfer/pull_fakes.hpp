@@ -183,8 +183,7 @@ private:
 class written_view final : public msg::object_view, public msg::comparable_view {
 public:
   void put(std::string_view prefix, std::string_view key, std::string json, std::uint64_t index) {
-    rows_[{std::string(prefix), std::string(key)}] =
-        std::make_shared<const msg::object_record>(msg::object_record{std::move(json), {index}});
+    rows_[{std::string(prefix), std::string(key)}] = msg::object_ref(json, {index});
     changed_[std::string(prefix)] = {index};
     applied_ = std::max(applied_, index);
   }

@@ -132,7 +132,7 @@ void log_copy::recall() {
     return next_run();
   }
   const auto fence = found.state->get(msg::cluster_prefix, msg::fence_key);
-  fence_ = fence ? fence->json : std::string();
+  fence_ = fence ? fence->json : std::string_view();
   begun_ms_ = found.first_time_ms;
   run().last = found.index;
   run().last_time_ms = found.time_ms;

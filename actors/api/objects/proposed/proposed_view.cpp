@@ -20,7 +20,7 @@ const msg::object_ref& proposed_view::show(const proposed_object& object) const 
     return known->second.record;
   shown_object made{object, nullptr};
   if (change.json)
-    made.record = std::make_shared<const msg::object_record>(msg::object_record{*change.json, object.rev()});
+    made.record = msg::object_ref(*change.json, object.rev());
   return shown_.emplace(std::move(place), std::move(made)).first->second.record;
 }
 

@@ -71,6 +71,8 @@ public:
   /// This and the next cost a step for each proposed object of the prefix.
   [[nodiscard]] std::size_t count(std::string_view prefix) const override;
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override;
+  /// Of the committed view, so that a plan which asks for a sum rests on none of the writes to its other parts.
+  [[nodiscard]] std::uint64_t sum(std::string_view prefix) const override { return committed_->sum(prefix); }
   /// Of the committed view.
   [[nodiscard]] std::uint64_t applied_index() const override { return committed_->applied_index(); }
 

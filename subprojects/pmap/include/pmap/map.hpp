@@ -71,6 +71,9 @@ public:
     return holds(*as_leaf(at), i, key) ? &as_leaf(at)->values[i] : nullptr;
   }
 
+  /// The key that has `position` keys before it, or null. Valid until this map changes or dies. O(log n).
+  [[nodiscard]] const Key* key_at(std::size_t position) const noexcept;
+
   /// The value for changing, or null. Valid until this map is copied, changes or dies. O(log n); copies the
   /// shared part of the path.
   [[nodiscard]] Value* find_for_update(probe key) {
@@ -133,6 +136,8 @@ private:
     inner* parent;
     std::size_t child;
   };
+  /// Nodes keep several children on average: room for 4^24 entries.
+  static constexpr std::size_t max_height = 24;
 
   class cursor;
 
@@ -148,6 +153,9 @@ private:
     return i < n.count && !traits::probe_less(key, n.keys[i]);
   }
   static bool full(const node& n) noexcept { return n.count == width; }
+  static std::size_t entries_below(const node* n) noexcept {
+    return n->level == 0 ? n->count : as_inner(n)->entries;
+  }
 
   static void release(node* n) noexcept {
     if (n != nullptr && n->drop_ref())

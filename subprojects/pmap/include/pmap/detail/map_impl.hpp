@@ -17,12 +17,28 @@ detail::node* map<Key, Value>::clone(const node& from) {
   }
   const inner& source = *as_inner(&from);
   auto* made = new inner(source.level);
+  made->entries = source.entries;
   made->children.copy(source.children, source.count);
   made->keys.copy(source.keys, source.separators());
   made->count = source.count;
   for (std::size_t i = 0; i < made->count; ++i)
     made->children[i]->add_ref();
   return made;
+}
+
+template <class Key, class Value>
+const Key* map<Key, Value>::key_at(std::size_t position) const noexcept {
+  if (position >= size_)
+    return nullptr;
+  const node* at = root_;
+  while (at->level > 0) {
+    const inner& parent = *as_inner(at);
+    std::size_t i = 0;
+    for (; position >= entries_below(parent.children[i]); ++i)
+      position -= entries_below(parent.children[i]);
+    at = parent.children[i];
+  }
+  return &as_leaf(at)->keys[position];
 }
 
 /// Makes room in the full child `i` of a parent that has room. Keys that come in ascending order fill the
@@ -49,6 +65,9 @@ void map<Key, Value>::split_child(inner& parent, std::size_t i, probe key, bool 
   right->children.take(left.children, keep, left.count, 0);
   right->keys.take(left.keys, keep, left.separators(), 0);
   right->count = static_cast<std::uint16_t>(left.count - keep);
+  for (std::size_t moved = 0; moved < right->count; ++moved)
+    right->entries += entries_below(right->children[moved]);
+  left.entries -= right->entries;
   Key separator = left.keys[keep - 1];
   left.keys.remove(keep, keep - 1);
   left.count = static_cast<std::uint16_t>(keep);
@@ -64,12 +83,17 @@ void map<Key, Value>::insert_new(Key key, Value value) {
     auto* above = new inner(static_cast<std::uint16_t>(root_->level + 1U));
     above->children.put(0, root_);
     above->count = 1;
+    above->entries = size_;
     root_ = above;
   }
+  assert(root_->level <= max_height);
+  std::array<inner*, max_height> path{};
+  std::size_t depth = 0;
   bool right_edge = true;
   node* at = root_;
   while (at->level > 0) {
     inner& parent = *as_inner(at);
+    path[depth++] = &parent;
     std::size_t i = child_index(parent, key);
     unshare(parent.children[i]);
     if (full(*parent.children[i])) {
@@ -86,6 +110,8 @@ void map<Key, Value>::insert_new(Key key, Value value) {
   home.values.insert(home.count, i, std::move(value));
   ++home.count;
   ++size_;
+  while (depth > 0) // only now, since the way down may fail for want of memory
+    ++path[--depth]->entries;
 }
 
 template <class Key, class Value>
@@ -93,7 +119,6 @@ bool map<Key, Value>::erase(probe key) {
   // First everything that may fail for want of memory: after this the path is ours alone.
   if (find(key) == nullptr || find_for_update(key) == nullptr)
     return false;
-  constexpr std::size_t max_height = 24; // nodes keep several children on average: room for 4^24 entries
   assert(root_->level <= max_height);
   std::array<step, max_height> path{};
   std::size_t depth = 0;
@@ -102,6 +127,7 @@ bool map<Key, Value>::erase(probe key) {
     inner* parent = as_inner(at);
     const std::size_t i = child_index(*parent, key);
     path[depth++] = {parent, i};
+    --parent->entries;
     at = parent->children[i];
   }
   leaf& home = *as_leaf(at);
@@ -160,6 +186,7 @@ void map<Key, Value>::merge(inner& parent, std::size_t left) {
     as_leaf(into)->keys.take(as_leaf(from)->keys, 0, from->count, into->count);
     as_leaf(into)->values.take(as_leaf(from)->values, 0, from->count, into->count);
   } else {
+    as_inner(into)->entries += as_inner(from)->entries;
     as_inner(into)->keys.put(into->count - 1U, parent.keys[left]);
     as_inner(into)->keys.take(as_inner(from)->keys, 0, as_inner(from)->separators(), into->count);
     as_inner(into)->children.take(as_inner(from)->children, 0, from->count, into->count);
@@ -275,13 +302,14 @@ bool map<Key, Value>::check_node(const node* n, std::uint16_t level, const Key* 
   const inner& parent = *as_inner(n);
   if (parent.count == 0 || !in_order(parent.keys, parent.separators()))
     return false;
+  const std::size_t seen_before = seen;
   for (std::size_t i = 0; i < parent.count; ++i) {
     const Key* from = i == 0 ? low : &parent.keys[i - 1];
     const Key* to = i + 1U == parent.count ? high : &parent.keys[i];
     if (!check_node(parent.children[i], static_cast<std::uint16_t>(level - 1), from, to, seen))
       return false;
   }
-  return true;
+  return parent.entries == seen - seen_before;
 }
 
 template <class Key, class Value>
@@ -329,6 +357,7 @@ void map_builder<Key, Value>::raise_level() {
   lows.reserve(parents);
   for (std::size_t i = 0; i < row_.size(); ++i) {
     inner& parent = *made[i / width];
+    parent.entries += map_type::entries_below(row_[i]);
     if (parent.count == 0) {
       parent.children.put(0, row_[i]);
       parent.count = 1;

@@ -128,6 +128,7 @@ struct inner : node {
     --count;
   }
 
+  std::size_t entries = 0; ///< of all leaves below
   slots<node*, N> children;
   slots<Key, N - 1> keys;
 };
