@@ -9,7 +9,10 @@
 #include "net/peer/peer_link.hpp"
 #include "runtime/counting_actor.hpp"
 
+#include <raft/codec.hpp>
+
 #include <memory>
+#include <string>
 
 namespace holdfast::peer {
 
@@ -44,12 +47,7 @@ public:
 
   behavior_type make_behavior() override {
     return {
-        [this](msg::frame_atom, const msg::frame_ptr& frame) {
-          // The member may have been restarted with an older program since this was written.
-          if (const auto link = links_->raft.best();
-              link && raft::version_of(*frame) <= raft_version_on(*link))
-            link->send(frame_raft, 0, *frame);
-        },
+        [this](msg::frame_atom, const msg::frame_ptr& frame) { send_raft(*frame); },
         [this](msg::chunk_atom, const msg::snapshot_bytes_ptr& chunk) {
           if (const auto link = links_->bulk.best())
             link->send(frame_chunk, 0, encode_chunk(*chunk));
@@ -61,6 +59,24 @@ protected:
   void abandon() override { links_.reset(); }
 
 private:
+  /// A heartbeat behind a large entry would come too late on a slow link. So a copy of it takes the connection
+  /// that the member dialled, which carries nothing else in this direction. The first one is still sent, since
+  /// the other connection may be dead without this node knowing yet.
+  void send_raft(const std::string& frame) {
+    const auto link = links_->raft.best();
+    if (!link)
+      return;
+    send_raft_on(*link, frame);
+    const auto& other = links_->raft.accepted;
+    if (other && other != link && raft::is_heartbeat(frame) && link->congested())
+      send_raft_on(*other, frame);
+  }
+  static void send_raft_on(net::peer_link& link, const std::string& frame) {
+    // The member may have been restarted with an older program since this was written.
+    if (raft::version_of(frame) <= raft_version_on(link))
+      link.send(frame_raft, 0, frame);
+  }
+
   member_links_ptr links_;
 };
 

@@ -79,6 +79,9 @@ enum class dial_trouble : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(dial_trouble trouble);
 
+/// They take 5 ms at 100 Mbit/s.
+inline constexpr std::size_t congested_bytes = 64 * 1024;
+
 /// A link that is up. It carries frames both ways, whichever side dialled. A peer that calls again for raft
 /// or watch replaces its older incoming link. The observer gets the link in on_link_up and may keep the
 /// shared_ptr.
@@ -101,6 +104,8 @@ public:
   /// on_drained.
   virtual bool send(std::uint8_t type, std::uint8_t flags, std::string_view body) = 0;
   [[nodiscard]] virtual std::size_t queued() const = 0;
+  /// Whether a frame that is sent now would wait behind congested_bytes or more, here or in the kernel.
+  [[nodiscard]] virtual bool congested() = 0;
   /// Called each time the queue falls from above low_water to below it.
   virtual void on_drained(std::function<void()> callback) = 0;
 

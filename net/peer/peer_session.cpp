@@ -1,7 +1,9 @@
 #include "net/peer/peer_session.hpp"
 
 #include <boost/asio/ssl/error.hpp>
+#include <linux/sockios.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <array>
@@ -345,10 +347,22 @@ bool peer_session::send(std::uint8_t type, std::uint8_t flags, std::string_view 
     return false;
   }
   append_frame(queue_, type, flags, body);
+  backlog_ += frame_header_bytes + body.size();
   ++net_->stats.frames_out;
   above_low_water_ = above_low_water_ || queued() >= limits.low_water;
   flush();
   return true;
+}
+
+/// The kernel takes megabytes, so the queue alone says little. It is asked only when enough was sent.
+bool peer_session::congested() {
+  if (backlog_ < congested_bytes || cut_)
+    return false;
+  int in_kernel = 0;
+  if (::ioctl(stream_.next_layer().native_handle(), SIOCOUTQ, &in_kernel) != 0)
+    in_kernel = 0;
+  backlog_ = queued() + static_cast<std::size_t>(in_kernel);
+  return backlog_ >= congested_bytes;
 }
 
 /// Sends the first frame at once. Frames that are queued while it is on its way leave together in the next

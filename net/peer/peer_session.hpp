@@ -43,6 +43,7 @@ public:
   [[nodiscard]] bool up() const override { return up_; }
   bool send(std::uint8_t type, std::uint8_t flags, std::string_view body) override;
   [[nodiscard]] std::size_t queued() const override { return queue_.size() + writing_.size() - written_; }
+  [[nodiscard]] bool congested() override;
   void on_drained(std::function<void()> callback) override { drained_ = std::move(callback); }
   void pause() override { paused_ = true; }
   void resume() override;
@@ -87,6 +88,7 @@ private:
   std::string queue_;   ///< frames waiting
   std::string writing_; ///< being written, written_ bytes of it are
   std::size_t written_ = 0;
+  std::size_t backlog_ = 0; ///< unacknowledged when the kernel was last asked, and all that was queued since
   bool busy_ = false;
   bool above_low_water_ = false;
   std::function<void()> drained_;

@@ -362,6 +362,11 @@ std::shared_ptr<const std::string> output_encoder::encode(const message& m) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
+bool is_heartbeat(std::string_view bytes) {
+  const auto type = bytes.size() < 2 ? std::uint8_t{0} : static_cast<std::uint8_t>(bytes[1]);
+  return type == type_of(heartbeat{}) || type == type_of(heartbeat_response{});
+}
+
 std::variant<message, decode_error> decode_message(std::string_view bytes, const limits& lim) {
   reader r{bytes, lim};
   message m;

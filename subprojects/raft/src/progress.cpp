@@ -35,6 +35,10 @@ byte_count inflight_window::newest_bytes() const {
   return count_ == 0 ? byte_count{} : ring_[(head_ + count_ - 1) % ring_.size()].bytes;
 }
 
+byte_count inflight_window::oldest_bytes() const {
+  return count_ == 0 ? byte_count{} : ring_[head_].bytes;
+}
+
 void inflight_window::answered(index_t match) {
   while (count_ > 0 && ring_[head_].last <= match) {
     bytes_.value -= ring_[head_].bytes.value;
@@ -59,6 +63,7 @@ void progress::become_probe() {
   state = progress_state::probe;
   next = match.next();
   probe_pending = false;
+  probe_bytes = {};
   inflight.clear();
   snapshot.reset();
 }

@@ -90,14 +90,15 @@ void core::send_append(progress& p, std::vector<entry> entries) {
   request.leader_last = log_.last_index();
   request.handover_epoch = leading()->handover_epoch;
   p.last_sent = now_;
+  byte_count bytes;
+  for (const entry& e : entries)
+    bytes.value += payload_size(e);
   if (p.state == progress_state::probe) {
     p.probe_pending = true;
+    p.probe_bytes = bytes;
   } else if (!entries.empty()) {
     if (p.inflight.empty())
       p.last_ack = now_; // the retry clock starts with the first unanswered message
-    byte_count bytes;
-    for (const entry& e : entries)
-      bytes.value += payload_size(e);
     p.inflight.add(entries.back().index, bytes);
     p.next = entries.back().index.next();
   }
@@ -210,14 +211,19 @@ void core::append_rejected(progress& p, const append_response& b) {
   replicate_to(p);
 }
 
-/// A message was lost on a link that looks healthy, or the peer is silent: go back to probing.
+/// A message was lost on a link that looks healthy, or the peer is silent: go back to probing. A large
+/// message gets time to travel, for a second copy of it would only queue behind the first on a slow link.
 void core::retry_appends(progress& p) {
+  const auto patience = [this](byte_count size) {
+    constexpr std::uint64_t bytes_an_interval = 256U << 10; // 1 MiB/s with the default interval
+    return limits_.append_retry_interval * static_cast<std::int64_t>(1 + size.value / bytes_an_interval);
+  };
   const bool waits_for_probe = p.state == progress_state::probe && p.probe_pending;
   const bool waits_for_acks = p.state == progress_state::replicate && !p.inflight.empty();
-  if (waits_for_probe && now_ - p.last_sent >= limits_.append_retry_interval) {
+  if (waits_for_probe && now_ - p.last_sent >= patience(p.probe_bytes)) {
     p.probe_pending = false;
     replicate_to(p);
-  } else if (waits_for_acks && now_ - p.last_ack >= limits_.append_retry_interval) {
+  } else if (waits_for_acks && now_ - p.last_ack >= patience(p.inflight.oldest_bytes())) {
     p.become_probe();
     replicate_to(p);
   } else if (p.disk_read_pending && now_ - p.last_sent >= limits_.append_retry_interval) {

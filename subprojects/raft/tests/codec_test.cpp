@@ -88,3 +88,10 @@ TEST_CASE("entries for several followers are encoded once, to the bytes that eac
     CHECK(*encoder.encode(m) == encode(m));
   CHECK(encoder.copies() == 3);
 }
+
+TEST_CASE("heartbeats and their answers are told from all other messages by their bytes") {
+  for (const message& m : sample_messages())
+    CHECK(is_heartbeat(encode(m)) ==
+          (std::holds_alternative<heartbeat>(m.body) || std::holds_alternative<heartbeat_response>(m.body)));
+  CHECK_FALSE(is_heartbeat(""));
+}

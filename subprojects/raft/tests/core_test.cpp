@@ -338,6 +338,24 @@ TEST_CASE("a follower asks for each read at once, and an answer serves no read t
   }
 }
 
+TEST_CASE("a large entry is not sent again while it may still be on its way, but later") {
+  output out;
+  instant now;
+  core c = settled_leader(out, now);
+  const instant began = now;
+  c.step({now, ev::propose{1, 16, std::make_shared<const std::string>(1U << 20, 'x')}}, out);
+  c.step({now, ev::persisted{out.persist.sequence}}, out);
+  std::vector<duration> sent;
+  for (; now - began < 3s; now = now + 50ms) {
+    c.step({now, ev::receive{from(2, 3, heartbeat_response{0, false, 0, {2}})}}, out);
+    for (const auto& append : sent_to<append_request>(2, out))
+      if (!append.entries.empty())
+        sent.push_back(now - began);
+    out.clear();
+  }
+  CHECK(sent == std::vector<duration>{0ms, 1250ms, 2500ms});
+}
+
 TEST_CASE("a member whose committed entries are not the leader's stops instead of acknowledging more") {
   boot b = boot_of(1, 2);
   b.log = {{{1}, {1}, 16, std::make_shared<const std::string>("old")},

@@ -334,3 +334,96 @@ TEST_CASE("consensus is told which raft messages a member reads") {
   for (auto* one : {&a, &b})
     CHECK(loop.eventually([&] { return one->notes->with([&](auto& n) { return n.version == wanted; }); }));
 }
+
+namespace {
+
+/// A member that writes down which raft messages come on which of its two connections. Loop thread only.
+struct slow_member final : net::peer_observer {
+  void on_link_up(const net::peer_link_ptr& link) override {
+    if (link->purpose() == net::link_purpose::raft)
+      (link->dialled() ? own : called) = link;
+  }
+  void on_frame(net::peer_link& link, const net::peer_frame& frame) override {
+    called_in_use = called_in_use || !link.dialled();
+    if (frame.type != peer::frame_raft)
+      return;
+    const auto message = std::get<raft::message>(raft::decode_message(frame.body, {}));
+    (link.dialled() ? on_own : on_called) += std::to_string(message.term.value);
+  }
+  void on_link_down(net::peer_link&, std::string_view) override {}
+  void on_dial_failed(const std::string&, net::link_purpose, net::dial_trouble, const std::string&) override {
+  }
+
+  net::peer_link_ptr own;
+  net::peer_link_ptr called;
+  bool called_in_use = false;
+  std::string on_own; ///< the terms, which number the messages here
+  std::string on_called;
+};
+
+} // namespace
+
+TEST_CASE("CON-03 a heartbeat does not wait behind a large entry, and entries keep their order") {
+  runtime::loop_fixture loop;
+  member a(loop, first_id, "127.0.5.11");
+  const member b(loop, second_id, "127.0.5.12"); // never started: it lends id and address
+  slow_member slow;
+  std::optional<net::peer_network> network;
+  std::unique_ptr<net::peer_dialler> dialler;
+  const auto on_loop = [&](const std::function<bool()>& what) {
+    return boost::asio::post(loop.io, std::packaged_task<bool()>(what)).get();
+  };
+  const auto until = [&](const std::function<bool()>& holds) {
+    return loop.eventually([&] { return on_loop(holds); });
+  };
+  a.knows({&a, &b});
+  a.start();
+  on_loop([&] {
+    net::peer_settings settings;
+    settings.cluster_id = cluster_text;
+    settings.node_id = second_id;
+    settings.own = b.own;
+    settings.protocol = 1; // the oldest members understand it
+    const auto now = std::chrono::system_clock::now();
+    network.emplace(
+        loop.io.get_executor(), settings,
+        net::peer_credentials{net::make_node_certificate(root(), second_id, b.own.ip, now), {root().cert}},
+        slow);
+    network->listen();
+    dialler = network->dial(first_id, a.own, net::link_purpose::raft);
+    return true;
+  });
+  const auto send = [&](std::uint64_t number, raft::message_body body) {
+    const raft::message message{{}, {}, {}, raft::protocol_version, {number}, std::move(body)};
+    const auto face = a.notes->with([](auto& n) { return n.face; });
+    caf::anon_send(caf::actor_cast<msg::peer_actor>(face), msg::frame_atom::value,
+                   std::make_shared<const std::string>(raft::encode(message)));
+  };
+  const bool linked = until([&] { return slow.own && slow.called_in_use && a.has_face(); });
+  CHECK(linked);
+  if (linked) {
+    send(1, raft::heartbeat{});
+    CHECK(until([&] { return slow.on_called == "1"; }));
+    on_loop([&] {
+      slow.called->pause();
+      return true;
+    });
+    raft::append_request large;
+    large.entries.push_back({{1}, {1}, 16, std::make_shared<const std::string>(7936 * 1024, 'x')});
+    send(2, large);
+    send(3, raft::append_request{});
+    send(4, raft::heartbeat{});
+    CHECK(until([&] { return slow.on_own == "4" && slow.on_called == "1"; }));
+    on_loop([&] {
+      slow.called->resume();
+      return true;
+    });
+    CHECK(until([&] { return slow.on_called == "1234" && slow.on_own == "4"; }));
+  }
+  on_loop([&] {
+    dialler.reset();
+    network.reset();
+    slow = {};
+    return true;
+  });
+}

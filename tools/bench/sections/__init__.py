@@ -6,7 +6,7 @@ from sections.console import console
 from sections.failover import failover
 from sections.files import files, files_large
 from sections.files_copies import files_join, files_standby
-from sections.files_links import files_links, files_links_large, files_narrow
+from sections.files_links import files_links, files_links_large, files_narrow, large_entries
 from sections.files_many import files_many
 from sections.files_resume import files_resume
 from sections.harm import harm, harm_light
@@ -27,4 +27,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
-            "files-standby": files_standby, "standby": standby, "console": console, "backup": backup, **GENERATED}
+            "files-standby": files_standby, "standby": standby, "console": console, "backup": backup,
+            "large-entries": large_entries, **GENERATED}

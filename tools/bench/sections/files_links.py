@@ -105,3 +105,26 @@ def files_narrow(bench):
     bench.table.add("  elections", "", [elections], goal=("value", "<=", 0))
     bench.table.add("  rate of the upload", "Mb/s", [size * 8 / 1000 / taken])
     add_last_byte(bench, size, "10 Mbit/s", [end])
+
+
+def large_entries(bench):
+    """Objects of 7.5 MiB to members that send one another 100 Mbit/s: heartbeats do not wait behind them."""
+    if not is_root():
+        return
+    size, taken, failed = 7680 * 1024, [], 0
+    with Hosts(3, "large", "10.213.79") as hosts, members(bench, "ours", hosts=hosts) as ours:
+        ours.fill(1, 64)
+        hosts.limit_between("100mbit")
+        follower = next(node for node in ours.nodes if node is not ours.leader())
+        before, carried = terms(ours), hosts.carried(follower.host)
+        for number in range(bench.options.rounds):
+            with contextlib.closing(ours.writer(ours.leader(), 30)) as put:
+                began = time.monotonic()
+                failed += not put("bench-1", str(number).ljust(size, "x"))
+                taken.append(since(began))
+        ours.cluster.wait_at_rest(60)
+        elections, carried = terms(ours) - before, hosts.carried(follower.host) - carried
+    bench.table.add("put of 7.5 MiB, 100 Mbit/s", "ms", taken)
+    bench.table.add("  puts that failed", "", [failed], goal=("value", "<=", 0), note=f"of {len(taken)}")
+    bench.table.add("  elections", "", [elections], goal=("value", "<=", 0))
+    bench.table.add("  bytes to a follower, a byte put", "", [carried / size / len(taken)], goal=("value", "<=", 1.5))

@@ -74,6 +74,10 @@ private:
   std::size_t copies_ = 0;
 };
 
+/// Whether an encoded message is a heartbeat or the answer to one. These keep a leadership alive, so a
+/// transport should not let them wait behind entries; they may overtake others and may arrive twice.
+[[nodiscard]] bool is_heartbeat(std::string_view bytes);
+
 /// The version of an encoded message, for a transport that must not send what the other end cannot read; 0
 /// when there is none.
 [[nodiscard]] inline std::uint8_t version_of(std::string_view bytes) {

@@ -22,7 +22,8 @@ struct limits {
   std::uint32_t clock_drift_permille = 50;
   /// The oldest unfinished persist may be this old before the disk counts as stalled.
   duration disk_stall_limit = std::chrono::milliseconds{500};
-  /// An append that brings no answer for this long is sent again from the last known match.
+  /// An append that brings no answer for this long is sent again from the last known match. It gets as long
+  /// again for every 256 KiB of its entries.
   duration append_retry_interval = std::chrono::milliseconds{250};
   /// A snapshot offer or chunk that brings no answer for this long is offered again.
   duration snapshot_retry_interval = std::chrono::milliseconds{1000};

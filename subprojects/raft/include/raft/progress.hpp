@@ -20,6 +20,7 @@ public:
   void extend_newest(index_t last, byte_count more);
   void answered(index_t match);
   [[nodiscard]] byte_count newest_bytes() const;
+  [[nodiscard]] byte_count oldest_bytes() const;
   void clear();
 
 private:
@@ -52,6 +53,7 @@ struct progress {
   bool recovering = false;
   std::uint64_t recovery_mark = 0; ///< as last heard; goes back with the next heartbeat
   bool probe_pending = false;      ///< probe: a message is out
+  byte_count probe_bytes;          ///< of the entries in that message
   bool disk_read_pending = false;
   instant last_sent;  ///< append
   instant last_ack;   ///< append answer that moved something
