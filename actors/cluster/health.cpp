@@ -124,10 +124,13 @@ std::string health::members_json(const msg::consensus_status& status) const {
         .flag("Observer", member.observer)
         .flag("Votes", member.votes);
     const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
-    // Members that tell their name also send digests. A consensus that does not answer has heard none.
+    // Members that tell their name also send digests, unless they went back to 0.1.0 and left their record as it was.
+    // A consensus that does not answer has heard none.
+    const auto link = known_.protocols.find(member.raft_id);
+    const bool went_back = link != known_.protocols.end() && link->second == 1;
     if (const auto* record = known_.records.by_raft_id(member.raft_id))
       row.text("Version", record->version)
-          .flag("Silent", !record->name.empty() && member.raft_id != status.node_id &&
+          .flag("Silent", !record->name.empty() && !went_back && member.raft_id != status.node_id &&
                               !status.node_id.empty() && heard == status.digests.end());
     if (heard != status.digests.end())
       row.raw("ClockOffsetUs", std::to_string(heard->clock_offset_us))

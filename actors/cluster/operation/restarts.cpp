@@ -10,6 +10,16 @@ namespace holdfast::cluster {
 
 using boost::asio::awaitable;
 
+namespace {
+
+/// Then it is back, as 0.1.0, which leaves its record as it is when that names its own version.
+bool speaks_first_protocol(const known_facts& known, const std::string& raft_id) {
+  const auto link = known.protocols.find(raft_id);
+  return link != known.protocols.end() && link->second == 1;
+}
+
+} // namespace
+
 awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
   const auto name = config_.name;
   if (!config_.restart)
@@ -108,7 +118,8 @@ awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_
   const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
   const auto name = name_of_member(asker->consensus_id, known_, config_);
   const auto last = read_restart_record(*view);
-  if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms))
+  if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms) &&
+      !speaks_first_protocol(known_, facts.members.at(last.member).raft_id))
     co_return refused(409, name_of_member(last.member, known_, config_) + " restarts right now: " + name +
                                " may follow when that one is back");
   const bool spared = co_await others_suffice(raft_id, asked);
