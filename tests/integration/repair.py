@@ -201,6 +201,16 @@ def state_trouble(node):
     return data.decode() if status == 503 else ""
 
 
+def miss_a_comparison(cluster, right):
+    """One of the others is silent when the right one has replayed the log up to its own hash. No later hash comes."""
+    active = cluster.active(without=(right,))
+    silent = next(node for node in cluster.nodes if node not in (right, active))
+    mark = len(right.log_text())
+    silent.client().call("POST", "system/actors/cluster/suspend")
+    wait_for(lambda: "state_undecided" in right.log_text()[mark:], 30, "a comparison without a majority")
+    silent.client().call("POST", "system/actors/cluster/resume")
+
+
 def test_wrong_majority(cluster, unsafe):
     """WAL-06: two that are wrong in the same way outvote the third, which replays their log to its own state each
     time: it stops doing so and stays out of service, says why, and is back once a majority is right."""
@@ -210,11 +220,14 @@ def test_wrong_majority(cluster, unsafe):
     start_unsafe(cluster, wrong[1], unsafe)
     # Each replay meets the hash of the wrong active, an equal one, and one that the majority is wrong about: that
     # the first doubt ended says nothing of the last.
+    wait_for(lambda: quietly(lambda: has_role(cluster, right, True)), 30, "the right one to be active")
     before = max(cluster.commit_indices())
     cluster.put(cluster.active(), "equal-in-between", "x")
     wait_for(lambda: min(cluster.commit_indices()) >= before + 2, 30, "a state hash in between")
     mark, kept = len(right.log_text()), len(set_aside(right))
     cluster.put(cluster.active(), "misapplied-by-two", "x")
+    wait_for(lambda: len(set_aside(right)) > kept, 30, "the right one to set its log aside")
+    miss_a_comparison(cluster, right)
     wait_for(lambda: "state_not_repaired" in right.log_text()[mark:], 60, "the right one to give up")
     expect(len(set_aside(right)) == kept + 3, f"WAL-06: set aside {len(set_aside(right)) - kept} times")
     trouble = state_trouble(right)

@@ -18,6 +18,8 @@ using namespace std::chrono_literals;
 
 /// Between two looks of a member that stays out of service at what the others have.
 constexpr auto compare_pause = 5s;
+/// After a comparison that decided nothing. Without writes no further state hash comes, so the same one is compared again.
+constexpr auto undecided_pause = 2s;
 
 /// A newcomer that has its vote: what it doubts of the log's past keeps it from finishing its join.
 bool votes_here(const msg::members_info& members) {
@@ -81,6 +83,12 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
     out.agreed += ", " + known_.to_consensus_id(where.raft_id) + " has " + text_of(others.back());
   }
   out.found = judge_state(*own, others, voters);
+  if (out.found == state_judgement::undecided && std::exchange(undecided_at_, index) != index)
+    msg::log_line("state_undecided")
+        .with("index", index)
+        .with("what", out.agreed)
+        .with("advice", "no majority of the members has told one state; they are asked again")
+        .warn();
   co_return out;
 }
 
@@ -91,7 +99,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
   co_await take_equal_state();
   if (known_.closed || !known_.members())
     co_return false;
-  const auto doubted = std::exchange(doubted_, 0);
+  const auto doubted = std::chrono::steady_clock::now() >= doubt_again_ ? std::exchange(doubted_, 0) : 0;
   const auto differs = config_.verdict->differs.load();
   const auto at = differs != 0 ? differs : doubted;
   const auto gave_up = repairs_.gave_up_at();
@@ -105,7 +113,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
     co_return false;
   compare_again_ = now + compare_pause;
   const auto how = co_await compare(at);
-  if (known_.closed || !known_.members())
+  if (known_.closed || !known_.members() || (mine && config_.verdict->differs != differs))
     co_return false;
   const bool wrong = how.found == state_judgement::wrong;
   if (how.found == state_judgement::right) {
@@ -113,6 +121,8 @@ awaitable<bool> state_repair::judge_if_doubted() {
   } else if (!mine) {
     if (wrong)
       caf::anon_send(config_.judged_replay, msg::judged_atom::value, at, false);
+    else
+      keep_doubt(at);
     co_return wrong;
   } else if (!may_repair && (wrong || gave_up != 0)) {
     co_await stay_out(at, how);
@@ -120,6 +130,14 @@ awaitable<bool> state_repair::judge_if_doubted() {
     co_await repair(at); // a leader has another one take over first: it serves nobody since the doubt
   }
   co_return false;
+}
+
+/// The member that doubted may have its answer from the others by now, and then never asks again.
+void state_repair::keep_doubt(std::uint64_t index) {
+  if (doubted_ != 0 || !config_.verdict->own_at(index))
+    return;
+  doubted_ = index;
+  doubt_again_ = std::chrono::steady_clock::now() + undecided_pause;
 }
 
 /// The majority's state at that index is this member's: that ends its doubt at `doubted`, if any, and proves
@@ -134,25 +152,25 @@ awaitable<void> state_repair::take_as_right(std::uint64_t index, std::uint64_t d
 }
 
 /// A later state hash at which this member's state is the proposer's again is worth a look at the others'.
-/// Each one is compared once: the next comes soon.
+/// Each one is compared until a majority has spoken.
 awaitable<void> state_repair::take_equal_state() {
   const auto same = config_.verdict->same.load();
   const auto differs = config_.verdict->differs.load();
   const bool ends_doubt = differs != 0 && same > differs;
-  if (same <= equal_tried_ || (!ends_doubt && !repairs_.awaits(same)))
+  if (same <= equal_tried_ || (!ends_doubt && !repairs_.awaits(same)) ||
+      std::chrono::steady_clock::now() < equal_again_)
     co_return;
-  equal_tried_ = same;
   const auto how = co_await compare(same);
   if (known_.closed || !known_.members() || config_.verdict->differs != differs)
     co_return;
-  if (how.found == state_judgement::right)
-    co_return co_await take_as_right(same, ends_doubt ? differs : 0);
-  if (how.found != state_judgement::wrong)
-    co_return;
-  if (differs == 0) // it was the proposer itself, and alone with its state
+  if (how.found == state_judgement::undecided) {
+    equal_again_ = std::chrono::steady_clock::now() + undecided_pause;
+  } else if (how.found == state_judgement::right) {
+    equal_tried_ = same;
+    co_await take_as_right(same, ends_doubt ? differs : 0);
+  } else if (differs == 0) { // it was the proposer itself, and alone with its state
     caf::anon_send(config_.judged_replay, msg::judged_atom::value, same, false);
-  else
-    equal_tried_ = 0; // once more when the earlier doubt is over
+  }
 }
 
 /// False, and said in the log, when it could not be saved.
@@ -181,7 +199,7 @@ awaitable<void> state_repair::repair(std::uint64_t index) {
     msg::log_line("log_set_aside").with("kept_in", kept_in).with("reason", error).warn();
     return error;
   };
-  equal_tried_ = 0;
+  equal_tried_ = undecided_at_ = 0;
   if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty())
     msg::log_line("state_repair_failed").with("reason", error).error();
 }

@@ -29,6 +29,7 @@ private:
     std::string agreed; ///< for people: who has which digest
   };
 
+  void keep_doubt(std::uint64_t index);
   boost::asio::awaitable<void> take_equal_state();
   boost::asio::awaitable<void> take_as_right(std::uint64_t index, std::uint64_t doubted);
   boost::asio::awaitable<void> repair(std::uint64_t index);
@@ -38,9 +39,12 @@ private:
 
   state_repairs repairs_;
   std::uint64_t doubted_ = 0;      ///< index at which another member's state differs from the proposer's
-  std::uint64_t equal_tried_ = 0;  ///< newest equal state that was compared with the others'
+  std::uint64_t equal_tried_ = 0;  ///< newest equal state that the majority has too
   std::uint64_t stays_out_at_ = 0; ///< no repair is left for the difference at this index
+  std::uint64_t undecided_at_ = 0; ///< the log has told that a comparison at this index decided nothing
   std::chrono::steady_clock::time_point compare_again_; ///< no sooner while it stays out
+  std::chrono::steady_clock::time_point doubt_again_;   ///< no sooner is `doubted_` compared
+  std::chrono::steady_clock::time_point equal_again_;   ///< no sooner is an equal state compared
 };
 
 } // namespace holdfast::cluster
