@@ -18,6 +18,8 @@ using namespace std::chrono_literals;
 constexpr auto remove_limit = 35s;
 /// For files that are on their way: members tell twice a second what they hold.
 constexpr auto files_limit = 3s;
+/// For the look that follows a write of this node.
+constexpr auto next_look_limit = 2s;
 
 std::string removal_warning(std::string size, const std::string& endangered) {
   if (endangered.empty())
@@ -66,6 +68,7 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
   });
   if (!votes)
     co_return std::string{};
+  co_await held_.last_name(); // the first file may be younger than the last look
   const auto deadline = std::chrono::steady_clock::now() + wait;
   for (;;) {
     const auto seen = co_await node_.status();
@@ -75,6 +78,14 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
       co_return why;
     co_await node_.rest(100ms);
   }
+}
+
+/// Calls are judged by the records of the last look. The next one must not find the token that the removal has ended.
+awaitable<void> removal::until_unknown(std::string raft_id) {
+  const auto deadline = std::chrono::steady_clock::now() + next_look_limit;
+  while (!known_.closed && known_.records.by_raft_id(raft_id) != nullptr &&
+         std::chrono::steady_clock::now() < deadline)
+    co_await node_.rest(5ms);
 }
 
 /// One that follows and is no member: of a pair, or from when this cluster was one.
@@ -141,6 +152,7 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
     co_return refused(
         503, "The member is out of the cluster, but what it knew (roots, token) is not distrusted yet: "
              "repeat the command, which tells when it is");
+  co_await until_unknown(record.raft_id);
   const auto left = known_.members() ? known_.members()->members.size() : 0;
   const auto warning = removal_warning(msg::size_warning(left), endangered);
   msg::log_line("member_removed")

@@ -21,6 +21,7 @@ private:
   answer_t remove_standby(msg::remove_member call, bool active);
   boost::asio::awaitable<std::string> strands(const std::string& leaving, const msg::consensus_status& raw);
   boost::asio::awaitable<std::string> endangers_files(std::string leaving, std::chrono::milliseconds wait);
+  boost::asio::awaitable<void> until_unknown(std::string raft_id);
 
   member_records& records_;
   file_calls& held_;

@@ -112,10 +112,14 @@ def main():
         takes_no_name(attacker, active, living[-1], removed)
 
         term, signs = term_of(active), numbers_of(active)[0]
+        hostile = active.client(authorization=f"Bearer {attacker.token}")
+        hostile.request("GET", "/health/live")  # connects
         active.client(timeout=30).call("DELETE", f"system/consensus/node/{own_id(removed)}")
         answered = time.monotonic()
+        status = hostile.request("POST", "/api/v3/system/consensus/members", {"Phase": "check", "Record": {}})[0]
+        expect(status == 401, f"REM-07: the member that has just answered the removal takes the old token: {status}")
         removed.process.kill()
-        time.sleep(AT_ONCE)
+        time.sleep(max(0, answered + AT_ONCE - time.monotonic()))
         taken = attacker.attack(living)
         print(f"REM-07: attacked from {AT_ONCE * 1000:.0f} to {(time.monotonic() - answered) * 1000:.0f} ms after the "
               f"removal: {len(taken)} calls taken", flush=True)
