@@ -89,6 +89,7 @@ std::vector<caf::actor> consensus_group::start() {
     prepare_standby_life();
   if (setup_.follows) // an empty log waits for the active node's entries and begins none of its own
     setup_.disk.first.founder = false;
+  setup_.disk.gate = setup_.follows ? nullptr : setup_.consensus.gate;
   const auto writer = replay::start_log_writer(system_, directory_->open("log_writer", "node"), setup_.disk);
   setup_.disk.first.votes_again = setup_.disk.first.copied = false; // of this life alone
   const auto replay = replay::start_replay(system_, directory_->open("replay", "node"), setup_.replay);

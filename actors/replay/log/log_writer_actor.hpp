@@ -11,6 +11,7 @@
 
 #include "actors/replay/log/log_disk.hpp"
 #include "actors/replay/log/snapshot_job.hpp"
+#include "messages/apply_gate.hpp"
 #include "messages/standby.hpp"
 #include "runtime/bulk_pace.hpp"
 #include "runtime/counting_actor.hpp"
@@ -62,10 +63,12 @@ struct log_writer_config {
   /// Writes a base: calls run(job) and later done(), on any thread. Empty: each job gets a thread of its own.
   /// Tests set it to stay on their own thread.
   std::function<void(snapshot_job& job, const std::function<void()>& done)> run_job;
-  /// Shared with all other bulk work of the process.
   /// For metrics, which are read also while the writer waits for the disk.
   std::shared_ptr<runtime::latency_buckets> sync_latencies = std::make_shared<runtime::latency_buckets>();
+  /// Shared with all other bulk work of the process.
   std::shared_ptr<runtime::bulk_pace> pace = std::make_shared<runtime::bulk_pace>();
+  /// Its ceiling is raised to what had taken effect in the last life. Null: this life follows another node.
+  msg::apply_gate_ptr gate;
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;

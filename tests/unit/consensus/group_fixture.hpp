@@ -38,6 +38,7 @@ public:
       done();
     };
     disk.free_bytes = free_bytes;
+    disk.gate = gate;
     replay::replay_config store;
     store.fatal = disk.fatal;
     store.feed = feed;
@@ -52,6 +53,7 @@ public:
     writer = world.system().spawn<replay::log_writer_impl>(directory.open("log_writer", "node"), disk);
     replay = world.system().spawn<replay::replay_impl>(directory.open("replay", "node"), store);
     consensus = world.system().spawn<consensus::consensus_impl>(directory.open("consensus", "node"), core);
+    directory.open("consensus", "node")->suspend(consensus_stands);
     wire(writer);
     world.settle();
   }
@@ -112,7 +114,8 @@ public:
   msg::log_writer_actor writer;
   msg::replay_group_actor replay;
   msg::consensus_actor consensus;
-  msg::vip_actor vip; ///< null unless a test sets it
+  bool consensus_stands = false; ///< it is suspended from its start
+  msg::vip_actor vip;            ///< null unless a test sets it
   msg::apply_gate_ptr gate = std::make_shared<msg::apply_gate>();
   void raise_ceiling(std::uint64_t index) {
     gate->set_ceiling(index);

@@ -83,6 +83,19 @@ TEST_CASE("SYN-16 after a restart of the active a read waits for what an earlier
   CHECK(group.read("a") == "2");
 }
 
+TEST_CASE("SYN-16 whoever can read the store of a restarted active finds the ceiling of its last life") {
+  group_fixture group;
+  group.start();
+  const auto index = group.write("a", "1")->index;
+  group.world.advance(1s); // the log's writer learns what is committed
+  group.stop();
+  group.gate->set_ceiling(0);
+  group.consensus_stands = true; // another thread may read before it has begun
+  group.start();
+  REQUIRE(group.read("a", msg::consistency::local).empty());
+  CHECK(group.gate->ceiling() >= index);
+}
+
 TEST_CASE("D-13 a barred node surely does nothing of a write") {
   group_fixture group;
   group.start();
