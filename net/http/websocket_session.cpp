@@ -18,6 +18,7 @@ constexpr std::size_t longest_goodbye = 120;   // RFC 6455 §5.5: a control fram
 /// Most websockets wait most of the time, with this much room. Who sends more gets the larger one.
 constexpr std::size_t waiting_room = 512;
 constexpr std::size_t busy_room = 16 * 1024;
+constexpr std::size_t gathered_bytes = 8 * 1024;
 
 } // namespace
 
@@ -167,6 +168,7 @@ void websocket_session::pump() {
     give_next();
     out_.clear();
     frames_.fill(out_);
+    gather();
     if (!out_.empty())
       return write();
     if (drop_sent())
@@ -177,6 +179,17 @@ void websocket_session::pump() {
     else if (frames_.closed() && !frames_.ended() && !reading_)
       asio::co_spawn(stream_.get_executor(), discard(), asio::detached);
     return;
+  }
+}
+
+/// Short texts that wait leave together, for each write costs a TLS record and a system call. The last of them stays in the line
+/// until it is written.
+void websocket_session::gather() {
+  while (from_line_ && !frames_.sending() && !part_waits_ && out_.size() < gathered_bytes &&
+         bytes() > front()->size()) {
+    drop_sent();
+    give_next();
+    frames_.fill(out_);
   }
 }
 

@@ -63,6 +63,7 @@ private:
 
   // What goes.
   void pump();
+  void gather();
   void give_next();
   bool drop_sent();
   void write();

@@ -5,6 +5,14 @@
 namespace holdfast::net::test {
 namespace {
 
+constexpr std::size_t burst_texts = 400;
+
+/// Empty ones, short ones, and some that are longer than one write.
+std::string burst_text(std::size_t number) {
+  return std::string(number % 50 == 49 ? number * 100 : number % 7 * number,
+                     static_cast<char>('a' + number % 26));
+}
+
 asio::awaitable<void> serve_socket(std::shared_ptr<http_exchange> exchange) {
   if (exchange->head().path == "/declined") {
     http_response response;
@@ -25,6 +33,10 @@ asio::awaitable<void> serve_socket(std::shared_ptr<http_exchange> exchange) {
     else if (*message == "fill") {
       for (int i = 0; i < 100; ++i)
         socket->send(std::string(100'000, 'f'));
+    } else if (*message == "burst") {
+      for (std::size_t i = 0; i < burst_texts; ++i)
+        socket->send(burst_text(i));
+      socket->close("that was all");
     } else if (*message == "flood") {
       while (socket->send(std::string(100'000, 'f')))
         continue;
@@ -59,6 +71,24 @@ TEST_CASE("a websocket echoes, closes in good order, and may be declined") {
     CHECK(declined.body == "not you");
   });
   until(fixture.io, 3s, [&] { return fixture.server->stats().websockets == 0; });
+}
+
+TEST_CASE("texts that leave together arrive one by one, in their order, and before the close frame") {
+  server_fixture fixture(serve_socket);
+  http_client client(fixture.io.get_executor());
+  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+    const std::vector<std::pair<std::string, std::string>> headers;
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), headers, 3s);
+    REQUIRE(opened.socket);
+    opened.socket->send("burst");
+    for (std::size_t i = 0; i < burst_texts; ++i) {
+      const auto message = co_await opened.socket->receive();
+      REQUIRE(message == burst_text(i));
+    }
+    const auto last = co_await opened.socket->receive();
+    CHECK(!last);
+    CHECK(opened.socket->goodbye().reason == "that was all");
+  });
 }
 
 TEST_CASE("the code of a close frame is heard on the other side") {
