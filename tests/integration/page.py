@@ -13,6 +13,7 @@ import contextlib
 import hashlib
 import http.server
 import pathlib
+import re
 import ssl
 import statistics
 import subprocess
@@ -162,6 +163,11 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
     browser.go("journal", "for a change")
 
 
+def seconds_away(browser):
+    told = re.search(r"away for (\d+) s", browser.text())
+    return int(told.group(1)) if told else 0
+
+
 def goes_on_at_the_next_holder(cluster, browser):
     browser.go("overview", "Lately")
     holder, certificate = cluster.active(), ssl.get_server_certificate((cluster.rig.vip, 8092))
@@ -176,6 +182,12 @@ def goes_on_at_the_next_holder(cluster, browser):
     expect(ssl.get_server_certificate((cluster.rig.vip, 8092)) == certificate, "the next holder shows another certificate")
     browser.sees("member-away")
     browser.check_legible("a member that is away")
+    wait_for(lambda: seconds_away(browser) >= 3, 30, "it to be away for a while")
+    browser.driver.refresh()
+    browser.sees("2 of 3 answer", "header")
+    browser.sees("member-away")
+    browser.sees("away for")
+    wait_for(lambda: seconds_away(browser) >= 2, 1.5, "a fresh page to tell since when it is away")
     holder.start()
     browser.sees("3 of 3 answer")
 

@@ -142,8 +142,12 @@ void feed::take_relayed(const received& one) {
 
 void feed::take_direct(connection& from, const received& one) {
   const line& told = *one.told;
-  if (told.text("Node") != from.to.id)
-    return told.kind() == "hello" ? lose_direct(from, "another node answers at " + from.to.url) : void();
+  if (told.text("Node") != from.to.id) {
+    if (told.kind() == "hello")
+      lose_direct(from, "another node answers at " + from.to.url +
+                            "; a member of 0.1.0, which has no console, passes the request on");
+    return;
+  }
   if (told.kind() == "hello" && !std::exchange(from.greeted, true))
     tell("direct", from.to, true, "");
   if (told.kind() != "hello" && !answers_command(told))

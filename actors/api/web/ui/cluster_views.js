@@ -2,7 +2,7 @@
 // watched while it is shown, `words` are the rest of its address, and `state` is its own until that changes.
 import {chart} from './chart.js';
 import {h} from './dom.js';
-import {activeMember, answers, findings, journal, lagOf, memberOf, model, nameOf, now, spare} from './model.js';
+import {activeMember, answers, awayMs, findings, journal, lagOf, memberOf, model, nameOf, now, spare} from './model.js';
 import {badge, empty, facts, findingList, journalTable, link, memberLink, roleBadge, section, table} from './parts.js';
 import {taskButton} from './task_dialog.js';
 import * as tasks from './tasks.js';
@@ -49,7 +49,7 @@ const memberTable = more => table('Members', [
   {title: 'Member', cell: memberLink},
   {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
   ...more,
-  {title: 'Up', number: true, cell: member => (member.away ? `away for ${span(now() - member.away.SinceMs)}` : span(member.node?.Uptime * 1000))},
+  {title: 'Up', number: true, cell: member => (member.away ? `away for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
   ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
 ], model.members);
 
@@ -101,7 +101,7 @@ function oneMember(member) {
     section([member.name, ' ', roleBadge(member)], memberTasks(member, true), facts([
       ['ConsensusID', h('code', member.id)],
       member.url && ['API', member.url],
-      member.away && ['Away', `for ${span(now() - member.away.SinceMs)}: ${member.away.Why}`],
+      member.away && ['Away', `for ${span(awayMs(member))}: ${member.away.Why}`],
       ...node ? [
         ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['In consensus', `${node.Role} in term ${node.Term}`],
         ['Log: last, committed, applied', [node.Last, node.Commit, node.Applied].join(', ')],

@@ -33,6 +33,13 @@ export function lagOf(member) {
   return Math.max(activeMember()?.links.get(member.id)?.Behind ?? 0, member.node?.Behind ?? 0);
 }
 
+// The line `away` tells only when this stream missed the member. The others may have missed it long before the stream began.
+export function awayMs(member) {
+  const silences = model.members.filter(answers).map(one => one.links.get(member.id)?.SilentMs ?? 0);
+  const found = findings().filter(one => one.Rule === 'member-away' && one.Member === member.id);
+  return Math.max(now() - member.away.SinceMs, ...silences, ...found.map(one => now() - one.Since));
+}
+
 // Those that stand, the worst first; what several members tell is one.
 export function findings() {
   const all = new Map(model.members.filter(one => !one.away).flatMap(one => [...one.findings]));
