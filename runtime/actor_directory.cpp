@@ -10,6 +10,11 @@ namespace holdfast::runtime {
 
 namespace {
 
+/// For a counter that one thread writes: it needs no locked instruction.
+void add_alone(std::atomic<std::uint64_t>& counter, std::uint64_t more) {
+  counter.store(counter.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
+}
+
 template <class T>
 void raise_to(std::atomic<T>& mark, T value) {
   auto seen = mark.load(std::memory_order_relaxed);
@@ -114,8 +119,8 @@ void actor_card::handled(std::uint64_t busy_ns) {
   if (busy_ns > slow_step_ns && unit() != nullptr)
     log_slow_step(busy_ns);
   recorder_->handled(busy_ns);
-  messages_.fetch_add(1, std::memory_order_relaxed);
-  busy_ns_.fetch_add(busy_ns, std::memory_order_relaxed);
+  add_alone(messages_, 1);
+  add_alone(busy_ns_, busy_ns);
   raise_to(longest_ns_, busy_ns);
   mailbox_.fetch_sub(1, std::memory_order_relaxed);
 }

@@ -64,14 +64,15 @@ public:
   }
 
   caf::invoke_message_result consume(caf::mailbox_element& element) override {
-    if (element.content().template match_elements<wake_atom>()) {
+    const auto word = word_of(element);
+    if (word == static_cast<std::uint64_t>(wake_atom::get_value())) {
       card_->handled(0);
       return caf::invoke_message_result::consumed;
     }
     if (card_->suspended() && !is_system_message(element))
       return caf::invoke_message_result::skipped;
     const auto began = std::chrono::steady_clock::now();
-    card_->begins(&element, word_of(element), element.sender ? element.sender->id() : 0,
+    card_->begins(&element, word, element.sender ? element.sender->id() : 0,
                   began.time_since_epoch().count());
     const auto result = Base::consume(element);
     if (result == caf::invoke_message_result::skipped)

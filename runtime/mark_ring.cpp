@@ -1,5 +1,7 @@
 #include "runtime/mark_ring.hpp"
 
+#include "runtime/recording.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -33,8 +35,11 @@ mark_ring::mark_ring() : slots_(static_cast<slot*>(std::calloc(capacity, sizeof(
 }
 
 void mark_ring::add(const write_mark& mark) {
+  if (!recording())
+    return;
   const auto number = next_.fetch_add(1, std::memory_order_relaxed);
   auto& into = slots_[number % capacity];
+  __builtin_prefetch(&slots_[(number + 4) % capacity], 1); // the ring is larger than the caches keep
   std::atomic_ref(into.tag).store(0, std::memory_order_relaxed);
   std::atomic_ref(into.first).store(mark.first, std::memory_order_release);
   std::atomic_ref(into.last).store(mark.last, std::memory_order_release);
@@ -47,7 +52,8 @@ void mark_ring::add(const write_mark& mark) {
 
 std::vector<write_mark> mark_ring::of(std::uint64_t index) const {
   std::vector<write_mark> out;
-  for (std::size_t at = 0; at < capacity; ++at) {
+  const auto used = std::min<std::uint64_t>(next_.load(std::memory_order_relaxed), capacity);
+  for (std::size_t at = 0; at < used; ++at) {
     auto& from = slots_[at];
     const auto tag = std::atomic_ref(from.tag).load(std::memory_order_acquire);
     const write_mark mark{std::atomic_ref(from.first).load(std::memory_order_acquire),

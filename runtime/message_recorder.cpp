@@ -1,5 +1,7 @@
 #include "runtime/message_recorder.hpp"
 
+#include "runtime/recording.hpp"
+
 #include <caf/atom.hpp>
 
 #include <algorithm>
@@ -37,7 +39,9 @@ void message_recorder::begins(const void* message, std::uint64_t word, std::uint
     waited_ns_.store(waited, relaxed);
     sampled_.store(sampled = nullptr, relaxed);
   }
-  const auto before = slots_[(number - 1) % slots_.size()].began_ns.load(relaxed);
+  if (!recording())
+    return;
+  const auto before = std::exchange(last_began_ns_, now_ns);
   if (sampled == nullptr && (number % sampled_one_in == 0 || now_ns - before > quiet_after_ns))
     sample_next_.store(true, relaxed);
   auto& into = slots_[number % slots_.size()];
@@ -57,15 +61,24 @@ void message_recorder::handled(std::uint64_t took_ns) {
   busy_.store(false, relaxed);
   count_.store(number, relaxed);
   times_.add(took_ns / 1000);
-  const auto word = into.word.load(relaxed);
-  for (auto& counted : words_) {
-    const auto seen = counted.count.load(relaxed);
-    if (seen == 0 || counted.word.load(relaxed) == word) {
-      counted.word.store(word, relaxed);
-      counted.count.store(seen + 1, relaxed);
+  count_word(into.word.load(relaxed));
+  __builtin_prefetch(&slots_[(number + 2) % slots_.size()].took_ns, 1);
+}
+
+/// Messages of one word mostly come in runs.
+void message_recorder::count_word(std::uint64_t word) {
+  const auto fits = [word](const word_count& one) {
+    return one.count.load(relaxed) == 0 || one.word.load(relaxed) == word;
+  };
+  if (!fits(words_[last_word_])) {
+    const auto found = std::ranges::find_if(words_, fits);
+    if (found == words_.end())
       return;
-    }
+    last_word_ = static_cast<std::size_t>(found - words_.begin());
   }
+  auto& counted = words_[last_word_];
+  counted.word.store(word, relaxed);
+  counted.count.store(counted.count.load(relaxed) + 1, relaxed);
 }
 
 void message_recorder::forget_mailbox() {

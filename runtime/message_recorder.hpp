@@ -52,6 +52,7 @@ public:
   [[nodiscard]] std::int64_t waits_ns(std::int64_t now_ns) const;
 
 private:
+  static constexpr std::size_t cache_line = 64; ///< bytes
   struct slot {
     std::atomic<std::uint64_t> word{0};
     std::atomic<std::uint64_t> sender{0};
@@ -66,13 +67,17 @@ private:
 
   [[nodiscard]] const slot& present() const { return slots_[(count() + 1) % slots_.size()]; }
   [[nodiscard]] recorded_message read(std::uint64_t number) const;
+  void count_word(std::uint64_t word);
 
   std::array<slot, kept * 2> slots_; ///< more than are given out, so that the writer stays clear of readers
   std::array<word_count, 24> words_;
   time_histogram times_;
-  std::atomic<std::uint64_t> count_{0};
+  alignas(cache_line) std::atomic<std::uint64_t> count_{0};
   std::atomic<bool> busy_{false};
-  std::atomic<bool> sample_next_{true};
+  std::int64_t last_began_ns_ = 0; ///< the actor's own thread
+  std::size_t last_word_ = 0;      ///< its place in `words_`; the actor's own thread
+  /// Senders of other threads read these for each message, so nothing beside them changes as often.
+  alignas(cache_line) std::atomic<bool> sample_next_{true};
   std::atomic<const void*> sampled_{nullptr};
   std::atomic<std::int64_t> sampled_ns_{0};
   std::atomic<std::int64_t> waited_ns_{0};

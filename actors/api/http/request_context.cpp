@@ -349,7 +349,7 @@ void request_context::stamp(msg::transaction& tx) const {
 }
 
 boost::asio::awaitable<msg::write_result> request_context::propose(msg::transaction_ptr tx) {
-  const auto proposed_ns = steady_ns();
+  const auto proposed_ns = runtime::recording() ? steady_ns() : 0;
   auto result = co_await shared->store.write(std::move(tx));
   switch (result.status) {
   case msg::write_status::not_done:

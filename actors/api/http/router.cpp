@@ -210,7 +210,7 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
   net::http_response answer;
   bool answering = false; // a raw handler has the exchange
   const bool reads = head.method == net::http_method::get || head.method == net::http_method::head;
-  const auto received_ns = reads ? 0 : steady_ns();
+  const auto received_ns = reads || !runtime::recording() ? 0 : steady_ns();
   if (reads && shared_.writes != nullptr)
     shared_.writes->count_read();
   try {

@@ -36,6 +36,13 @@ void write_book::note(const write_times& times, std::string_view method, std::st
   place.path = start_of_path(path);
   place.principal = principal;
   keep_if_slow(place);
+  if (last_.size() == last_writes_kept) { // the caches have long lost the next places
+    __builtin_prefetch(last_[noted_ % last_writes_kept].path.data(), 1);
+    const auto& later = last_[(noted_ + 1) % last_writes_kept];
+    __builtin_prefetch(&later.times, 1);
+    __builtin_prefetch(&later.path, 1);
+    __builtin_prefetch(&later.marks, 1);
+  }
 }
 
 void write_book::keep_if_slow(const noted_write& write) {

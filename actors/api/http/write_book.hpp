@@ -5,6 +5,7 @@
 
 #include "runtime/actor_directory.hpp"
 #include "runtime/mark_ring.hpp"
+#include "runtime/recording.hpp"
 #include "runtime/time_histogram.hpp"
 
 #include <chrono>

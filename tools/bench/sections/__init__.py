@@ -2,7 +2,7 @@
 from sections.backup import backup
 from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
-from sections.console import console
+from sections.console import console, recorder
 from sections.failover import failover
 from sections.files import files, files_large
 from sections.files_copies import files_join, files_standby
@@ -27,5 +27,6 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
-            "files-standby": files_standby, "standby": standby, "console": console, "backup": backup,
+            "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
+            "backup": backup,
             "large-entries": large_entries, **GENERATED}

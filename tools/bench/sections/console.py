@@ -1,10 +1,14 @@
 """What looking inside costs: the recorder that is always on, an open console, and a trace."""
 import contextlib
 import json
+import os
+import pathlib
+import signal
 import socket
 import statistics
 import threading
 import time
+from unittest import mock
 
 from paired import SlicedLoad, add_rows, in_turns
 from systems import Holdfast, cpu_seconds, resident_mb
@@ -67,8 +71,30 @@ def idle_rows(bench, systems):
                     note="each: " + ", ".join(f"{part:.2f}" for part in added))
 
 
+def recorder(bench):
+    """The cost of recorder and marks, on against off in the same processes. Needs a build with -Dunsafe_faults=true."""
+    switched = pathlib.Path(bench.daemon).parents[1] / "chaos/holdfastd-unsafe"
+    if not switched.exists():
+        return print("recorder: left out, for only a build with -Dunsafe_faults=true can switch it off")
+    system = Holdfast(str(switched), bench.work / "members", 3)
+    try:
+        with mock.patch.dict(os.environ, HOLDFAST_UNSAFE="recording-switch"):
+            system.start()
+        system.fill(KEYS, VALUE)
+        with SlicedLoad(system, CLIENTS, KEYS, VALUE) as load:
+            def turned(number):
+                for pid in system.pids():
+                    os.kill(pid, number)
+                return load.slice()
+            seconds = 0 if bench.options.quick else 10 * bench.options.rounds * bench.options.seconds
+            groups = in_turns(lambda: turned(signal.SIGRTMIN + 1), lambda: turned(signal.SIGRTMIN), seconds)
+        add_rows(bench.table, "put, 64 clients, recorder and marks on", "off", groups, 0.01)
+    finally:
+        system.stop()
+
+
 def console(bench):
-    """The cost of recorder, marks and findings against a build without them (--baseline), of a console, and of a trace."""
+    """Memory and CPU of an idle member, also against an earlier build (--baseline); the cost of a console, and of a trace."""
     systems = [Holdfast(bench.daemon, bench.work / "now", 3)]
     if bench.baseline:
         systems.append(Holdfast(bench.baseline, bench.work / "before", 3))
@@ -78,8 +104,7 @@ def console(bench):
             stack.callback(system.stop)
             system.start()
         idle_rows(bench, systems)
-        for system in systems:
-            system.fill(KEYS, VALUE)
+        systems[0].fill(KEYS, VALUE)
         active = systems[0].leader()
         with SlicedLoad(systems[0], CLIENTS, KEYS, VALUE) as ours:
             def untraced():
@@ -89,8 +114,4 @@ def console(bench):
             def traced():
                 with Reader(active, Do="trace", Actor="consensus", Count=5000, ForMs=300000):
                     return untraced()
-            if bench.baseline:
-                with SlicedLoad(systems[1], CLIENTS, KEYS, VALUE) as before:
-                    groups = in_turns(ours.slice, before.slice, 2 * seconds)
-                add_rows(bench.table, "put, 64 clients, recorder and marks on", "before", groups, 0.01)
             add_rows(bench.table, "put, 64 clients, consensus traced", "untraced", in_turns(traced, untraced, seconds), 0.05)
