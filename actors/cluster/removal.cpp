@@ -80,12 +80,15 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
   }
 }
 
-/// Calls are judged by the records of the last look. The next one must not find the token that the removal has ended.
-awaitable<void> removal::until_unknown(std::string raft_id) {
+/// Calls are judged by the records of the last look. The next one must not find the token that a removal has ended.
+awaitable<void> removal::until_seen(std::function<bool()> shown) {
   const auto deadline = std::chrono::steady_clock::now() + next_look_limit;
-  while (!known_.closed && known_.records.by_raft_id(raft_id) != nullptr &&
-         std::chrono::steady_clock::now() < deadline)
+  while (!known_.closed && !shown() && std::chrono::steady_clock::now() < deadline)
     co_await node_.rest(5ms);
+  if (!known_.closed && !shown())
+    msg::log_line("removal_seen_late")
+        .with("advice", "this node is slow to look at its records, and takes the old token until it has")
+        .warn();
 }
 
 /// One that follows and is no member: of a pair, or from when this cluster was one.
@@ -95,7 +98,12 @@ awaitable<msg::cluster_answer> removal::remove_standby(msg::remove_member call, 
     co_return refused(409, "This node follows another one: run the command on the active node of the pair");
   if (elsewhere)
     co_return co_await others_.relay_to_active("remove", to_argument(call), remove_limit);
-  co_return co_await records_.forget_standby(std::move(call.who), std::move(call.principal));
+  const auto token = known_.records.token.current;
+  auto answer = co_await records_.forget_standby(std::move(call.who), std::move(call.principal));
+  const std::function<bool()> ended = [&] { return token.empty() || known_.records.token.current != token; };
+  if (answer.status < 400 && !known_.records.roots.empty()) // without roots no token ends
+    co_await until_seen(ended);
+  co_return answer;
 }
 
 /// REM-01..09.
@@ -152,7 +160,8 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
     co_return refused(
         503, "The member is out of the cluster, but what it knew (roots, token) is not distrusted yet: "
              "repeat the command, which tells when it is");
-  co_await until_unknown(record.raft_id);
+  const std::function<bool()> unknown = [&] { return known_.records.by_raft_id(record.raft_id) == nullptr; };
+  co_await until_seen(unknown);
   const auto left = known_.members() ? known_.members()->members.size() : 0;
   const auto warning = removal_warning(msg::size_warning(left), endangered);
   msg::log_line("member_removed")

@@ -4,6 +4,8 @@
 #include "actors/cluster/upkeep/file_calls.hpp"
 #include "actors/cluster/upkeep/member_records.hpp"
 
+#include <functional>
+
 namespace holdfast::cluster {
 
 /// Between members `force` travels as a "!" behind the id or address, as release 0.1.0 reads it.
@@ -21,7 +23,7 @@ private:
   answer_t remove_standby(msg::remove_member call, bool active);
   boost::asio::awaitable<std::string> strands(const std::string& leaving, const msg::consensus_status& raw);
   boost::asio::awaitable<std::string> endangers_files(std::string leaving, std::chrono::milliseconds wait);
-  boost::asio::awaitable<void> until_unknown(std::string raft_id);
+  boost::asio::awaitable<void> until_seen(std::function<bool()> shown);
 
   member_records& records_;
   file_calls& held_;

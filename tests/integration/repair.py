@@ -201,13 +201,13 @@ def state_trouble(node):
     return data.decode() if status == 503 else ""
 
 
-def miss_a_comparison(cluster, right):
+def miss_a_comparison(cluster, right, mark):
     """One of the others is silent when the right one has replayed the log up to its own hash. No later hash comes."""
     active = cluster.active(without=(right,))
     silent = next(node for node in cluster.nodes if node not in (right, active))
-    mark = len(right.log_text())
     silent.client().call("POST", "system/actors/cluster/suspend")
-    wait_for(lambda: "state_undecided" in right.log_text()[mark:], 30, "a comparison without a majority")
+    wait_for(lambda: "state_undecided" in right.log_text()[mark:].partition("event=state_repair ")[2], 30,
+             "a comparison without a majority")
     silent.client().call("POST", "system/actors/cluster/resume")
 
 
@@ -227,7 +227,7 @@ def test_wrong_majority(cluster, unsafe):
     mark, kept = len(right.log_text()), len(set_aside(right))
     cluster.put(cluster.active(), "misapplied-by-two", "x")
     wait_for(lambda: len(set_aside(right)) > kept, 30, "the right one to set its log aside")
-    miss_a_comparison(cluster, right)
+    miss_a_comparison(cluster, right, mark)
     wait_for(lambda: "state_not_repaired" in right.log_text()[mark:], 60, "the right one to give up")
     expect(len(set_aside(right)) == kept + 3, f"WAL-06: set aside {len(set_aside(right)) - kept} times")
     trouble = state_trouble(right)
@@ -247,7 +247,9 @@ def test_wrong_majority(cluster, unsafe):
     active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(anew)}")
     cluster.enroll(anew, active)
     wait_for(lambda: quietly(lambda: cluster.local(anew, "without-the-right-one")), 30, "the one enrolled anew")
-    cluster.put(cluster.active(seconds=30, without=(right,)), "the-next-hash", "x")  # shows the other one's mistake
+    # It shows the other one's mistake. That one may have found it by now, and refuses writes until it has handed over.
+    wait_for(lambda: quietly(lambda: cluster.local(anew, "the-next-hash") or
+                             cluster.put(cluster.active(seconds=30, without=(right,)), "the-next-hash", "x")), 60, "a write")
     wait_for(lambda: quietly(lambda: all(state_trouble(node) == "" for node in cluster.nodes)), 60, "all in agreement")
     write_some(cluster, 1, "all-right")
     for node in cluster.nodes:

@@ -42,8 +42,8 @@ constexpr const char* state_advice = "this node serves nothing and sets its log 
 /// the one that is wrong.
 msg::cluster_answer state_repair::own_verdict(std::uint64_t index, bool doubt) {
   const auto own = config_.verdict ? config_.verdict->own_at(index) : std::nullopt;
-  if (own && doubt)
-    doubted_ = index;
+  if (own && doubt) // a newcomer may doubt the past: that must not push a newer doubt aside
+    doubted_ = std::max(doubted_, index);
   const auto digest = own.value_or(msg::state_digest{});
   msg::cluster_answer out;
   out.json = msg::json_object()
@@ -134,9 +134,9 @@ awaitable<bool> state_repair::judge_if_doubted() {
 
 /// The member that doubted may have its answer from the others by now, and then never asks again.
 void state_repair::keep_doubt(std::uint64_t index) {
-  if (doubted_ != 0 || !config_.verdict->own_at(index))
+  if (!config_.verdict->own_at(index))
     return;
-  doubted_ = index;
+  doubted_ = std::max(doubted_, index);
   doubt_again_ = std::chrono::steady_clock::now() + undecided_pause;
 }
 
@@ -157,7 +157,7 @@ awaitable<void> state_repair::take_equal_state() {
   const auto same = config_.verdict->same.load();
   const auto differs = config_.verdict->differs.load();
   const bool ends_doubt = differs != 0 && same > differs;
-  if (same <= equal_tried_ || (!ends_doubt && !repairs_.awaits(same)) ||
+  if (same <= equal_tried_ || same == differs || (!ends_doubt && !repairs_.awaits(same)) ||
       std::chrono::steady_clock::now() < equal_again_)
     co_return;
   const auto how = co_await compare(same);
