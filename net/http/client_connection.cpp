@@ -150,7 +150,7 @@ asio::awaitable<client_failure> client_connection::connect(http_url where) {
 asio::awaitable<bool> client_connection::write(std::string_view bytes) {
   while (!bytes.empty()) {
     error_code ec;
-    sent_ = true;
+    sent_ = sent_ || stream_->next_layer().is_open(); // the time to connect may have ended with the handshake
     const auto n = co_await stream_->write_some(asio::buffer(bytes.data(), bytes.size()), ec);
     if (ec)
       co_return false;
