@@ -73,7 +73,12 @@ request_forwarder::watch_reach([[maybe_unused]] std::shared_ptr<request_forwarde
     const auto own_ip = view()->own_ip;
     if (closed_)
       break;
+    const auto tried = clock::now();
     const bool shut = co_await port_is_shut(port, own_ip, config_.patience / 2);
+    // A slow answer just before the trouble has begun this round too early. Another whole one would double the rule's time.
+    while (shut && still_asked() && *unanswered_since_ <= tried &&
+           clock::now() - *unanswered_since_ < config_.patience)
+      co_await config_.routing->changed(config_.routing->version(), clock::now() + look_every);
     if (shut && still_asked() && clock::now() - *unanswered_since_ >= config_.patience) {
       config_.on_unreached(target);
       told = true;
