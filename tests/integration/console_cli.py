@@ -67,6 +67,7 @@ def a_recording_gives_the_same_screen(cli, cluster):
     path = str(cli.home / "recording")
     live = output(cli, cluster.nodes[0], "console", "actors", "--record", path, "--every", "250ms", "--for", "1s")
     expect("consensus" in live and output(cli, cluster.nodes[0], "console", "actors", "--replay", path) == live, live)
+    expect(lines_of((cli.home / "recording").read_text()), "the recording is empty")
 
 
 def a_probe_is_followed_over_all_members(cli, cluster):
@@ -125,15 +126,19 @@ def keys_change_the_cluster(cli, cluster):
         terminal.shows("ended with 0")
 
 
+def another_answers_for(cli, silent):
+    for words, wanted in ((["status"], "2/3 answer"), (["ha", "doctor"], own_id(silent)), (["actors"], "consensus")):
+        _, told, took = timed(cli, silent, *words)
+        print(f"{' '.join(words)}: {took:.2f} s")
+        expect(wanted in told and "does in its place" in told and took < 3, f"{words} after {took:.1f} s: {told}")
+
+
 def a_hanging_endpoint_costs_two_seconds(cli, cluster):
     hung = passives(cluster)[0]
     cli.run(hung, "status")
     hung.process.send_signal(signal.SIGSTOP)
     try:
-        for words, wanted in ((["status"], "2/3 answer"), (["ha", "doctor"], own_id(hung)), (["actors"], "consensus")):
-            _, told, took = timed(cli, hung, *words)
-            print(f"{' '.join(words)}: {took:.2f} s")
-            expect(wanted in told and "does in its place" in told and took < 3, f"{words} after {took:.1f} s: {told}")
+        another_answers_for(cli, hung)
     finally:
         hung.process.send_signal(signal.SIGCONT)
     all_well(cli, cluster)
@@ -163,6 +168,7 @@ def streams_outlive_their_member(cli, cluster):
             follower.wait()
     code, _, err = cli.run(one, "journal")
     expect(code == 0 and f"the entries of {name_of(cluster, dead)} are missing" in err, err)
+    another_answers_for(cli, dead)
 
 
 def the_last_member_tells_that_nothing_is_written(cli, cluster):

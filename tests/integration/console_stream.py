@@ -5,18 +5,21 @@ usage: console_stream.py HOLDFASTD [TEST…]
 Requirements: LOG-05, C-23.
 """
 import base64
+import contextlib
+import itertools
 import json
 import os
 import pathlib
 import signal
 import socket
+import struct
 import sys
 import threading
 import time
 
 from cluster_harness import Cluster, serve
 from cluster_tools import expect, own_id, run_tests
-from console_tools import PATH, Stream, journal_of
+from console_tools import PATH, Stream, fail_for_good, journal_of
 from harness import PASSWORD, USER, Workplace, wait_for
 from roles import slow_call
 from secret_search import holds
@@ -97,9 +100,9 @@ def test_rights(cluster):
             stream.do(Do="history", Kinds=["journal"], Members=[own_id(passive)], Last=1)
         expect(time.monotonic() - began >= 1.5, "who may only look has the journal's files read ten times a second at most")
         expect("superuser" in stream.ask(Do="trace", Slow=True)[0].get("Why", ""), "only a superuser traces")
-        for node in (passive, other):
-            status = node.client(authorization=onlooker).request("POST", f"/api/v3/system/actors/vip/kill?member={name_of(cluster, other)}")[0]
-            expect(status == 403, f"who may look may not control: {status}")
+        for node, verb in itertools.product((passive, other), ("suspend", "resume", "kill", "revive")):
+            status = node.client(authorization=onlooker).request("POST", f"/api/v3/system/actors/vip/{verb}?member={name_of(cluster, other)}")[0]
+            expect(status == 403, f"who may look may not {verb}: {status}")
         status = passive.client(authorization=onlooker).request("POST", "/api/v3/system/restart?member=nobody")[0]
         expect(status == 403, f"the right is judged before any member is looked for: {status}")
         more = [WebSocket(passive, PATH + "?members=self", authorization=onlooker) for _ in range(24)]
@@ -133,6 +136,15 @@ def test_controls(cluster):
         entry = stream.until(lambda: stream.of_kind("journal", Event="actor_control"), "the control in the journal")[0]
         expect(entry["Name"] == target and entry["Principal"] == USER and entry["Text"].endswith(": to see"), entry)
         stream.until(lambda: any("actor_control" in line["Text"] for line in stream.of_kind("log", Name=target)), "its log line")
+        passive.client().call("POST", f"system/actors/rotation/kill?member={target}&why=to+kill")
+        fail_for_good(other, "rotation")
+        stream.finding("actor-failed", target)
+        passive.client().call("POST", f"system/actors/rotation/revive?member={target}&why=to+revive")
+        stream.no_finding("actor-failed", target)
+        for why in ("to kill", "to revive"):
+            stream.until(lambda w=why: any(line["Text"].endswith(w) and line["Principal"] == USER
+                                           for line in stream.of_kind("journal", Event="actor_control", Name=target)), why)
+    expect("event=actor_last_messages name=rotation" in other.log_text(), "what the actor did last is not in the log")
     active.client().call("POST", "system/actors/health/kill?why=once")
     event = events.receive()
     expect(event["Key"] == own_id(active) and event["Object"]["Principal"] == USER, event)
@@ -213,12 +225,26 @@ def resident(node):
     return int(pathlib.Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE")
 
 
+def a_trace_ends_with_its_client(node, stream):
+    """All places for consoles are taken, and that of a stream is free only when its traces have ended."""
+    def has_a_place():
+        with contextlib.closing(WebSocket(node, PATH + "?members=self")) as another:
+            return another.status == 101
+    stream.do(Do="trace", Actor="consensus", Members=[own_id(node)], ForMs=300000, Count=5000)
+    stream.until(lambda: stream.of_kind("message"), "the trace to run")
+    expect(not has_a_place(), "a place is free")
+    stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    stream.socket.connection.close()  # a reset, as after SIGKILL
+    wait_for(has_a_place, 1, "the end of the trace")
+
+
 def test_clients_that_do_not_read(cluster):
     """The kernel would take megabytes for each of them, so the test asks for the journal until it takes no more."""
     active, _, _ = roles(cluster)
     client = active.client()
     for _ in range(500):
         client.call("POST", "system/actors/vip/resume?why=" + "x" * 500)
+    alone = resident(active)
     stalled = [Stream(active, query="?members=self") for _ in range(50)]
     for stream in stalled:
         stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
@@ -231,10 +257,11 @@ def test_clients_that_do_not_read(cluster):
         before = resident(active)
         reader.until(lambda: len(reader.of_kind("node")) >= 20, "more of them")
         grown = resident(active) - before
-        print(f"50 clients that do not read: {grown >> 10} KiB more in 3 s", flush=True)
+        print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more in 3 s", flush=True)
         expect(grown < 2 << 20, f"memory grew by {grown} bytes")
         more = [WebSocket(active, PATH + "?members=self") for _ in range(14)]
         expect(more[-1].status == 503 and more[0].status == 101, "64 consoles a member")
+        a_trace_ends_with_its_client(active, reader)
     stalled[0].socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
     gap = stalled[0].until(lambda: stalled[0].lines[-1]["Kind"] == "gap" and stalled[0].lines[-1], "the word on what was dropped")
     expect(gap["Dropped"] > 0, gap)
@@ -263,9 +290,11 @@ def test_no_secret_is_told(cluster):
             browser.ask(Do="log-in", Token=token_after)
         stream.do(Do="trace", Slow=True)
         stream.do(Do="history")
+        stream.until(lambda: stream.of_kind("message"), "a line of a trace")
     told = json.dumps(stream.lines + browser.lines).encode()
     told += b"".join(path.read_bytes() for node in cluster.nodes for path in (node.log_path, *(node.root / "journal").iterdir()))
-    for secret in (word, PASSWORD, token, token_after, credential.split()[1], active.state_file()["Token"]):
+    key = active.client().call("GET", "users/discreet")["Secret"]
+    for secret in (word, PASSWORD, key, token, token_after, credential.split()[1], active.state_file()["Token"]):
         expect(not holds(told, secret), "a secret is in the stream, the journal or the log")
 
 

@@ -5,7 +5,7 @@ import pathlib
 import time
 
 from cluster_tools import expect
-from harness import BASIC
+from harness import BASIC, wait_for
 from websocket_client import WebSocket
 
 PATH = "/api/v3/system/console"
@@ -115,3 +115,15 @@ def journal_of(node, **options):
     with Stream(node, **options) as stream:
         return sorted((line for line in stream.do(Do="history", Kinds=["journal"], Last=5000) if line["Kind"] == "journal"),
                       key=lambda line: (line["AtMs"], line["Node"], line["Entry"]))
+
+
+def life_of(node, actor):
+    row = node.client().call("GET", f"system/actors/{actor}")
+    return row["State"], row["Restarts"]
+
+
+def fail_for_good(node, actor):
+    while (before := life_of(node, actor))[0] != "failed":
+        if before[0] == "running":
+            node.client().call("POST", f"system/actors/{actor}/kill")
+        wait_for(lambda: life_of(node, actor) != before, 90, f"{actor} to end, or to start again")

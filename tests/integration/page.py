@@ -30,6 +30,7 @@ from vip_rig import Rig, VipCluster, enter
 TIMED = "--timed" in sys.argv
 PORTAL, FOREIGN = "https://10.77.0.10:4443", "https://127.0.0.1:4443"
 MARKUP = "<img src=x onerror=alert(1)>"
+OF_THE_NETWORK = "Failed to load resource", "WebSocket connection to", "WebSocket is already in"
 NEW_PASSWORD = "nobody knöws"
 
 
@@ -88,6 +89,16 @@ def close_task(browser):
     wait_for(lambda: not browser.text("dialog"), 20, "the dialog to close")
 
 
+def kept_to_itself(cluster, browser, *expected):
+    """Since the last call. `expected`: words of what the browser itself says of a refusal or a lost connection."""
+    expect(not browser.run("return refused"), f"the policy refused {browser.run('return refused')}")
+    errors = [error for error in browser.errors() if not any(words in error for words in expected)]
+    expect(not errors, f"errors in the console: {errors}")
+    token = browser.run("return sessionStorage.token")
+    strangers = [url for url in browser.requested() if token in url or (url.startswith(("http", "ws")) and f"//{cluster.rig.vip}:8092/" not in url)]
+    expect(not strangers, f"requests to others, or with the token: {strangers}")
+
+
 def logs_in_and_shows_all_members(cluster, browser):
     page = f"https://{cluster.rig.vip}:8092"
     browser.driver.get(page + "/")
@@ -127,11 +138,10 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     browser.go("actors/server-2/consensus", "Watched by")
     browser.use("Trace")
     browser.sees("frame", "table")
-    expect(not browser.run("return refused"), f"the policy refused {browser.run('return refused')}")
-    expect(not (errors := browser.errors()), f"errors in the console: {errors}")
-    token = browser.run("return sessionStorage.token")
-    strangers = [url for url in browser.requested() if token in url or (url.startswith(("http", "ws")) and f"//{cluster.rig.vip}:8092/" not in url)]
-    expect(not strangers, f"requests to others, or with the token: {strangers}")
+    for label in browser.run("return [...document.querySelectorAll('nav a')].map(link => link.innerText)"):
+        browser.use(label)
+        browser.sees(label, "nav [aria-current]")
+    kept_to_itself(cluster, browser)
 
 
 def tasks_say_what_will_happen_and_do_it(cluster, browser):
@@ -161,6 +171,7 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
     task(browser, f"End drain: server-{passive.k}", "done")
     close_task(browser)
     browser.go("journal", "for a change")
+    kept_to_itself(cluster, browser, *OF_THE_NETWORK)
 
 
 def seconds_away(browser):
@@ -190,6 +201,7 @@ def goes_on_at_the_next_holder(cluster, browser):
     wait_for(lambda: seconds_away(browser) >= 2, 1.5, "a fresh page to tell since when it is away")
     holder.start()
     browser.sees("3 of 3 answer")
+    kept_to_itself(cluster, browser, *OF_THE_NETWORK)
 
 
 def cpu_seconds(node):

@@ -139,9 +139,9 @@ class Browser:
                 if event["method"] in ("Network.requestWillBeSent", "Network.webSocketCreated")]
 
     def check_legible(self, what):
-        """Dark at 320 px, and light and wide. Returns how many texts were judged."""
+        """Dark and light, at 320 px and wide. Returns how many texts were judged."""
         judged = 0
-        for theme, width in (("dark", 320), ("light", 1280)):
+        for theme, width in (("light", 320), ("dark", 320), ("dark", 1280), ("light", 1280)):
             self.resize(width)
             self.prefer(theme)
             faint, seen = self.run(FAINT)

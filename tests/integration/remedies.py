@@ -23,7 +23,7 @@ import traceback
 from cluster_harness import Cluster, serve
 from cluster_tools import Cli, expect, quietly, run_tests, url_of, wait_member
 from console_stream import basic, roles
-from console_tools import Stream
+from console_tools import Stream, fail_for_good
 from harness import PASSWORD, USER, Workplace, need_program, wait_for
 from mixed_versions import last_release
 from pair_tools import pair, wait_whole
@@ -201,18 +201,6 @@ def test_key_and_files(place, operator):
     serve(*(node.start(wait=False) for node in (active, passive)))
     operator.run(cluster.active(), *COMMAND.findall(missing[0]["Remedy"]))
     expect(operator.doctor(other, "file-missing") == [], "files are missing after the wait")
-
-
-def life_of(node, actor):
-    row = node.client().call("GET", f"system/actors/{actor}")
-    return row["State"], row["Restarts"]
-
-
-def fail_for_good(node, actor):
-    while (before := life_of(node, actor))[0] != "failed":
-        if before[0] == "running":
-            node.client().call("POST", f"system/actors/{actor}/kill")
-        wait_for(lambda: life_of(node, actor) != before, LIMIT, f"{actor} to end, or to start again")
 
 
 def certificate(folder, days):

@@ -91,15 +91,18 @@ def killed_at_each_step(cli, cluster, services):
     """VER-05: before a member is asked, while it is down, and when it is back."""
     services.install()
     variables = {"HOME": str(cli.home), "RS_ENDPOINT": url_of(cluster.nodes[0])}
-    with Clients(cluster, 4, pause=0.05):
+    met = []
+    with Clients(cluster, 64, pause=0.5):
         for word, while_down in (("restarts", False), ("restarts", True), ("caught up", False), ("restarts", True)):
             ended = len(services.ends)
             with subprocess.Popen([cli.binary, "system", "upgrade", "start"], env=variables, stdout=subprocess.PIPE,
                                   text=True) as command:
-                if any(word in line for line in command.stdout) and while_down:
+                met.append(any(word in line for line in command.stdout))
+                if met[-1] and while_down:
                     wait_for(lambda: len(services.ends) > ended or command.poll() is not None, 150, "a member to end")
                 command.kill()
         upgrade(cli, cluster.nodes[0])
+    expect(all(met[:3]), f"a kill missed its step: {met}")  # for the last one no member may be left
     order = services.restarted()
     expect(len(order) == len(set(order)) == 3, f"each once: {[node.address for node in order]}")
 
@@ -112,7 +115,8 @@ def a_member_stays_away(cli, cluster, services):
     def stopped():
         error = cli.refused(cluster.nodes[0], "upgrade", "--wait", "3s")
         return services.ends and error
-    error = wait_for(stopped, 60, "the first member to end")
+    with Clients(cluster, 64, pause=0.5):
+        error = wait_for(stopped, 60, "the first member to end")
     (away,) = services.restarted()
     expect("does not answer" in error and "To go back" in error, error)
     for node in cluster.alive():
@@ -122,6 +126,17 @@ def a_member_stays_away(cli, cluster, services):
     services.held.clear()
     upgrade(cli, cluster.active(60))
     expect(set(services.restarted()) == set(cluster.nodes) - {away}, "the others follow when it is back")
+
+
+def a_drain_by_command(cli, cluster, _):
+    """C-22: asked of another member, by name."""
+    drained = cluster.active(60)
+    asked, name = passives(cluster)[0], f"server-{cluster.nodes.index(drained) + 1}"
+    cli.ha(asked, "drain", name, "--for", "10m")
+    wait_for(lambda: cluster.active(60) is not drained, 30, "the role to leave")
+    expect("drained" in cli.refused(asked, "transfer", name), "the role was handed to a drained member")
+    cli.ha(asked, "drain", name, "--for", "0")
+    wait_for(lambda: cli.run(asked, "ha", "transfer", name)[0] == 0, 30, "it to be a candidate again", step=0.2)
 
 
 def two_ask_at_once(cli, cluster, services):
@@ -153,7 +168,8 @@ def main():
             wait_member(cluster, node)
         cli = Cli(os.path.abspath(sys.argv[2]), workplace.path / "home")
         with services:
-            run_tests([refusals, under_load, killed_at_each_step, a_member_stays_away, two_ask_at_once], cli, cluster, services)
+            run_tests([refusals, under_load, killed_at_each_step, a_member_stays_away, a_drain_by_command, two_ask_at_once],
+                      cli, cluster, services)
 
 
 if __name__ == "__main__":

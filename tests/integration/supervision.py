@@ -97,6 +97,11 @@ def test_crashes(cluster):
     drain(first, 600)
     cluster.put(first, "nobody-is-better", "")
     expect(cluster.active() is first, "a drain gave the role to the member that keeps ending")
+    for node in (third, first):
+        drain(node, 0)
+    cluster.wait_at_rest()
+    first.kill()
+    becomes_active(cluster, third, "the other survivor keeps ending")
 
 
 def main():

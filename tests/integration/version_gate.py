@@ -3,11 +3,12 @@ no member goes back, and a node of the old version is not taken in.
 
 usage: version_gate.py HOLDFASTD [DAEMON_OF_THE_LAST_RELEASE]
 """
+import concurrent.futures
 import json
 import sys
 
-from cluster_tools import expect, own_id, refused, wait_member
-from harness import Workplace
+from cluster_tools import expect, own_id, post_enroll, refused, wait_member
+from harness import Workplace, wait_for
 from mixed_versions import Mixed, last_release
 
 DAMAGED = 71
@@ -22,6 +23,34 @@ def finish(node):
 def not_yet(node, in_the_way, why):
     status, text = finish(node)
     expect(status == 409 and own_id(in_the_way) in text and why in text, f"{status}: {text}")
+
+
+def old_newcomers(mixed, old):
+    """An observer is in the way as a voter is. Of an enrolment and a finish at the same time, one is refused."""
+    cluster = mixed.cluster
+    active, newcomer = cluster.active(), cluster.add_node()
+    newcomer.daemon = old
+    cluster.enroll(newcomer.start(), via=active, Observer=True)
+    not_yet(active, newcomer, "runs version")
+    remove(cluster, newcomer)
+
+    newcomer = cluster.add_node()
+    newcomer.daemon = old
+    body = cluster.join_body(newcomer.start(), via=active)
+    with concurrent.futures.ThreadPoolExecutor() as beside:
+        enrolment = beside.submit(post_enroll, newcomer, body)
+        wait_for(lambda: enrolment.done() or "event=join" in newcomer.log_text(), 30, "the enrolment to begin")
+        finished = finish(active)[0] == 200
+        enrolled = enrolment.result()[0] == 200
+    print(f"VER-05: at the same time, finished: {finished}, enrolled: {enrolled}", flush=True)
+    expect(not (finished and enrolled), "a node of the old version is in a cluster whose log it cannot read")
+    remove(cluster, newcomer)
+
+
+def remove(cluster, node):
+    status = cluster.active(without=(node,)).client(timeout=40).request("DELETE", f"/api/v3/system/consensus/node/{own_id(node)}")[0]
+    expect(status in (200, 404), f"the removal: {status}")
+    node.kill()
 
 
 def main():
@@ -44,7 +73,8 @@ def main():
         not_yet(cluster.active(), one, "cannot be reached")
         mixed.start(one, new)
 
-        for node in cluster.nodes:  # each may be asked, and more than once
+        old_newcomers(mixed, old)
+        for node in (one, two, three):  # each may be asked, and more than once
             status, text = finish(node)
             expect(status == 200 and json.loads(text) == {"Format": FORMAT}, f"{status}: {text}")
         mixed.write_everywhere()

@@ -5,7 +5,7 @@
 
 BUILD is a Meson build with daemon, CLI and chaos runner. --rounds is how often the holder of the address meets each fault.
 The minimal system is made once, in --cache (0.3 GB). Without PART all run.
-Requirements: B-10, C-21, C-31, VER-05.
+Requirements: CFG-01, B-09, B-10, C-21, C-31, VER-05.
 """
 import argparse
 import contextlib
@@ -18,6 +18,7 @@ import sys
 import tarfile
 import tempfile
 import time
+import urllib.request
 
 from hosts import HERE, Host, fresh_root, output_of  # first: it says where the others are
 from cluster_harness import TRANSPORT
@@ -197,11 +198,44 @@ def one_member_makes_the_backup(site):
     site.hosts[noted.index(max(noted))].run("holdfast backup verify /var/backups/holdfast")
 
 
+def wipe(site):
+    for host in site.hosts:
+        host.run("systemctl stop holdfastd; rm -rf /var/lib/dr-provision /root/.cache /var/cache/holdfast")
+
+
+def one_file_serves_all(site):
+    """CFG-01. A cluster formed anew then does under the unit's filter what the other parts leave out."""
+    wipe(site)
+    for host in site.hosts:
+        host.write("/etc/default/holdfast", "RS_METRICS_PORT=8080\nRS_HEALTH_CHECK=/bin/true\nRS_LOG_LIMIT=64KiB\n")
+        host.run("systemctl reset-failed holdfastd; systemctl start holdfastd")
+        told = host.run(f"cat /proc/{host.unit('MainPID')}/status /proc/{host.unit('MainPID')}/limits")
+        for option in (r"Seccomp:\s+2", r"NoNewPrivs:\s+1", r"CapBnd:\s+0+3000", r"Umask:\s+0077"):
+            expect(re.search(option, told), f"{option} is not in force: {told}")
+        with urllib.request.urlopen(f"http://{host.address}:8080/metrics", timeout=10) as metrics:
+            expect(b"holdfast_" in metrics.read(), "B-09: no metrics at their port")
+    site.form()
+    holder = site.holder()
+    behind, other = (host for host in site.hosts if host is not holder)
+    behind.run("systemctl stop holdfastd")
+    admin = Client(holder.address, 8092, timeout=30)
+    for number in range(600):
+        admin.call("PUT", "profiles/global", {"Name": "global", "Description": f"{number} " + "x" * 4000})
+    behind.run("systemctl start holdfastd")
+    site.holder()
+    behind.run("journalctl -u holdfastd -o cat | grep snapshot")
+    holder.run("cd /root; holdfast support")
+    for address in ("10.77.0.201/24", site.rig.cidr):
+        holder.run(f"holdfast ha address {address}")
+    for host in (behind, other):
+        wait_for(lambda h=host: "done" in h.run("holdfast ha leave && echo done", check=False), 60, f"{host.name} to leave", step=0.5)
+    holder.run("holdfast ha dissolve")
+
+
 def faults_with_a_script(site):
     """The cluster is formed anew, with the script that dr-provision's manual prints."""
     script = re.search(r'chapters_example = R"\((.*?)\)";', (ROOT / "tests/unit/vip/script_rights_test.cpp").read_text(), re.S).group(1)
-    for host in site.hosts:
-        host.run("systemctl stop holdfastd; rm -rf /var/lib/dr-provision /root/.cache /var/cache/holdfast")
+    wipe(site)
     for host in site.hosts:
         host.write(SCRIPT, script, "755")
         host.run("systemctl reset-failed holdfastd; systemctl start holdfastd")
@@ -238,7 +272,7 @@ def remove_and_purge(site):
 
 
 PARTS = [lintian, sandbox, faults_of_the_holder, upgrade_restarts_nothing, upgrade_rolls, one_member_makes_the_backup,
-         faults_with_a_script, no_call_was_refused, remove_and_purge]
+         one_file_serves_all, faults_with_a_script, no_call_was_refused, remove_and_purge]
 
 
 def main():

@@ -40,6 +40,7 @@ constexpr const char* help_examples[] = {
     "ha doctor -F table",
     "ha failOverSafe 3s",
     "ha transfer server-2",
+    "ha drain server-3 --for 0",
     "ha verify",
     "ha upgrade --check -F table",
     "ha roots -F table",
