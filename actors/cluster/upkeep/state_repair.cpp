@@ -56,15 +56,15 @@ msg::cluster_answer state_repair::own_verdict(std::uint64_t index, bool doubt) {
 
 awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
   const auto own = config_.verdict->own_at(index);
+  // While the log is replayed, the members known here may still be those of its beginning, when one alone was a majority.
+  const auto seen = co_await node_.status();
   const auto members = known_.members();
   comparison out;
-  if (!own)
+  if (!own || known_.closed || !members || seen.node_id.empty())
     co_return out;
-  std::size_t voters = 0;
   std::vector<msg::state_digest> others;
   out.agreed = "this node has " + text_of(*own);
   for (const auto& member : members->members) {
-    voters += member.votes ? 1 : 0;
     if (!member.votes || member.id == members->self)
       continue;
     msg::member_record where;
@@ -82,7 +82,7 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
     others.push_back({msg::number_at(doc, "Commands"), msg::number_at(doc, "Contents")});
     out.agreed += ", " + known_.to_consensus_id(where.raft_id) + " has " + text_of(others.back());
   }
-  out.found = judge_state(*own, others, voters);
+  out.found = judge_state(*own, others, seen.voters);
   if (out.found == state_judgement::undecided && std::exchange(undecided_at_, index) != index)
     msg::log_line("state_undecided")
         .with("index", index)
