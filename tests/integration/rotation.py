@@ -86,6 +86,7 @@ def distrusted(cluster, folder, today):
     expect(answer["Done"] and after[0] not in before, f"it is complete, and the root is a new one: {answer}")
     print(f"HST-22: earlier roots were gone everywhere after {took:.2f} s", flush=True)
     expect(took < 2, "earlier roots are gone within 2 s")
+    time.sleep(min(0.5, 2 - took))  # links run on another thread, and hear of the roots after these are in the file
     for node in cluster.nodes:
         heard = meet(node, cluster.consensus_port, source, shown)
         expect(heard not in ("open", "answered"), f"TLS-02: {node.address} takes a certificate of an earlier root: {heard}")

@@ -8,12 +8,14 @@ import re
 import resource
 import signal
 import sys
+import time
 
 from cluster_harness import Cluster, node_serves
 from cluster_tools import expect, own_id, quietly
 from harness import Workplace, wait_for
 
 PATIENT = ["--election-timeout", "1s"]  # a busy machine is to cause no election
+HAND_OVER_COUNTS_FOR = 5.5  # s; until then whoever wins an election takes itself for the member that a person named
 
 
 def drain(node, seconds):
@@ -99,7 +101,7 @@ def test_crashes(cluster):
     expect(cluster.active() is first, "a drain gave the role to the member that keeps ending")
     for node in (third, first):
         drain(node, 0)
-    cluster.wait_at_rest()
+    time.sleep(HAND_OVER_COUNTS_FOR)
     first.kill()
     becomes_active(cluster, third, "the other survivor keeps ending")
 
