@@ -327,7 +327,7 @@ bool client_connection::reusable() const {
 bool client_connection::quiet() {
   char byte = 0;
   const auto n = ::recv(stream_->next_layer().native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-  return n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+  return n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK) && !stream_->holds_input();
 }
 
 tls_stream client_connection::release(std::string& ahead) {

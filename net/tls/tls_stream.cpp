@@ -1,7 +1,11 @@
 #include "net/tls/tls_stream.hpp"
 
+#include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/post.hpp>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -13,25 +17,129 @@ namespace holdfast::net {
 using asio::redirect_error;
 using asio::use_awaitable;
 
+namespace {
+
+tcp::socket::wait_type wait_type_of(tls_progress::need what) {
+  return what == tls_progress::need::readable ? tcp::socket::wait_read : tcp::socket::wait_write;
+}
+
+} // namespace
+
+asio::awaitable<void> tls_stream::wait_for(tls_progress::need what, error_code& ec) {
+  return socket_.async_wait(wait_type_of(what), redirect_error(use_awaitable, ec));
+}
+
+asio::awaitable<std::size_t> tls_stream::wait_for_turn(handshake_turns::lane lane, error_code& ec) {
+  auto token = redirect_error(use_awaitable, ec);
+  return asio::async_initiate<decltype(token), void(error_code, std::size_t)>(
+      [this, lane](auto handler) {
+        auto& loop = asio::query(get_executor(), asio::execution::context);
+        asio::use_service<handshake_turns>(loop).wait(lane, {std::move(handler), get_executor()});
+      },
+      token);
+}
+
+bool tls_stream::other_side_closed() {
+  pollfd look{socket_.native_handle(), POLLRDHUP, 0};
+  return ::poll(&look, 1, 0) == 1;
+}
+
 asio::awaitable<void> tls_stream::handshake(handshake_type role, error_code& ec, handshake_turns::lane lane) {
-  if (role == server)
-    next_layer().take_turns(lane);
-  co_await stream::async_handshake(role, redirect_error(use_awaitable, ec));
-  next_layer().read_at_once();
+  ec = {};
+  auto needs = role == server ? tls_progress::need::readable : tls_progress::need::nothing;
+  for (bool first = true;; first = false) {
+    if (needs != tls_progress::need::nothing)
+      co_await wait_for(needs, ec);
+    if (!ec && role == server)
+      co_await wait_for_turn(lane, ec);
+    // Who has given up while he waited gets no key exchange. Else clients that time out and come again keep the line long for ever.
+    if (!ec && role == server && first && other_side_closed())
+      ec = asio::ssl::error::stream_truncated;
+    if (ec)
+      co_return;
+    const auto step = engine_->handshake(socket_.native_handle(), role == server);
+    ec = step.error;
+    needs = step.needs;
+    if (needs == tls_progress::need::nothing)
+      co_return;
+  }
 }
 
 asio::awaitable<void> tls_stream::shutdown(error_code& ec) {
-  return stream::async_shutdown(redirect_error(use_awaitable, ec));
+  for (ec = {}; !ec;) {
+    const auto step = engine_->shutdown(socket_.native_handle());
+    ec = step.error;
+    if (step.needs == tls_progress::need::nothing)
+      co_return;
+    co_await wait_for(step.needs, ec);
+  }
 }
 
+tls_progress tls_stream::begin(asio::mutable_buffer into) {
+  if (into.size() > 0 && !engine_->worth_reading())
+    return {.needs = tls_progress::need::readable};
+  return attempt(into);
+}
+
+tls_progress tls_stream::attempt(asio::mutable_buffer into) {
+  if (!socket_.is_open()) // what had come before it was closed is not given out
+    return {.error = asio::error::bad_descriptor};
+  const auto out = engine_->read(socket_.native_handle(), {static_cast<char*>(into.data()), into.size()});
+  limit_unread(out.bytes);
+  return out;
+}
+
+tls_progress tls_stream::attempt(asio::const_buffer bytes) {
+  return engine_->write(socket_.native_handle(), {static_cast<const char*>(bytes.data()), bytes.size()});
+}
+
+// NOLINTBEGIN(misc-no-recursion): the loop makes the next call
+template <class Buffer, class Handler>
+void tls_stream::go_on(Buffer buffer, const tls_progress& so_far, Handler handler) {
+  if (so_far.needs == tls_progress::need::nothing)
+    return asio::post(get_executor(), [handler = std::move(handler), so_far]() mutable {
+      std::move(handler)(so_far.error, so_far.bytes);
+    });
+  const auto slot = asio::get_associated_cancellation_slot(handler);
+  auto ready = [this, buffer, handler = std::move(handler)](const error_code& failed) mutable {
+    const auto next = failed ? tls_progress{.error = failed} : attempt(buffer);
+    if (next.needs == tls_progress::need::nothing)
+      std::move(handler)(next.error, next.bytes);
+    else
+      go_on(buffer, next, std::move(handler));
+  };
+  socket_.async_wait(wait_type_of(so_far.needs), asio::bind_cancellation_slot(slot, std::move(ready)));
+}
+// NOLINTEND(misc-no-recursion)
+
 asio::awaitable<std::size_t> tls_stream::read_some(asio::mutable_buffer into, error_code& ec) {
-  const auto came = co_await stream::async_read_some(into, redirect_error(use_awaitable, ec));
-  limit_unread(came);
-  co_return came;
+  auto token = redirect_error(use_awaitable, ec);
+  return asio::async_initiate<decltype(token), void(error_code, std::size_t)>(
+      [this, into](auto handler) { go_on(into, begin(into), std::move(handler)); }, token);
 }
 
 asio::awaitable<std::size_t> tls_stream::write_some(asio::const_buffer bytes, error_code& ec) {
-  return stream::async_write_some(bytes, redirect_error(use_awaitable, ec));
+  auto token = redirect_error(use_awaitable, ec);
+  return asio::async_initiate<decltype(token), void(error_code, std::size_t)>(
+      [this, bytes](auto handler) { go_on(bytes, attempt(bytes), std::move(handler)); }, token);
+}
+
+std::size_t tls_stream::write_now(asio::const_buffer bytes, error_code& ec) {
+  const auto done = attempt(bytes);
+  ec = done.error;
+  return done.bytes;
+}
+
+void tls_stream::move_to(const executor_type& loop) {
+  error_code ec;
+  const auto protocol = socket_.local_endpoint(ec).protocol();
+  tcp::socket there(loop);
+  if (const int descriptor = socket_.release(ec); !ec) {
+    there.assign(protocol, descriptor, ec);
+    if (ec)
+      ::close(descriptor);
+  }
+  socket_ = std::move(there);
 }
 
 void tls_stream::limit_unread(std::size_t came) {
@@ -72,11 +180,11 @@ void tls_stream::set_room() {
 }
 
 void tls_stream::start_read(asio::mutable_buffer into, io_handler handler) {
-  stream::async_read_some(into, std::move(handler));
+  go_on(into, begin(into), std::move(handler));
 }
 
 void tls_stream::start_write(asio::const_buffer bytes, io_handler handler) {
-  stream::async_write_some(bytes, std::move(handler));
+  go_on(bytes, attempt(bytes), std::move(handler));
 }
 
 } // namespace holdfast::net

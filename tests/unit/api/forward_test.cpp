@@ -87,7 +87,9 @@ private:
   asio::awaitable<void> serve() {
     for (const auto& answer : answers_) {
       net::tls_stream stream(co_await acceptor_.async_accept(asio::use_awaitable), *tls_);
-      co_await stream.async_handshake(net::tls_stream::server, asio::use_awaitable);
+      net::error_code failed;
+      co_await stream.handshake(net::tls_stream::server, failed);
+      CHECK_FALSE(failed);
       std::string request;
       while (request.find("\r\n\r\n") == std::string::npos) {
         std::array<char, 4096> piece;

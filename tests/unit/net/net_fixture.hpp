@@ -109,7 +109,12 @@ public:
     co_await connect_tcp();
     co_await shake_hands();
   }
-  asio::awaitable<void> shake_hands() { co_await stream_.async_handshake(tls_stream::client, use_awaitable); }
+  asio::awaitable<void> shake_hands() {
+    error_code ec;
+    co_await stream_.handshake(tls_stream::client, ec);
+    if (ec)
+      throw boost::system::system_error(ec);
+  }
   /// False when the other side is gone.
   asio::awaitable<bool> write(std::string bytes) {
     error_code ec;

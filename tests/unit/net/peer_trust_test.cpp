@@ -131,7 +131,7 @@ TEST_CASE("TLS-01 neither TLS 1.2 nor a caller without a certificate gets in") {
       tls_stream stream(fixture.io, context);
       co_await stream.next_layer().async_connect(to_endpoint(fixture.at), asio::use_awaitable);
       error_code ec;
-      co_await stream.async_handshake(tls_stream::client, asio::redirect_error(asio::use_awaitable, ec));
+      co_await stream.handshake(tls_stream::client, ec);
       if (old) {
         CHECK(ec);
         co_return;
