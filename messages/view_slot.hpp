@@ -5,6 +5,7 @@
 
 #include "messages/object_view.hpp"
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -19,6 +20,20 @@ public:
     was_read_ = true;
     return view_;
   }
+  /// The same for a linearizable read. Null: ask `replay`, which has the members confirm.
+  [[nodiscard]] view_ptr read_current() {
+    const std::lock_guard held(mutex_); // so flag and view are of one life of `replay`
+    if (!decides_alone_)
+      return nullptr;
+    was_read_ = true;
+    return view_;
+  }
+
+  /// True while this node is the active one and the only voter. Nobody can then have answered a write that the newest view lacks.
+  /// `consensus` takes it back before it sends anything that would let another member lead.
+  [[nodiscard]] bool decides_alone() const { return decides_alone_; }
+  void set_decides_alone(bool does) { decides_alone_ = does; }
+
   /// `for_reader`: somebody asked for it, so it counts as read.
   void put(view_ptr view, bool for_reader) {
     const std::lock_guard held(mutex_);
@@ -37,6 +52,7 @@ private:
   std::mutex mutex_;
   view_ptr view_;
   bool was_read_ = false;
+  std::atomic<bool> decides_alone_{false};
 };
 using view_slot_ptr = std::shared_ptr<view_slot>;
 

@@ -1,4 +1,4 @@
-// The one event loop of the process: an io_context, the signals that end it, and names for threads.
+// An event loop: an io_context, the signals that end it, and names for threads.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -7,8 +7,9 @@
 
 namespace holdfast::runtime {
 
-actor_host::actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core)
-    : config_(io, core, std::move(sink)), system_(std::make_unique<caf::actor_system>(config_)),
+actor_host::actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core,
+                       boost::asio::io_context* links)
+    : config_(io, core, links, std::move(sink)), system_(std::make_unique<caf::actor_system>(config_)),
       asker_(std::make_unique<asker>(*system_, io)) {
   system_->await_actors_before_shutdown(false); // end_actors() waits, with a limit
 }

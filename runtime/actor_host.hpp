@@ -1,4 +1,4 @@
-// The actor system of one process, living on one io_context or two (asio_scheduler.hpp), and the order in which it may end:
+// The actor system of one process, living on one to three io_contexts (asio_scheduler.hpp), and the order in which it may end:
 //
 //   actor_host host(io, sink);
 //   std::thread loop([&] { host.bind_loop_thread(); io.run(); });
@@ -21,8 +21,9 @@ namespace holdfast::runtime {
 
 class actor_host {
 public:
-  /// `core`: the core's own loop; null: `io` runs everything.
-  actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core = nullptr);
+  /// `core`: the core's own loop; null: `io` runs everything. `links`: that of the links; null: the core's runs them.
+  actor_host(boost::asio::io_context& io, caf_text_sink sink, boost::asio::io_context* core = nullptr,
+             boost::asio::io_context* links = nullptr);
   ~actor_host();
   actor_host(const actor_host&) = delete;
   actor_host& operator=(const actor_host&) = delete;

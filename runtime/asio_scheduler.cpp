@@ -28,8 +28,8 @@ private:
 } // namespace
 
 loop_config::loop_config(boost::asio::io_context& loop, boost::asio::io_context* core_loop,
-                         caf_text_sink text_sink)
-    : io(loop), core_io(core_loop), sink(std::move(text_sink)) {
+                         boost::asio::io_context* links_loop, caf_text_sink text_sink)
+    : io(loop), core_io(core_loop), links_io(links_loop), sink(std::move(text_sink)) {
   load<asio_scheduler>();
 }
 
@@ -37,7 +37,8 @@ asio_scheduler::asio_scheduler(caf::actor_system& system)
     : abstract_coordinator(system), config_(dynamic_cast<const loop_config&>(system.config())), unit_(*this),
       clock_(config_.io), requests_(config_.io, unit_) {
   if (config_.core_io != nullptr)
-    core_.emplace(*config_.core_io, unit_);
+    core_.emplace(*config_.core_io, config_.links_io != nullptr ? *config_.links_io : *config_.core_io,
+                  unit_);
 }
 
 caf::actor_system::module* asio_scheduler::make(caf::actor_system& system, caf::detail::type_list<>) {
@@ -56,14 +57,16 @@ void asio_scheduler::start() {
 
 // The loops' threads are gone by now: what is still queued runs here, on the thread that destroys the system.
 void asio_scheduler::stop() {
-  const auto poll = [](boost::asio::io_context& loop) {
-    loop.restart();
-    return loop.poll();
+  const auto poll = [](boost::asio::io_context* loop) -> std::size_t {
+    if (loop == nullptr)
+      return 0;
+    loop->restart();
+    return loop->poll();
   };
   bind_thread();
   if (core_)
     bind_core_thread();
-  while (poll(config_.io) + (core_ ? poll(core_->io) : 0) > 0) {
+  while (poll(&config_.io) + poll(config_.core_io) + poll(config_.links_io) > 0) {
   }
   clock_.cancel_all();
   if (core_)

@@ -2,7 +2,7 @@
 //
 //   requests   on the loop that serves clients; every actor whose card names no other
 //   core       at home on the core's loop, and run on the spot by whoever brings a single job
-//   links      on the core's loop alone: actors that own sockets
+//   links      actors that own sockets: on a loop of their own, or on the core's
 //
 // Without a loop for the core there is the first lane alone.
 //
@@ -32,9 +32,11 @@ using caf_text_sink = std::function<void(caf::actor_id who, const std::string& t
 /// The configuration the scheduler finds its event loops in. Never parse files or arguments into it: CAF would
 /// read ./caf-application.ini.
 struct loop_config : caf::actor_system_config {
-  loop_config(boost::asio::io_context& loop, boost::asio::io_context* core_loop, caf_text_sink text_sink);
+  loop_config(boost::asio::io_context& loop, boost::asio::io_context* core_loop,
+              boost::asio::io_context* links_loop, caf_text_sink text_sink);
   boost::asio::io_context& io;
-  boost::asio::io_context* core_io; ///< may be null
+  boost::asio::io_context* core_io;  ///< may be null
+  boost::asio::io_context* links_io; ///< null: the core's
   caf_text_sink sink;
 };
 
@@ -69,9 +71,8 @@ private:
     asio_scheduler& scheduler;
   };
   struct core_parts {
-    core_parts(boost::asio::io_context& loop, caf::execution_unit& context)
-        : io(loop), clock(loop), state(loop, context), links(loop, context) {}
-    boost::asio::io_context& io;
+    core_parts(boost::asio::io_context& loop, boost::asio::io_context& of_links, caf::execution_unit& context)
+        : clock(loop), state(loop, context), links(of_links, context) {}
     asio_clock clock;
     lane state;
     lane links;

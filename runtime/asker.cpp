@@ -49,7 +49,7 @@ public:
       return; // late: its deadline has passed
     auto content = element->move_content_to_message();
     if (!content.match_elements<caf::error>())
-      return ask->complete(ask_status::answered, content, {});
+      return ask->complete(ask_status::answered, std::move(content), {});
     const auto& error = content.get_as<caf::error>(0);
     const bool dead = error == caf::sec::request_receiver_down;
     ask->complete(dead ? ask_status::dead : ask_status::refused, {}, home_system().render(error));

@@ -75,9 +75,14 @@ public:
     }
     // Posted, not run in place: the caller stands inside an actor's handler and must get back to it.
     auto executor = boost::asio::get_associated_executor(handler_);
-    boost::asio::post(executor, [handler = std::move(handler_), answer = std::move(answer)]() mutable {
+    auto resume = [handler = std::move(handler_), answer = std::move(answer)]() mutable {
       std::move(handler)(std::move(answer));
-    });
+    };
+    using of_loop = boost::asio::io_context::executor_type;
+    if (executor.target_type() == typeid(of_loop)) // one allocation instead of two
+      boost::asio::post(*executor.template target<of_loop>(), std::move(resume));
+    else
+      boost::asio::post(executor, std::move(resume));
   }
 
 private:
@@ -110,7 +115,7 @@ private:
   template <class T>
   boost::asio::awaitable<asked<T>> ask_message(caf::strong_actor_ptr actor, std::chrono::milliseconds timeout,
                                                caf::message content) {
-    co_return co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(asked<T>)>(
+    return boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(asked<T>)>(
         [this](auto handler, caf::strong_actor_ptr to, std::chrono::milliseconds limit, caf::message what) {
           using ask_type = detail::typed_open_ask<T, std::decay_t<decltype(handler)>>;
           begin(std::make_unique<ask_type>(std::move(handler)), std::move(to), limit, std::move(what));

@@ -25,8 +25,12 @@ constexpr auto part_limit = 150ms;   ///< of a status call that asks others as w
 
 } // namespace
 
+msg::view_ptr replay_client::at_once(msg::consistency how) {
+  return how == msg::consistency::local ? newest_->read() : newest_->read_current();
+}
+
 awaitable<msg::read_result> replay_client::read(msg::consistency how) {
-  if (auto view = how == msg::consistency::local ? newest_->read() : nullptr)
+  if (auto view = at_once(how))
     co_return msg::read_result{std::move(view), {}};
   auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
   if (asked)

@@ -21,10 +21,11 @@ class api_listener;
 /// Asks `replay`. An answer that does not come in time is an unknown outcome, never a guess.
 class replay_client final : public store_client {
 public:
-  /// `newest` holds the latest view. A local read takes it from there and does not ask `replay`.
+  /// `newest` holds the latest view. A local read takes it from there and does not ask `replay`, nor does any read of a node that votes alone.
   replay_client(runtime::asker& ask, msg::replay_actor replay, msg::view_slot_ptr newest)
       : ask_(ask), replay_(std::move(replay)), newest_(std::move(newest)) {}
   boost::asio::awaitable<msg::read_result> read(msg::consistency how) override;
+  msg::view_ptr at_once(msg::consistency how) override;
   boost::asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) override;
 
 private:
@@ -46,11 +47,11 @@ public:
     msg::replay_actor replay;
     msg::node_actor node;
     msg::supervised_actor consensus; ///< a relay
-    msg::cluster_actor cluster;   ///< a relay
-    msg::vip_actor vip;           ///< a relay
-    msg::rotation_actor rotation; ///< a relay
-    msg::standby_actor standby;   ///< a relay
-    msg::health_actor health;     ///< a relay
+    msg::cluster_actor cluster;      ///< a relay
+    msg::vip_actor vip;              ///< a relay
+    msg::rotation_actor rotation;    ///< a relay
+    msg::standby_actor standby;      ///< a relay
+    msg::health_actor health;        ///< a relay
     /// Gives actors the names that people know; may be empty.
     std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
     /// Turns the consensus room's names into the operator's; may be empty.

@@ -83,6 +83,7 @@ api_instance::api_instance(instance_parts parts)
   forwarder_->on_role_changed([this](bool active) {
     constexpr std::uint16_t restarting = 1012;
     active_ = active;
+    fast_.end_sessions();
     if (active) {
       events_.hear_own_events(true);
       boost::asio::co_spawn(loop_, add_missing_flags(), boost::asio::detached);
@@ -243,6 +244,7 @@ void api_instance::close() {
   if (closed_)
     return;
   closed_ = true;
+  fast_.end_sessions();
   changes_.end();
   forwarder_->close();
   if (alarm_)

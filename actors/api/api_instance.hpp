@@ -9,6 +9,7 @@
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/events/event_relay.hpp"
 #include "actors/api/events/log_ring.hpp"
+#include "actors/api/fast/fast_path.hpp"
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
 #include "actors/api/http/request_context.hpp"
@@ -35,6 +36,7 @@ struct instance_parts {
   std::function<msg::standby_place_ptr()> place{};
   runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>(); ///< for traces
   forwarder_config forwarding;
+  request_loops loops{};
   /// Password of the default user, when this node fills an empty store. Without one that user is not made.
   std::optional<std::string> first_password{default_password};
   /// How often the active node looks for old jobs to delete.
@@ -48,6 +50,10 @@ public:
 
   /// The listener's handler.
   boost::asio::awaitable<void> handle(std::shared_ptr<net::http_exchange> exchange);
+  /// See net::fast_session_maker.
+  [[nodiscard]] std::unique_ptr<net::fast_session> offer_fast_path(const net::http_head& last, bool steady) {
+    return fast_.offer(last, steady, shared_from_this());
+  }
   /// Takes a batch of applied changes: authentication sees it first, then the subscribers. Null: some changes
   /// were missed.
   void on_changes(const msg::changes_ptr& batch);
@@ -102,6 +108,7 @@ private:
   api_auth auth_;
   router router_;
   system_services system_;
+  fast_path fast_{system_, router_, parts_.loops};
   write_book writes_{parts_.directory};
   console_services console_{system_, writes_, parts_.directory, parts_.ring};
   event_hub events_;

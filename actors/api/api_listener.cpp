@@ -31,7 +31,11 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
   };
 }
 
-net::http_server_options with_errors(net::http_server_options options) {
+net::http_server_options completed(net::http_server_options options,
+                                   std::shared_ptr<std::shared_ptr<api_instance>> slot) {
+  options.fast_path = [slot = std::move(slot)](const net::http_head& last, bool steady) {
+    return *slot ? (*slot)->offer_fast_path(last, steady) : nullptr;
+  };
   options.make_error = server_error;
   return options;
 }
@@ -50,7 +54,7 @@ api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_pt
                            net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
       server_(std::move(executor), std::move(tls), make_handler(instance_, std::move(browsers)),
-              with_errors(std::move(options))) {}
+              completed(std::move(options), instance_)) {}
 
 net::net_address api_listener::listen(const net::net_address& where) {
   return server_.listen(where);

@@ -20,6 +20,7 @@
 #include "messages/files.hpp"
 #include "messages/links.hpp"
 #include "messages/standby.hpp"
+#include "messages/view_slot.hpp"
 #include "messages/vip.hpp"
 #include "runtime/counting_actor.hpp"
 
@@ -54,6 +55,7 @@ struct consensus_config {
   msg::links_actor links; ///< hears of every change of the members; outlives restarts; may be null
   msg::vip_actor vip;     ///< hears the lease; lets go before a hand-over; outlives restarts; may be null
   msg::apply_gate_ptr gate = std::make_shared<msg::apply_gate>(); ///< of the process
+  msg::view_slot_ptr newest = std::make_shared<msg::view_slot>(); ///< hears whether this node decides alone
   msg::supervising_links_actor digests; ///< carries them to the members; outlives restarts; may be null
   std::string version;                  ///< of this program
   /// The loop that serves clients adds one at each request_pulse. It stays 0 where that loop runs this actor too.
@@ -120,6 +122,7 @@ private:
   [[nodiscard]] raft::node_id successor(const std::vector<raft::node_id>* among) const;
   void tell_role();
   void tell_lease();
+  void tell_readers();
   void tell_commit();
   void transfer(std::uint64_t context, raft::node_id target, raft::duration limit, bool released);
   /// Has the virtual address taken off, then calls `then`. Waits while the address may still be on.
@@ -157,6 +160,7 @@ private:
   bool flush_pending_ = false;
   held_entries held_entries_;
   proposal_indexes proposal_indexes_;
+  msg::byte_buffer encoded_; ///< keeps its memory from one small proposal to the next
   raft::index_t found_last_; ///< end of the log when this life began
   commit_news commit_news_;
   bool news_pending_ = false;

@@ -103,6 +103,12 @@ void consensus_impl::tell_role() {
     caf::anon_send(observer_of_role_, msg::role_atom::value, role);
 }
 
+/// Its own activation is applied, so the store has all that earlier leaders committed.
+void consensus_impl::tell_readers() {
+  config_.newest->set_decides_alone(core_ && core_->members().sole_voter(core_->self()) &&
+                                    is_active(facts()));
+}
+
 /// Tells vip how long this node may hold the virtual address (architecture §7).
 void consensus_impl::tell_lease() {
   if (!config_.vip || !core_)

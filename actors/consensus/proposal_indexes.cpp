@@ -9,8 +9,12 @@ namespace holdfast::consensus {
 void proposal_indexes::note(std::uint64_t term, msg::proposal_id proposal, std::uint64_t index) {
   if (std::exchange(term_, term) != term)
     places_.clear();
-  if (places_.empty() || places_.back().proposal < proposal)
-    places_.push_back({proposal, index});
+  // The proposals of one request loop come in order, those of several nearly so.
+  const auto at = places_.empty() || places_.back().proposal < proposal
+                      ? places_.end()
+                      : std::ranges::lower_bound(places_, proposal, {}, &place::proposal);
+  if (at == places_.end() || at->proposal != proposal)
+    places_.insert(at, {proposal, index});
 }
 
 msg::transaction_ptr proposal_indexes::resolve(std::uint64_t term, const msg::transaction_ptr& wanted) const {

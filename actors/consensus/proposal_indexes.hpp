@@ -19,7 +19,7 @@ public:
   /// So many entries after it was applied a proposal is still known: its writer has heard the index by then.
   static constexpr std::uint64_t kept_entries = 1024;
 
-  /// The proposal was appended. One whose id is not above all earlier ones is not noted.
+  /// The proposal was appended. One that is known keeps its first index.
   void note(std::uint64_t term, msg::proposal_id proposal, std::uint64_t index);
   /// What to append in that term in place of `wanted`, which is returned itself when it has no provisional revision.
   /// Null: it names a proposal that was not appended in that term, or is forgotten.
@@ -34,7 +34,7 @@ private:
   };
 
   std::uint64_t term_ = 0;
-  std::deque<place> places_; ///< of that term; ids and indexes ascend
+  std::deque<place> places_; ///< of that term; ids ascend
 };
 
 } // namespace holdfast::consensus

@@ -19,15 +19,8 @@ namespace {
 /// Answers up to this size go out together with their head, copied into one buffer; larger ones, and those
 /// that others hold too, are not copied.
 constexpr std::size_t copied_body = 256 * 1024;
-/// Smaller answers are not counted as unread, because they fit into the kernel's buffers.
-constexpr std::size_t counted_answer = 16 * 1024;
 /// Capacity of the output buffer that is kept from answer to answer.
 constexpr std::size_t kept_buffer = 64 * 1024;
-
-bool carries_body(unsigned status) {
-  return !http_status::is_interim(status) && status != http_status::no_content &&
-         status != http_status::not_modified;
-}
 
 } // namespace
 
@@ -41,9 +34,7 @@ void http_connection::begin_body() {
     body_left_ = *length;
   }
   body_done_ = body_ == body_kind::none;
-  const auto expect = parser_->get()[http::field::expect];
-  expect_continue_ =
-      !body_done_ && parser_->get().version() >= 11 && boost::beast::iequals(expect, "100-continue");
+  expect_continue_ = !body_done_ && parser_->expects_continue();
 }
 
 void http_connection::fail_body(unsigned status, std::string_view message) {
@@ -103,11 +94,8 @@ asio::awaitable<std::optional<std::size_t>> http_connection::read_sized(std::spa
 }
 
 asio::awaitable<std::optional<std::size_t>> http_connection::read_chunked(std::span<std::byte> into) {
-  auto& body = parser_->get().body();
   for (;;) {
-    body.data = into.data();
-    body.size = into.size();
-    body.more = true;
+    parser_->room = into;
     if (in_.size() > 0 && !parser_->is_done()) {
       error_code ec;
       in_.consume(parser_->put(in_.data(), ec));
@@ -116,7 +104,7 @@ asio::awaitable<std::optional<std::size_t>> http_connection::read_chunked(std::s
         co_return std::nullopt;
       }
     }
-    const auto n = into.size() - body.size;
+    const auto n = into.size() - parser_->room.size();
     body_done_ = parser_->is_done();
     if (n > 0 || body_done_)
       co_return n;
@@ -204,7 +192,10 @@ asio::awaitable<bool> http_connection::write_all(std::string_view bytes) {
       co_return false;
     deadline_ = end + std::chrono::milliseconds((size - bytes.size()) * 1'000 / limits.answer_rate);
     error_code ec;
-    const auto n = co_await stream_->write_some(asio::buffer(bytes.data(), bytes.size()), ec);
+    const auto left = asio::buffer(bytes.data(), bytes.size());
+    auto n = size < counted_answer && !answers_in_pieces_ ? stream_->write_now(left, ec) : 0;
+    if (n == 0 && !ec)
+      n = co_await stream_->write_some(left, ec);
     no_deadline();
     if (ec) {
       abort();
@@ -224,7 +215,7 @@ void http_connection::start_answer(std::string& out, const http_response& respon
   line.headers = &response.headers;
   line.length = length;
   line.framing = framing;
-  line.version = parser_ && parser_->is_header_done() ? parser_->get().version() : 11;
+  line.version = parser_ && parser_->is_header_done() ? parser_->version() : 11;
   close_in_turn();
   line.close = must_close();
   line.date = shared_->date;
@@ -234,7 +225,7 @@ void http_connection::start_answer(std::string& out, const http_response& respon
 /// RFC 9110 §15.2: HTTP/1.0 knows no interim answers.
 asio::awaitable<void>
 http_connection::respond_interim(unsigned status, std::vector<std::pair<std::string, std::string>> headers) {
-  if (answered_ || upgraded_ || gone_ || parser_->get().version() < 11)
+  if (answered_ || upgraded_ || gone_ || parser_->version() < 11)
     co_return;
   answer_head line;
   line.status = status;
@@ -289,7 +280,7 @@ asio::awaitable<void> http_connection::respond_stream(const http_head& head, htt
   auto framing = length ? body_framing::sized : body_framing::chunked;
   if (!carries_body(response.status)) {
     framing = body_framing::none;
-  } else if (!length && parser_->get().version() < 11) {
+  } else if (!length && parser_->version() < 11) {
     // HTTP/1.0 knows no chunks, so the end of the connection ends the body.
     framing = body_framing::until_close;
     close_after_ = true;
@@ -299,6 +290,7 @@ asio::awaitable<void> http_connection::respond_stream(const http_head& head, htt
     co_await write_out();
     co_return;
   }
+  answers_in_pieces_ = true;
   std::uint64_t sent = 0;
   for (;;) {
     // The head leaves together with the first piece. If making that piece throws, a proper error can still be
@@ -356,6 +348,8 @@ asio::awaitable<std::shared_ptr<websocket>> http_connection::upgrade(const http_
   std::string answer;
   append_upgrade(answer, websocket_accept(head.header("sec-websocket-key")));
   session->open(std::move(answer), {});
+  in_.shrink_to_fit();
+  out_.shrink_to_fit();
   co_return session;
 }
 

@@ -1,16 +1,20 @@
 #include "net/http/http_connection.hpp"
 
 #include "messages/log_line.hpp"
+#include "net/http/connection_exchange.hpp"
+#include "net/http/fast_connection.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
 #include "net/http/websocket_session.hpp"
 #include "net/peer/peer_tls.hpp"
 
+#include <boost/asio/post.hpp>
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/error.hpp>
 #include <openssl/ssl.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -20,64 +24,10 @@ namespace http = boost::beast::http;
 using asio::redirect_error;
 using asio::use_awaitable;
 
-/// What a handler holds. A handler may keep it after the request: then every call does nothing.
-class connection_exchange final : public http_exchange {
-public:
-  explicit connection_exchange(asio::any_io_executor executor) : executor_(std::move(executor)) {}
-
-  http_head head_;
-  http_connection* connection = nullptr; ///< null when the request is over
-
-  [[nodiscard]] const http_head& head() const override { return head_; }
-  [[nodiscard]] asio::any_io_executor executor() override { return executor_; }
-
-  asio::awaitable<std::optional<std::string>> read_body(std::size_t limit) override {
-    if (connection == nullptr)
-      co_return std::nullopt;
-    co_return co_await connection->read_body(limit);
-  }
-  asio::awaitable<std::optional<std::size_t>> read_some(std::span<std::byte> into) override {
-    if (connection == nullptr)
-      co_return std::nullopt;
-    co_return co_await connection->read_some(into);
-  }
-  asio::awaitable<void> respond_interim(unsigned status,
-                                        std::vector<std::pair<std::string, std::string>> headers) override {
-    if (connection != nullptr)
-      co_await connection->respond_interim(status, std::move(headers));
-  }
-  asio::awaitable<void> respond(http_response response) override {
-    if (connection != nullptr)
-      co_await connection->respond(head_, std::move(response));
-  }
-  asio::awaitable<void> respond_stream(http_response response, std::optional<std::uint64_t> length,
-                                       std::function<asio::awaitable<std::string>()> next) override {
-    if (connection != nullptr)
-      co_await connection->respond_stream(head_, std::move(response), length, std::move(next));
-  }
-  asio::awaitable<std::shared_ptr<websocket>> upgrade() override {
-    if (connection == nullptr)
-      co_return nullptr;
-    co_return co_await connection->upgrade(head_);
-  }
-  void guard_body(std::function<bool(std::size_t)> room) override {
-    if (connection != nullptr)
-      connection->guard_body(std::move(room));
-  }
-  bool belongs_to(const std::string& user) override {
-    return connection == nullptr || connection->belongs_to(user);
-  }
-  [[nodiscard]] bool gone() const override { return connection == nullptr || connection->gone(); }
-  void on_gone(std::function<void()> callback) override {
-    if (connection != nullptr)
-      connection->on_gone(std::move(callback));
-  }
-
-private:
-  asio::any_io_executor executor_;
-};
-
 namespace {
+
+/// So a client whose requests do not fit pays little for the attempts.
+constexpr unsigned requests_before_fast_path = 4;
 
 void log_failure(const http_head& head, std::string_view text) {
   msg::log_line("http_handler_failed")
@@ -125,6 +75,7 @@ void http_connection::abort() {
   error_code ec;
   if (stream_)
     stream_->next_layer().close(ec);
+  recall();
   mark_gone();
 }
 
@@ -221,8 +172,10 @@ asio::awaitable<void> http_connection::serve() {
   const auto& limits = shared_->limits();
   auto patience = limits.first_byte_time;
   bool first = true;
-  for (;;) {
-    if (in_.size() == 0) {
+  for (unsigned served = 1;; ++served) {
+    if (in_.size() > 0) { // it came with the one before: other connections go first
+      co_await asio::post(shared_->executor, use_awaitable);
+    } else {
       idle_ = true;
       between_ = !std::exchange(first, false);
       expire_in(shared_->stopping ? limits.stop_linger : patience);
@@ -240,10 +193,13 @@ asio::awaitable<void> http_connection::serve() {
     no_deadline();
     shared_->places.busy(*this);
     co_await handle();
+    bool closes = upgraded_ || must_close();
+    if (!closes && served % requests_before_fast_path == 0)
+      closes = co_await take_fast_path();
     shared_->places.idle(*this);
     if (gone_ || upgraded_)
       co_return;
-    if (must_close())
+    if (closes)
       break;
     if (in_.size() == 0 && in_.capacity() > limits.header_bytes) // an idle connection keeps no large buffer
       in_.shrink_to_fit();
@@ -275,12 +231,18 @@ asio::awaitable<bool> http_connection::fill() {
 /// True when the handler may run. Otherwise the client is gone or was told what is wrong.
 asio::awaitable<bool> http_connection::read_head() {
   const auto& limits = shared_->limits();
-  parser_.emplace();
-  parser_->header_limit(static_cast<std::uint32_t>(limits.header_bytes));
-  parser_->body_limit(boost::none);
+  if (!exchange_ || exchange_.use_count() > 1) { // a handler still holds the last one
+    exchange_ = std::make_shared<connection_exchange>(shared_->executor);
+    exchange_->head_.peer = peer_;
+    exchange_->head_.local_ip = local_ip_;
+    exchange_->head_.peer_node = peer_node_;
+    exchange_->head_.peer_key = peer_key_;
+  }
+  auto& head = exchange_->head_;
+  parser_.emplace(head, limits.header_bytes, limits.header_count);
   body_ = body_kind::none;
   body_done_ = true;
-  answered_ = false;
+  answered_ = answers_in_pieces_ = false;
   for (;;) {
     error_code ec;
     in_.consume(parser_->put(in_.data(), ec));
@@ -297,15 +259,6 @@ asio::awaitable<bool> http_connection::read_head() {
       co_return false;
   }
   begin_body();
-  if (!exchange_ || exchange_.use_count() > 1) { // a handler still holds the last one
-    exchange_ = std::make_shared<connection_exchange>(shared_->executor);
-    exchange_->head_.peer = peer_;
-    exchange_->head_.local_ip = local_ip_;
-    exchange_->head_.peer_node = peer_node_;
-    exchange_->head_.peer_key = peer_key_;
-  }
-  auto& head = exchange_->head_;
-  fill_head(head, *parser_);
   if (head.headers.size() > limits.header_count) {
     co_await refuse_head(http_status::request_header_fields_too_large, "too many header fields", &head);
     co_return false;
@@ -314,7 +267,7 @@ asio::awaitable<bool> http_connection::read_head() {
     co_await refuse_head(http_status::bad_request, why, &head);
     co_return false;
   }
-  if (const auto why = coding_defect(*parser_); !why.empty()) {
+  if (const auto why = parser_->coding_defect(); !why.empty()) {
     co_await refuse_head(http_status::bad_request, why, &head);
     co_return false;
   }
@@ -404,7 +357,7 @@ asio::awaitable<void> http_connection::linger() {
   auto& socket = stream_->next_layer();
   error_code ignored;
   socket.shutdown(tcp::socket::shutdown_send, ignored);
-  std::array<char, 4096>& scrap = ahead_;
+  std::array<char, 4096> scrap;
   ec = {};
   while (!ec)
     co_await socket.async_read_some(asio::buffer(scrap), redirect_error(use_awaitable, ec));
@@ -426,6 +379,10 @@ void http_connection::watch() {
   if (watching_ || gone_ || !stream_ || in_.size() > shared_->limits().header_bytes)
     return;
   watching_ = true;
+  // Most clients that wait send nothing more.
+  constexpr std::size_t waiting_room = 256;
+  constexpr std::size_t busy_room = 4096;
+  ahead_.resize(in_.size() == 0 ? waiting_room : busy_room);
   stream_->async_read_some(asio::buffer(ahead_), [self = shared_from_this()](error_code ec, std::size_t n) {
     self->watching_ = false;
     const auto room = self->in_.prepare(n);

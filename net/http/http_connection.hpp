@@ -5,6 +5,7 @@
 #include "net/http/byte_budget.hpp"
 #include "net/http/http_server.hpp"
 #include "net/http/http_wire.hpp"
+#include "net/http/request_parser.hpp"
 #include "net/http/unread_texts.hpp"
 #include "net/log_limiter.hpp"
 #include "net/tls/tls_stream.hpp"
@@ -12,7 +13,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 
-#include <array>
+#include <atomic>
 #include <chrono>
 #include <list>
 #include <memory>
@@ -22,6 +23,7 @@
 
 namespace holdfast::net {
 
+class fast_connection;
 class http_connection;
 class websocket_session;
 
@@ -39,6 +41,7 @@ struct http_shared {
   http_handler handler;
   http_server_options options;
   http_server_stats stats;
+  std::atomic<std::uint64_t> fast_requests{0}; ///< beside those in `stats`; any loop adds to it
   connection_places places;
   byte_budget unread;                   ///< answers that clients have not taken yet
   std::shared_ptr<unread_texts> events; ///< the same of websockets
@@ -48,6 +51,7 @@ struct http_shared {
     std::chrono::steady_clock::time_point next;
   };
   std::optional<closing_turns> turns;
+  bool offers_fast_path = true;
   bool stopping = false;
   bool orphaned = false;                     ///< the server is gone: connections end without it
   std::chrono::steady_clock::time_point now; ///< refreshed by the sweep; good to one tick
@@ -80,6 +84,8 @@ public:
   /// The server stops: an idle connection ends in order, after what has arrived on it was answered. A new one
   /// may still send its first request, soon.
   void leave();
+  /// It leaves the fast path, if it is on it.
+  void recall();
   /// Nothing in progress: between two requests or before the first.
   [[nodiscard]] bool idle() const { return idle_; }
   [[nodiscard]] std::chrono::steady_clock::time_point deadline() const { return deadline_; }
@@ -110,6 +116,8 @@ private:
   asio::awaitable<void> serve();
   asio::awaitable<bool> read_head();
   asio::awaitable<void> handle();
+  asio::awaitable<bool> take_fast_path();
+  asio::awaitable<bool> serve_fast(fast_session& session);
   asio::awaitable<bool> fill();
   asio::awaitable<bool> write_out();
   asio::awaitable<void> linger();
@@ -141,6 +149,7 @@ private:
   std::string out_;
   std::optional<request_parser> parser_;
   std::shared_ptr<class connection_exchange> exchange_;
+  std::shared_ptr<fast_connection> fast_; ///< has the stream and the buffers meanwhile
   std::string peer_;
   std::string peer_ip_;
   std::string local_ip_;
@@ -159,6 +168,7 @@ private:
 
   bool idle_ = true;
   bool answered_ = false;
+  bool answers_in_pieces_ = false; ///< then each write lets other connections pass
   bool gone_ = false;
   bool close_after_ = false;
   bool upgraded_ = false;
@@ -168,7 +178,7 @@ private:
   std::vector<std::function<void()>> gone_callbacks_;
 
   bool watching_ = false;
-  std::array<char, 4096> ahead_; ///< what a watch reads
+  std::string ahead_; ///< what a watch reads
   asio::steady_timer watch_done_;
 };
 

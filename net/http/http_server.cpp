@@ -7,7 +7,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/v6_only.hpp>
-#include <sys/socket.h>
 
 #include <algorithm>
 
@@ -18,8 +17,6 @@ using asio::use_awaitable;
 using std::chrono::steady_clock;
 
 namespace {
-
-using reuse_port_option = asio::detail::socket_option::boolean<SOL_SOCKET, SO_REUSEPORT>;
 
 /// The pause between two looks at the deadlines. One timer serves all connections, instead of one a request.
 std::chrono::milliseconds tick_of(const http_limits& limits) {
@@ -233,8 +230,6 @@ net_address http_server::listen(const net_address& where) {
     const auto at = to_endpoint(where);
     acceptor.open(at.protocol());
     acceptor.set_option(asio::socket_base::reuse_address(true));
-    if (state_->shared->options.reuse_port)
-      acceptor.set_option(reuse_port_option(true));
     if (at.address().is_v6())
       acceptor.set_option(asio::ip::v6_only(!at.address().is_unspecified()));
     acceptor.bind(at);
@@ -250,6 +245,9 @@ net_address http_server::listen(const net_address& where) {
 asio::awaitable<void> http_server::stop(std::chrono::milliseconds drain) {
   const auto self = state_;
   auto& common = *self->shared;
+  common.offers_fast_path = false;
+  for (const auto& connection : common.open)
+    connection->recall();
   co_await self->send_away_in_turn();
   const auto end = steady_clock::now() + drain;
   common.stopping = true;
@@ -270,6 +268,7 @@ asio::awaitable<void> http_server::stop(std::chrono::milliseconds drain) {
 
 http_server_stats http_server::stats() const {
   auto result = state_->shared->stats;
+  result.requests += state_->shared->fast_requests;
   result.open = state_->shared->open.size();
   result.handshaking = state_->shared->handshaking;
   result.websockets = state_->live_sockets();

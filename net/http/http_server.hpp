@@ -5,6 +5,7 @@
 
 #include "net/address.hpp"
 #include "net/http/connection_places.hpp"
+#include "net/http/fast_session.hpp"
 #include "net/http/http_exchange.hpp"
 #include "net/tls/tls_context.hpp"
 
@@ -45,7 +46,7 @@ struct http_limits {
   std::chrono::milliseconds stop_step{30};      ///< between two of them, at most
   std::chrono::milliseconds stop_spread{1'500}; ///< for all of them, at most
   std::chrono::milliseconds stop_grace{100};    ///< then every answer says "Connection: close" for so long
-  std::chrono::milliseconds stop_linger{300}; ///< then waits so long for clients still to ask or to leave
+  std::chrono::milliseconds stop_linger{300};   ///< then waits so long for clients still to ask or to leave
 
   std::size_t websocket_message = 64 * 1024;        ///< received message; longer: close 1009
   std::size_t websocket_queue = 4 * 1024 * 1024;    ///< bytes queued to one client; full: send() says false
@@ -58,8 +59,8 @@ using error_maker =
 
 struct http_server_options {
   http_limits limits;
-  error_maker make_error;  ///< empty: plain text
-  bool reuse_port = false; ///< several servers (one a loop) on the same address
+  error_maker make_error;       ///< empty: plain text
+  fast_session_maker fast_path; ///< empty: the handler gets every request
   int backlog = 1024;
 };
 

@@ -110,7 +110,9 @@ std::string_view decode_target(std::string_view target, http_head& head) {
   if (const auto fragment = target.find('#'); fragment != std::string_view::npos)
     target = target.substr(0, fragment);
   const auto mark = std::min(target.find('?'), target.size());
-  std::string path;
+  constexpr std::size_t kept_capacity = 512;
+  auto path = head.path.capacity() <= kept_capacity ? std::move(head.path) : std::string();
+  head.path.clear();
   if (const auto why = percent_decode(target.substr(0, mark), false, path); !why.empty())
     return why;
   if (path.empty() && mark < target.size())

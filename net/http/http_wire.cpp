@@ -6,9 +6,10 @@
 #include <boost/beast/core/buffers_range.hpp>
 #include <boost/beast/http/chunk_encode.hpp>
 #include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/websocket/rfc6455.hpp>
+#include <boost/beast/http/message.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 
@@ -49,58 +50,55 @@ void set_header(Message& message, const std::string& name, const std::string& va
   message.insert(name, clean);
 }
 
-http_method method_of(http::verb verb) {
-  switch (verb) {
-  case http::verb::get:
-    return http_method::get;
-  case http::verb::head:
-    return http_method::head;
-  case http::verb::post:
-    return http_method::post;
-  case http::verb::put:
-    return http_method::put;
-  case http::verb::patch:
-    return http_method::patch;
-  case http::verb::delete_:
-    return http_method::del;
-  default:
-    return http_method::other;
-  }
+void append_field(std::string& out, std::string_view name, std::string_view value) {
+  const auto begin = std::ssize(out);
+  out.append(name).append(": ").append(value);
+  const auto breaks_line = [](char c) { return c == '\r' || c == '\n' || c == '\0'; };
+  std::replace_if(out.begin() + begin, out.end(), breaks_line, ' ');
+  out += "\r\n";
+}
+
+void append_status(std::string& out, const answer_head& head) {
+  const auto known = http::obsolete_reason(http::int_to_status(head.status));
+  const auto reason = head.status == http_status::upload_resumption_supported // Beast does not know it
+                          ? std::string_view("Upload Resumption Supported")
+                          : std::string_view(known.data(), known.size());
+  out.append(head.version < 11 ? "HTTP/1.0 " : "HTTP/1.1 ").append(std::to_string(head.status));
+  out.append(1, ' ').append(reason).append("\r\n");
 }
 
 } // namespace
 
+// RFC 9112 §4 and §5. Beast's list of fields would cost each answer an allocation a field.
 void append_head(std::string& out, const answer_head& head) {
-  http::response<http::empty_body> message;
-  message.version(head.version);
-  message.result(head.status);
-  if (head.status == http_status::upload_resumption_supported) // not among the phrases that Beast knows
-    message.reason("Upload Resumption Supported");
+  append_status(out, head);
   if (!head.date.empty()) {
-    message.set(http::field::date, view(head.date));
-    message.set(http::field::server,
-                "holdfast"); // clients then know that a write may be repeated under its key
+    append_field(out, "Date", head.date);
+    append_field(out, "Server", "holdfast"); // clients then know that a write may be repeated under its key
   }
   // An answer without a body says its type as well, because the existing client refuses a success that does
   // not (rest contract §0.3). Only 304 leaves it out: it speaks of what the client already has.
   if (!head.content_type.empty() && !http_status::is_interim(head.status) &&
       head.status != http_status::not_modified)
-    message.set(http::field::content_type, view(head.content_type));
+    append_field(out, "Content-Type", head.content_type);
+  const bool chunked = head.framing == body_framing::chunked;
   bool own_length = false;
   if (head.headers != nullptr)
     for (const auto& [name, value] : *head.headers) {
-      own_length = own_length || beast::iequals(name, "content-length");
-      set_header(message, name, value);
+      const bool length = beast::iequals(name, "content-length");
+      own_length = own_length || length;
+      if (!length || !chunked)
+        append_field(out, name, value);
     }
   if (head.framing == body_framing::sized && !own_length)
-    message.content_length(head.length);
-  else if (head.framing == body_framing::chunked)
-    message.chunked(true);
+    append_field(out, "Content-Length", std::to_string(head.length));
+  else if (chunked)
+    append_field(out, "Transfer-Encoding", "chunked");
   if (head.close)
-    message.set(http::field::connection, "close");
+    append_field(out, "Connection", "close");
   else if (head.version < 11)
-    message.set(http::field::connection, "keep-alive");
-  serialise(out, message, head.status);
+    append_field(out, "Connection", "keep-alive");
+  out += "\r\n";
 }
 
 void append_request(std::string& out, const request_line& line) {
@@ -151,40 +149,6 @@ std::string_view upgrade_defect(const http_head& head) {
   const auto key = from_base64(head.header("sec-websocket-key"));
   return key && key->size() == key_bytes ? std::string_view()
                                          : "Sec-WebSocket-Key must be 16 bytes in base64";
-}
-
-void fill_head(http_head& head, const request_parser& parser) {
-  const auto& message = parser.get();
-  head.method = method_of(message.method());
-  const auto method = message.method_string();
-  head.method_name.assign(method.data(), method.size());
-  const auto target = message.target();
-  head.target.assign(target.data(), target.size());
-  head.headers.clear();
-  for (const auto& field : message) {
-    const auto name = field.name_string();
-    const auto value = field.value();
-    auto& entry = head.headers.emplace_back(std::string(name.data(), name.size()),
-                                            std::string(value.data(), value.size()));
-    for (char& c : entry.first)
-      if (c >= 'A' && c <= 'Z')
-        c = static_cast<char>(c - 'A' + 'a');
-  }
-  head.content_length.reset();
-  if (const auto length = parser.content_length())
-    head.content_length = *length;
-  head.wants_websocket = beast::websocket::is_upgrade(message);
-}
-
-std::string_view coding_defect(const request_parser& parser) {
-  const auto& message = parser.get();
-  const auto named = message.count(http::field::transfer_encoding);
-  if (named == 0)
-    return {};
-  if (message.version() < 11)
-    return "Transfer-Encoding does not exist in HTTP/1.0";
-  const bool plain = named == 1 && beast::iequals(message[http::field::transfer_encoding], "chunked");
-  return plain ? std::string_view() : "the only Transfer-Encoding taken is chunked, once";
 }
 
 std::string http_date() {

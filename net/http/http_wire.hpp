@@ -1,18 +1,21 @@
-// Between Beast's message types and ours. Included by .cpp files only.
+// Heads and chunks as they are sent. Included by .cpp files only.
 #pragma once
 
 #include "net/http/http_exchange.hpp"
 #include "net/http/http_status.hpp"
-
-#include <boost/beast/http/buffer_body.hpp>
-#include <boost/beast/http/parser.hpp>
 
 #include <string>
 #include <string_view>
 
 namespace holdfast::net {
 
-using request_parser = boost::beast::http::request_parser<boost::beast::http::buffer_body>;
+/// Smaller answers fit into the kernel's buffers, so nobody counts them as unread. Bytes.
+inline constexpr std::size_t counted_answer = 16 * 1024;
+
+[[nodiscard]] constexpr bool carries_body(unsigned status) {
+  return !http_status::is_interim(status) && status != http_status::no_content &&
+         status != http_status::not_modified;
+}
 
 /// How the bytes of an answer's body are announced.
 enum class body_framing : std::uint8_t { sized, chunked, until_close, none };
@@ -50,16 +53,8 @@ struct request_line {
 /// Appends a serialised request head.
 void append_request(std::string& out, const request_line& line);
 
-/// What is wrong with the Transfer-Encoding of a request, or empty. Only `chunked` tells where a body ends
-/// (RFC 9112 §6.3). A proxy in front may read other codings differently, and any coding in HTTP/1.0 (§6.1).
-/// Then the body of one client would become the request of another.
-[[nodiscard]] std::string_view coding_defect(const request_parser& parser);
-
 /// What is wrong with a request for a websocket (RFC 6455 §4.2.1), or empty.
 [[nodiscard]] std::string_view upgrade_defect(const http_head& head);
-
-/// Copies method, target, headers and length into `head`; path and query are left to decode_target.
-void fill_head(http_head& head, const request_parser& parser);
 
 /// RFC 9110 §5.6.7 date of now.
 [[nodiscard]] std::string http_date();

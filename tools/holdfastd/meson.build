@@ -21,7 +21,7 @@ daemon_lib = static_library('holdfast_daemon',
   'service_watching.cpp',
   'status_text.cpp',
   'log/log_output.cpp',
-  'usable_memory.cpp',
+  'process_limits.cpp',
   include_directories: root_inc, dependencies: daemon_deps)
 daemon_dep = declare_dependency(link_with: daemon_lib, dependencies: daemon_deps)
 holdfastd_exe = executable('holdfastd', 'main.cpp', dependencies: daemon_dep, install: true, install_dir: get_option('sbindir'))

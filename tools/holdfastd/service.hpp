@@ -58,8 +58,12 @@ private:
   [[nodiscard]] std::shared_ptr<cluster::cluster> make_member();
   [[nodiscard]] api::instance_parts make_parts();
   void start_root();
-  /// Of the links, the virtual address and the timers of consensus.
+  /// Of the timers of consensus.
   [[nodiscard]] boost::asio::io_context& core_context();
+  /// Of the links and the virtual address.
+  [[nodiscard]] boost::asio::io_context& links_context();
+  [[nodiscard]] std::shared_ptr<api::store_client> store_for(boost::asio::io_context& loop);
+  void stop_loops();
   void start_loops();
   void feed_watchdog();
   /// With --metrics-listen. Throws std::runtime_error when it cannot listen.
@@ -84,8 +88,12 @@ private:
   std::shared_ptr<node::journal> journal_;
   net::event_loop loop_;
   net::event_loop core_loop_; ///< does not run with `--io-threads none`
+  const net::loop_pool::options request_loops_;
+  const std::unique_ptr<net::event_loop> links_loop_; ///< null: the core's runs them
+  std::shared_ptr<net::loop_pool> loops_;
   std::thread loop_thread_;
   std::thread core_thread_;
+  std::thread links_thread_;
   runtime::actor_host host_;
   runtime::directory_ptr directory_ = std::make_shared<runtime::actor_directory>();
   std::shared_ptr<runtime::bulk_pace> pace_ = std::make_shared<runtime::bulk_pace>();

@@ -33,8 +33,8 @@ node::child_group service::links_child() {
   child.critical = true;
   child.start = [this] {
     peer::links_config config{
-        core_context().get_executor(), directory_,      group_.consensus(), vip_.handle(),
-        consensus_limits(settings_),   files_.handle(), with_.starts};
+        links_context().get_executor(), directory_,      group_.consensus(), vip_.handle(),
+        consensus_limits(settings_),    files_.handle(), with_.starts};
     const auto made = peer::start_links(host_.system(), directory_->open("links", "node"), std::move(config));
     links_.aim(made);
     member_->on_links_started();
@@ -66,7 +66,7 @@ node::child_group service::vip_child() {
   child.critical = true;
   child.start = [this] {
     vip::vip_config config;
-    config.executor = core_context().get_executor();
+    config.executor = links_context().get_executor();
     config.guard = guard_;
     config.consensus =
         caf::actor_cast<msg::lease_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));

@@ -61,14 +61,20 @@ api::node_figures service::figures() {
 void service::start_loops() {
   // The core begins after the supervisor's first turn, which is posted already. Consensus tells members and role once at its
   // start, and whoever is to hear that must live by then.
+  const auto all_live = boost::asio::post(loop_.context(), boost::asio::use_future).share();
   if (settings_.core_thread)
-    core_thread_ =
-        std::thread([this, all_live = boost::asio::post(loop_.context(), boost::asio::use_future)] {
-          net::name_this_thread("core");
-          host_.scheduler().bind_core_thread();
-          all_live.wait();
-          core_loop_.run();
-        });
+    core_thread_ = std::thread([this, all_live] {
+      net::name_this_thread("core");
+      host_.scheduler().bind_core_thread();
+      all_live.wait();
+      core_loop_.run();
+    });
+  if (links_loop_)
+    links_thread_ = std::thread([this, all_live] {
+      net::name_this_thread("links");
+      all_live.wait();
+      links_loop_->run();
+    });
   loop_thread_ = std::thread([this] {
     net::name_this_thread("loop");
     host_.bind_loop_thread();
@@ -81,7 +87,18 @@ void service::start_loops() {
   });
 }
 
-// The word passes through both loops and past the core's lane: what hangs one of them also stops this.
+void service::stop_loops() {
+  loop_.stop();
+  core_loop_.stop();
+  if (links_loop_)
+    links_loop_->stop();
+  for (auto* thread : {&loop_thread_, &core_thread_, &links_thread_})
+    if (thread->joinable())
+      thread->join();
+  loops_->stop();
+}
+
+// The word passes through the first request loop, those of the core and the links, and past the core's lane: what hangs one of them also stops this.
 void service::feed_watchdog() {
   const auto interval = watchdog_interval();
   if (!interval)
@@ -89,7 +106,9 @@ void service::feed_watchdog() {
   const auto* core = host_.scheduler().core_lane();
   const auto job = core != nullptr ? core->job_in_hand() : 0;
   if (std::exchange(core_job_, job) != job || job == 0)
-    boost::asio::post(core_context(), [] { static_cast<void>(notify_watchdog()); });
+    boost::asio::post(core_context(), [this] {
+      boost::asio::post(links_context(), [] { static_cast<void>(notify_watchdog()); });
+    });
   watchdog_.expires_after(*interval / 8); // a word that meets a full socket is followed by others in time
   watchdog_.async_wait([this](const boost::system::error_code& failed) {
     if (!failed)

@@ -56,8 +56,9 @@ struct settings : cluster::ha_options {
   std::string user;               ///< who the daemon becomes when started as root
   std::string health_check;       ///< full path of a program; empty: none
   std::string log_level = "info"; ///< trace, debug, info, warn, error
-  std::string dial_map; ///< a file, see net/peer/dial_map.hpp; empty: every address is dialled as it is
+  std::string dial_map;    ///< a file, see net/peer/dial_map.hpp; empty: every address is dialled as it is
   bool core_thread = true; ///< consensus, replay, links and the virtual address have a thread of their own
+  std::size_t request_loops = 0; ///< 0: as many as the load is worth, up to the usable cores
   std::uint64_t log_limit = std::uint64_t{64} << 20; ///< bytes; the log is not cut below it (WAL-05)
 
   /// Address the API listens on; empty means every address. With a loopback static_ip and no --listen, that

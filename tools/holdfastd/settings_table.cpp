@@ -98,13 +98,14 @@ std::string take_long_span(settings& into, const std::string& value) {
   return {};
 }
 
-/// Taken for the start scripts that name it; one that counts on further threads must hear that there are
-/// none.
 std::string take_threads(settings& into, const std::string& value) {
+  constexpr std::size_t most_loops = 64;
   into.core_thread = value != "none";
-  return value == "0" || value == "1" || value == "none"
-             ? ""
-             : "0, 1 or none: in this version one event loop serves every session";
+  into.request_loops = 1;
+  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), into.request_loops);
+  const bool number = code == std::errc() && end == value.data() + value.size();
+  return !into.core_thread || (number && into.request_loops <= most_loops) ? ""
+                                                                           : "a number from 0 to 64, or none";
 }
 
 /// "64MiB", "1GiB", "512KiB"; 64 KiB to 1 GiB.
@@ -289,8 +290,8 @@ constexpr auto rows = std::to_array<option_row>({
      "well-known one",
      take_path<&settings::admin_password_file>},
     {"--io-threads", "", "RS_IO_THREADS", kind::text, "N", "0", "Node",
-     "event loops for requests, beside the thread of consensus: 1, or 0 for as many as this version can use, "
-     "which is 1; none: one thread does both",
+     "event loops for requests, beside the thread of consensus; 0: as many as the load is worth, up to the "
+     "usable cores; none: one thread does both",
      take_threads},
     {"--log-limit", "", "RS_LOG_LIMIT", kind::text, "SIZE", "64MiB", "Node",
      "length of the replicated log below which it is not cut; it is when it is also four times the last "

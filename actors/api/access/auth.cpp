@@ -48,7 +48,7 @@ api_auth::~api_auth() {
   worker_.join();
 }
 
-identity_ptr api_auth::cached(const net::http_head& head) {
+const api_auth::entry* api_auth::known(const net::http_head& head) {
   const auto header = head.header("authorization");
   if (header.empty())
     return nullptr;
@@ -56,7 +56,12 @@ identity_ptr api_auth::cached(const net::http_head& head) {
   const auto* found = identities_.use(key);
   if (!found)
     found = large_identities_.use(key);
-  if (!found || found->expires_ms <= shared_.now().ms)
+  return found && found->expires_ms > shared_.now().ms ? found : nullptr;
+}
+
+identity_ptr api_auth::cached(const net::http_head& head) {
+  const auto* found = known(head);
+  if (!found)
     return nullptr;
   ++counters_.hits;
   return found->who;
@@ -89,6 +94,17 @@ bool signs_tokens(const msg::change& one) {
          (one.key == msg::base_token_secret || one.key == msg::system_grantor_secret);
 }
 
+void note_change(rights_change& out, const msg::change& one, bool machines) {
+  if (one.prefix == users_prefix || one.prefix == passwords_prefix)
+    out.names.push_back(one.key);
+  else if (machines && ends_machine_tokens(one))
+    out.names.push_back(std::string(machine_holder) + one.key);
+  else if (one.prefix == secrets_prefix && one.key == msg::token_key)
+    out.names.emplace_back(net::cluster_holder);
+  out.by_roles = out.by_roles || one.prefix == "roles";
+  out.everybody = out.everybody || signs_tokens(one) || one.prefix == "tenants";
+}
+
 } // namespace
 
 bool rights_change::touches(const identity& who) const {
@@ -98,17 +114,20 @@ bool rights_change::touches(const identity& who) const {
 
 rights_change rights_changed(const std::vector<msg::change>& batch, bool machines) {
   rights_change out;
-  for (const auto& one : batch) {
-    if (one.prefix == users_prefix || one.prefix == passwords_prefix)
-      out.names.push_back(one.key);
-    else if (machines && ends_machine_tokens(one))
-      out.names.push_back(std::string(machine_holder) + one.key);
-    else if (one.prefix == secrets_prefix && one.key == msg::token_key)
-      out.names.emplace_back(net::cluster_holder);
-    out.by_roles = out.by_roles || one.prefix == "roles";
-    out.everybody = out.everybody || signs_tokens(one) || one.prefix == "tenants";
-  }
+  for (const auto& one : batch)
+    note_change(out, one, machines);
   return out;
+}
+
+bool changes_rights(const msg::mutation& put, const msg::object_view& before) {
+  msg::change made{msg::change::action::update, put.prefix, put.key, {}, {}, nullptr, nullptr};
+  if (put.prefix == "machines") { // nothing else is judged by its content
+    made.object = msg::object_ref(put.json.value(), {});
+    made.original = before.get(put.prefix, put.key);
+  }
+  rights_change out;
+  note_change(out, made, true);
+  return !out.none();
 }
 
 rights_change api_auth::on_changes(const std::vector<msg::change>& batch) {
@@ -150,7 +169,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
     throw api_error(credentials_missing());
   // Rights may change while this coroutine waits. An identity made from an older view is used once and not
   // kept.
-  const auto changes = shared_.rights_changes;
+  const std::uint64_t changes = shared_.rights_changes;
   const auto uncounted = uncounted_batches_;
   entry made;
   identity_ptr who;

@@ -33,12 +33,23 @@ struct rights_change {
 /// `machines`: looks also at machines that were deleted or got a new secret. Their other changes are frequent
 /// and change no right.
 [[nodiscard]] rights_change rights_changed(const std::vector<msg::change>& batch, bool machines);
+/// The same for one put that is planned over `before`.
+[[nodiscard]] bool changes_rights(const msg::mutation& put, const msg::object_view& before);
 
 class api_auth final : public authenticator {
 public:
   /// `shared` is borrowed and outlives this.
   explicit api_auth(services& shared);
   ~api_auth() override;
+
+  struct entry {
+    identity_ptr who;
+    std::int64_t expires_ms = 0; ///< wall clock
+  };
+  /// What cached() knows, and how long it holds unless rights change. Null as there. Valid until the next call of this object.
+  [[nodiscard]] const entry* known(const net::http_head& head);
+  /// So many requests were admitted by a copy of such an entry.
+  void count_hits(std::uint64_t hits) { counters_.hits += hits; }
 
   identity_ptr cached(const net::http_head& head) override;
   boost::asio::awaitable<identity_ptr> authenticate(const net::http_head& head, bool token_in_query) override;
@@ -75,10 +86,6 @@ private:
       std::memcpy(&out, key.data(), sizeof out);
       return out;
     }
-  };
-  struct entry {
-    identity_ptr who;
-    std::int64_t expires_ms = 0;
   };
 
   boost::asio::awaitable<identity_ptr> basic(const net::http_head& head, const basic_credential& given,

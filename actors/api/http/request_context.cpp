@@ -173,7 +173,7 @@ boost::asio::awaitable<std::string> request_context::json_body(std::size_t limit
   const auto type = head().header("content-type");
   if (!is_json(type))
     throw api_error(invalid_content_type(head().method_name, type));
-  co_return co_await body(limit);
+  return body(limit);
 }
 
 boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
@@ -199,7 +199,8 @@ boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
     throw api_error(unavailable(head().method_name, "Too many large bodies at once; try again"));
   if (!bytes)
     throw api_error(too_large(head().method_name, limit));
-  co_await still_admitted();
+  if (admission && rights_changed())
+    co_await still_admitted();
   if (!head().header("idempotency-key").empty()) {
     auto digest = [&bytes] {
       constexpr std::size_t bytes_a_unit = 4;
@@ -222,6 +223,8 @@ bool request_context::lately_costly() {
 }
 
 boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()> work) {
+  if (on_fast_path)
+    throw needs_first_loop();
   const auto& user = who ? who->name() : head().peer;
   try {
     co_await shared->workers->run(user, exchange, spent_, std::move(work));
@@ -253,6 +256,11 @@ error_body naming_active(const services& shared, const net::http_head& head, err
 void request_context::tell_copies(net::http_response& answer) const {
   if (told_at != 0 && (content_alone || (shared->gate && shared->gate->rests_here_alone(told_at))))
     answer.headers.emplace_back("X-Holdfast-Copies", "1");
+}
+
+msg::view_ptr request_context::view_at_once(msg::consistency how) const {
+  const bool barred = shared->gate && shared->gate->bar() == msg::write_bar::waiting;
+  return barred || !head().query.empty() ? nullptr : shared->store.at_once(how);
 }
 
 boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how) {

@@ -18,6 +18,7 @@
 #include "net/http/http_status.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -52,6 +53,8 @@ public:
   virtual ~store_client() = default;
   /// linear: proven current (ReadIndex). local: what this node has applied, without a round trip.
   virtual boost::asio::awaitable<msg::read_result> read(msg::consistency how) = 0;
+  /// The same when nobody has to be asked; else null.
+  [[nodiscard]] virtual msg::view_ptr at_once(msg::consistency /*how*/) { return nullptr; }
   /// Proposes and returns when applied, refused, or unknown.
   virtual boost::asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) = 0;
 };
@@ -125,7 +128,10 @@ public:
 };
 using identity_ptr = std::shared_ptr<const identity>;
 
-/// What handlers share. Outlives every request that refers to it.
+/// Ends a request on the fast path that has changed nothing and needs the first loop; it is then done again there.
+class needs_first_loop : public std::exception {};
+
+/// What the handlers of one request loop share. Outlives every request that refers to it.
 struct services {
   store_client& store;
   change_hub& changes;
@@ -154,10 +160,15 @@ struct services {
   std::function<msg::standby_place_ptr()> place{};
   /// Has every standby that is in sync hold content before it gets a name. Null: as on a node without a pair.
   std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
-  write_book* writes = nullptr;     ///< null: nobody keeps their times
-  std::uint64_t rights_changes = 0; ///< grows whenever somebody's rights may have changed
+  write_book* writes = nullptr; ///< null: nobody keeps their times
+  /// Grows whenever somebody's rights may have changed, before that write is answered. Any loop reads that of the first.
+  std::atomic<std::uint64_t> rights_changes{0};
   /// The writes that are under way, for plans to be made over them. run_write() makes it when it is null.
   std::shared_ptr<proposed_writes> proposed{};
+  /// Hears of a write that has lost against others more than once, and whether its plan is costly. May be empty.
+  std::function<void(const msg::transaction&, bool costly)> lost_again{};
+  /// Whether this loop may propose a transaction made over that view. Empty on the first loop, which proposes all.
+  std::function<bool(const msg::transaction&, const msg::object_view&)> may_propose{};
 };
 
 /// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the
@@ -227,6 +238,8 @@ struct request_context {
   /// A view, or api_error 503. `?consistency=local` in the query overrides `linear`; any word but these two
   /// is refused (406).
   boost::asio::awaitable<msg::view_ptr> view(msg::consistency how = msg::consistency::linear);
+  /// The same when it takes no wait; else null, and view() must be asked.
+  [[nodiscard]] msg::view_ptr view_at_once(msg::consistency how = msg::consistency::linear) const;
   /// Proposes; stamps principal, log time and idempotency key when unset. Refuses with 403 what would give
   /// rights that the asker does not have (identity::overreach); `made_from` is the view `tx` was made from.
   /// Answers applied, conflict or repeated; not_done and overloaded become api_error 503, unknown becomes
@@ -238,7 +251,8 @@ struct request_context {
                                                 const msg::object_view& made_from);
   void stamp(msg::transaction& tx) const;
   boost::asio::awaitable<msg::write_result> propose(msg::transaction_ptr tx);
-  bool wrote = false; ///< a write of this request was applied: the whole request must not be repeated
+  bool on_fast_path = false; ///< it can neither wait for a worker nor learn that its client left
+  bool wrote = false;        ///< a write of this request was applied: the whole request must not be repeated
   std::uint64_t written_at = 0; ///< log index of the last of these writes
   std::int64_t planned_ns = 0;  ///< when that one was proposed, by the steady clock
   std::uint64_t told_at = 0;    ///< the same, also of a repeat that changed nothing

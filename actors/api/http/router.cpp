@@ -39,6 +39,16 @@ void note_if_written(const request_context& ctx, std::int64_t received_ns, net::
 
 } // namespace
 
+// The text stays in the log: it may hold what the client must not see.
+net::http_response log_handler_failure(const net::http_head& head, const std::exception& failure) {
+  msg::log_line("handler_failed")
+      .with("method", head.method_name)
+      .with("path", head.path)
+      .with("reason", failure.what())
+      .error();
+  return to_response(handler_failed(head.method_name, head.path));
+}
+
 router::router(services& shared, authenticator& auth, key_finder find_key)
     : shared_(shared), auth_(auth), find_key_(find_key) {}
 
@@ -173,13 +183,29 @@ std::vector<const route*> router::table() const {
   return out;
 }
 
-boost::asio::awaitable<void> router::check_right(const admit& who, const request_context& ctx) {
+router::match router::find(request_context& ctx) const {
+  const auto& head = ctx.head();
+  ctx.path = head.path;
+  if (ctx.path.starts_with(api_root))
+    ctx.path.remove_prefix(api_root.size());
+  while (ctx.path.ends_with('/'))
+    ctx.path.remove_suffix(1);
+  auto hit = find(head.method, head.path);
+  ctx.params = hit.params;
+  return hit;
+}
+
+bool router::needs_right(const route& found, const request_context& ctx) {
+  return found.who.what() >= admit::rule::right && !(ctx.who && ctx.who->superuser());
+}
+
+boost::asio::awaitable<void> router::check_right(const admit& who, const request_context& ctx) const {
   if (who.what() == admit::rule::superuser)
     throw api_error(claim_missing(ctx.head().target, "*", "*", "*"));
   const auto scope = who.scope().empty() ? ctx.param("prefix") : std::string_view(who.scope());
   std::string key;
   if (!who.key().empty())
-    key = co_await find_key_(shared_, scope, ctx.param(who.key()));
+    key = co_await find_key_(*ctx.shared, scope, ctx.param(who.key()));
   if (who.what() == admit::rule::right)
     ctx.require(scope, who.action(), key);
   else if (!ctx.who || !ctx.who->may_in_part(scope, who.action(), key))
@@ -201,7 +227,7 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
       throw api_error(too_many_connections(head.method_name, who->name()));
     ctx.who = std::move(who);
   }
-  if (found != nullptr && found->who.what() >= admit::rule::right && !(ctx.who && ctx.who->superuser()))
+  if (found != nullptr && needs_right(*found, ctx))
     co_await check_right(found->who, ctx);
 }
 
@@ -217,13 +243,7 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     request_context ctx;
     ctx.exchange = exchange;
     ctx.shared = &shared_;
-    ctx.path = head.path;
-    if (ctx.path.starts_with(api_root))
-      ctx.path.remove_prefix(api_root.size());
-    while (ctx.path.ends_with('/'))
-      ctx.path.remove_suffix(1);
-    auto hit = find(head.method, head.path);
-    ctx.params = hit.params;
+    const auto hit = find(ctx);
     ctx.admission = [this, &ctx, found = hit.found] { return let_in(found, ctx); };
     co_await ctx.admission();
     if (hit.found == nullptr)
@@ -244,15 +264,9 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     if (asked_by_script(head))
       std::erase_if(answer.headers, [](const auto& header) { return header.first == "WWW-Authenticate"; });
   } catch (const std::exception& failure) {
-    // The text stays in the log: it may hold what the client must not see.
-    msg::log_line("handler_failed")
-        .with("method", head.method_name)
-        .with("path", head.path)
-        .with("reason", failure.what())
-        .error();
+    answer = log_handler_failure(head, failure);
     if (answering)
       throw;
-    answer = to_response(handler_failed(head.method_name, head.path));
   }
   co_await exchange->respond(std::move(answer));
 }

@@ -4,8 +4,8 @@
 // `{name*}` for one or more segments ("a/b/c"), since keys hold slashes (contract §0.12). A greedy name in
 // the middle takes as few segments as let the rest match. A first segment in braces matches any prefix and is
 // tried last. Literal beats `{name}` beats `{name*}`; otherwise the order of add() decides. Paths outside
-// /api/v3 (health, metrics, swagger) are patterns that begin with "/". Event loop only; add() before the
-// first request.
+// /api/v3 (health, metrics, swagger) are patterns that begin with "/". First loop only, but for what is const;
+// add() before the first request.
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
@@ -75,6 +75,9 @@ struct route {
   std::variant<plain_handler, raw_handler> run;
   /// Websocket routes may carry the credential in the query (contract §1.1).
   bool token_in_query = false;
+  /// Its plain handler may run on the fast path (fast/fast_path.hpp): it uses the store, the clock and nothing else of the services,
+  /// and writes by run_write().
+  bool fast = false;
 };
 
 /// Turns the Authorization header into an identity, or throws api_error (401, 403).
@@ -93,6 +96,10 @@ public:
 /// `asked` outlive the call.
 using key_finder = boost::asio::awaitable<std::string> (*)(services& shared, std::string_view scope,
                                                            std::string_view asked);
+
+/// Logs what a handler threw that is no refusal, and returns the answer to it. Any thread.
+[[nodiscard]] net::http_response log_handler_failure(const net::http_head& head,
+                                                     const std::exception& failure);
 
 class router {
 public:
@@ -115,6 +122,12 @@ public:
   };
   /// `path` is decoded, absolute ("/api/v3/…"). HEAD falls back to GET.
   [[nodiscard]] match find(net::http_method method, std::string_view path) const;
+  /// Sets the request's path and its parameters by its head, and looks its route up.
+  [[nodiscard]] match find(request_context& ctx) const;
+  /// Whether check_right() has anything to check.
+  [[nodiscard]] static bool needs_right(const route& found, const request_context& ctx);
+  /// Throws the refusal unless the asker has the right that the route names.
+  boost::asio::awaitable<void> check_right(const admit& who, const request_context& ctx) const;
   [[nodiscard]] std::size_t size() const { return routes_.size(); }
   /// Every route, in the order of add(); docs/openapi.yaml is held against it.
   [[nodiscard]] std::vector<const route*> table() const;
@@ -134,7 +147,6 @@ private:
   void look(const std::vector<const compiled*>& bucket, net::http_method method, std::string_view rest,
             match& out) const;
   boost::asio::awaitable<void> let_in(const route* found, request_context& ctx);
-  boost::asio::awaitable<void> check_right(const admit& who, const request_context& ctx);
   static void trace(const net::http_head& head, request_context& ctx, std::string_view token);
 
   struct text_hash {

@@ -49,7 +49,7 @@ public:
 
   void note(const write_times& times, std::string_view method, std::string_view path,
             std::string_view principal);
-  void count_read() { ++reads_; }
+  void count_read(std::uint64_t reads = 1) { reads_ += reads; }
 
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   [[nodiscard]] const runtime::time_histogram& times() const { return times_; }

@@ -65,7 +65,9 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
     refuse_header(ctx, desc, "Prefer: wait must be a time such as 30 or 5m");
   const auto& wait = preference.wait;
   if (!wait) {
-    const auto view = co_await ctx.view();
+    auto view = ctx.view_at_once();
+    if (!view)
+      view = co_await ctx.view();
     auto state = look(view, desc, asked);
     state.unchanged = state.object && !known.empty() && same_as_known(state, known);
     co_return state;

@@ -12,7 +12,6 @@
 #include <clocale>
 #include <cwctype>
 #include <stdexcept>
-#include <vector>
 
 namespace holdfast::api {
 namespace {
@@ -37,18 +36,6 @@ bool letter(unsigned c) {
   return locale && iswalpha_l(static_cast<wint_t>(c), locale) != 0;
 }
 
-std::optional<std::vector<unsigned>> code_points(std::string_view text) {
-  std::vector<unsigned> out;
-  rapidjson::MemoryStream in(text.data(), text.size());
-  while (in.Tell() < text.size()) {
-    unsigned c = 0;
-    if (!rapidjson::UTF8<>::Decode(in, &c) || in.Tell() > text.size())
-      return std::nullopt;
-    out.push_back(c);
-  }
-  return out;
-}
-
 std::string_view extra_characters(key_rule rule) {
   switch (rule) {
   case key_rule::user:
@@ -71,17 +58,19 @@ bool valid_name(key_rule rule, std::string_view name) {
     return msg::is_uuid(name);
   if (rule == key_rule::address)
     return address_key(name).has_value();
-  const auto points = code_points(name);
-  if (!points || points->size() < 2)
-    return false;
   const bool number_first = rule == key_rule::number_name || rule == key_rule::endpoint;
-  if (!(number_first ? letter_or_number(points->front()) : letter(points->front())))
-    return false;
   const auto extra = extra_characters(rule);
-  for (const unsigned c : *points)
-    if (!letter_or_number(c) && (c >= 0x80 || extra.find(static_cast<char>(c)) == std::string_view::npos))
+  rapidjson::MemoryStream in(name.data(), name.size());
+  std::size_t count = 0;
+  for (; in.Tell() < name.size(); ++count) {
+    unsigned c = 0;
+    if (!rapidjson::UTF8<>::Decode(in, &c) || in.Tell() > name.size())
       return false;
-  return true;
+    const bool is_extra = count > 0 && c < 0x80 && extra.find(static_cast<char>(c)) != std::string_view::npos;
+    if (!is_extra && !(count > 0 || number_first ? letter_or_number(c) : letter(c)))
+      return false;
+  }
+  return count >= 2;
 }
 
 std::optional<std::string> address_key(std::string_view text) {

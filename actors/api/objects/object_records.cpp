@@ -206,6 +206,13 @@ void remove_object(transaction_draft& draft, const kind& desc, std::string_view 
 }
 
 void settle_references(transaction_draft& draft) {
+  bool any_standing_changed = false;
+  draft.each_change([&draft, &any_standing_changed](std::string_view prefix, std::string_view key, bool) {
+    if (standing_of(draft.get(prefix, key)) != standing_before(draft, prefix, key))
+      any_standing_changed = true;
+  });
+  if (!any_standing_changed)
+    return;
   std::deque<name_pair> work;
   draft.each_change([&](std::string_view prefix, std::string_view key, bool) {
     if (!is_hidden_prefix(prefix) || !msg::public_name(prefix).empty())

@@ -264,11 +264,16 @@ void add_object_routes(router& routes) {
     const std::string all(desc.name);
     const std::string one = all + "/{key*}";
     routes.add({http_method::get, all, admit::own_view(), raw_handler{list_objects}});
-    routes.add(http_method::post, all, admit::part_of_right(all, "create"), create_object);
-    routes.add(http_method::get, one, admit::right(all, "get", "key"), get_object);
-    routes.add(http_method::put, one, admit::right(all, "update", "key"), replace_object);
-    routes.add(http_method::patch, one, admit::part_of_right(all, "update", "key"), patch_object);
-    routes.add(http_method::del, one, admit::right(all, "delete", "key"), delete_object);
+    const auto add_fast = [&routes](http_method method, const std::string& pattern, admit who,
+                                    plain_handler run) {
+      routes.add(
+          {.method = method, .pattern = pattern, .who = std::move(who), .run = std::move(run), .fast = true});
+    };
+    add_fast(http_method::post, all, admit::part_of_right(all, "create"), create_object);
+    add_fast(http_method::get, one, admit::right(all, "get", "key"), get_object);
+    add_fast(http_method::put, one, admit::right(all, "update", "key"), replace_object);
+    add_fast(http_method::patch, one, admit::part_of_right(all, "update", "key"), patch_object);
+    add_fast(http_method::del, one, admit::right(all, "delete", "key"), delete_object);
   }
 }
 

@@ -21,6 +21,8 @@ namespace {
 constexpr int most_write_attempts = 16;
 /// After so many lost attempts a request is planned over no write of its objects that may still fail.
 constexpr int losses_before_caution = 3;
+/// After so many, the writers of its objects meet at the first loop, where each is planned over the one before.
+constexpr int losses_before_contest = 2;
 /// How long a request waits for the turns of others in all. One that is quickly planned wins without a turn, so costly
 /// requests cannot keep it from an object for long.
 constexpr auto light_patience = std::chrono::seconds(2);
@@ -113,7 +115,10 @@ bool write_run::needs_no_entry(const attempt& tried) const {
 boost::asio::awaitable<std::optional<net::http_response>> write_run::try_once() {
   if (!lost_on_.empty())
     co_await take_turn();
-  auto committed = co_await ctx_.view(proven_ ? msg::consistency::linear : msg::consistency::local);
+  const auto how = proven_ ? msg::consistency::linear : msg::consistency::local;
+  auto committed = ctx_.view_at_once(how);
+  if (!committed)
+    committed = co_await ctx_.view(how);
   basis_ = proven_ ? proposed_writes::committed_alone(std::move(committed))
                    : proposed_->over(std::move(committed));
   attempt tried;
@@ -139,7 +144,11 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::try_once() 
     made.tx.idempotency_key = idempotency_;
     made.tx.answer = {static_cast<std::uint16_t>(made.status), made.body};
   }
-  co_await ctx_.refuse_overreach(made.tx, *basis_.view);
+  if (const auto& may = ctx_.shared->may_propose;
+      may && (losses_ >= losses_before_contest || !may(made.tx, *basis_.view)))
+    throw needs_first_loop();
+  if (ctx_.who && !ctx_.who->superuser())
+    co_await ctx_.refuse_overreach(made.tx, *basis_.view);
   ctx_.stamp(made.tx);
   co_return co_await submit(made);
 }
@@ -201,7 +210,8 @@ bool write_run::must_yield(const msg::transaction& tx) const {
 }
 
 void write_run::note_loss(const msg::transaction& tx) {
-  ++losses_;
+  if (++losses_ >= losses_before_contest && ctx_.shared->lost_again)
+    ctx_.shared->lost_again(tx, costly_);
   basis_ = {};
   lost_on_ = object_turns::places_of(tx);
   proven_ = false;

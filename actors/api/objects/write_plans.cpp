@@ -23,32 +23,25 @@ namespace {
       {std::string(request.desc->name), std::string(key), std::string(type), std::move(messages), code});
 }
 
-/// RapidJSON's own step of 64 KiB costs the heap more than all the work on an object of ordinary size.
-constexpr std::size_t memory_step = 2 * 1024;
-
 struct found_object {
   std::string key;
-  std::unique_ptr<json::allocator> memory = std::make_unique<json::allocator>(memory_step);
-  json::document doc{memory.get()};
+  json::document doc;
   server_fields server;
 };
 
-/// The object a request is about.
-found_object fetch(const transaction_draft& draft, const write_request& request) {
-  const auto key = locate(*request.desc, request.key, draft.base());
+/// The object a request is about. Its tree lives in `memory`.
+found_object fetch(const transaction_draft& draft, const write_request& request, json::allocator& memory) {
+  auto key = locate(*request.desc, request.key, draft.base());
   if (!key)
     throw api_error(not_found(request.method, request.desc->name, stored_key(*request.desc, request.key)));
-  found_object out;
-  out.key = *key;
-  auto stored = json::parse(draft.get(request.desc->name, out.key).value_or(""), {}, out.memory.get());
+  auto stored = json::parse(draft.get(request.desc->name, *key).value_or(""), {}, &memory);
   if (!stored)
-    refuse(request, out.key, request.method, {"stored object cannot be read"},
+    refuse(request, *key, request.method, {"stored object cannot be read"},
            http_status::internal_server_error);
-  out.doc = std::move(*stored);
   if (request.desc->of_machine)
-    refuse_foreign_job(request.asker, json::text_at(out.doc, "Machine"));
-  out.server = get_server_fields(out.doc);
-  return out;
+    refuse_foreign_job(request.asker, json::text_at(*stored, "Machine"));
+  auto server = get_server_fields(*stored);
+  return {std::move(*key), std::move(*stored), std::move(server)};
 }
 
 void refuse_read_only(const write_request& request, const found_object& found) {
@@ -155,7 +148,8 @@ json::document decode_object(const kind& desc, std::string_view method, std::str
 
 write_plan plan_create(const msg::view_ptr& view, const write_request& request) {
   const auto& desc = *request.desc;
-  json::allocator memory(memory_step);
+  json::small_memory trees;
+  auto& memory = trees.get();
   auto doc = decode_object(desc, request.method, request.body, &memory);
   if (desc.rule == key_rule::uuid && key_of(desc, doc).empty())
     json::set_member(doc, desc.key_field, json::make_text(request.fresh.uuid, memory), memory);
@@ -178,12 +172,12 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
 
 write_plan plan_replace(const msg::view_ptr& view, const write_request& request) {
   transaction_draft draft(view);
-  const auto found = fetch(draft, request);
+  json::small_memory trees;
+  const auto found = fetch(draft, request, trees.get());
   if (request.check)
     request.check("update", found.key);
   refuse_read_only(request, found);
-  json::allocator memory(memory_step);
-  auto doc = decode_object(*request.desc, request.method, request.body, &memory);
+  auto doc = decode_object(*request.desc, request.method, request.body, &trees.get());
   if (key_of(*request.desc, doc).empty())
     json::set_member(doc, request.desc->key_field, json::make_text(found.key, doc.GetAllocator()),
                      doc.GetAllocator());
@@ -192,8 +186,9 @@ write_plan plan_replace(const msg::view_ptr& view, const write_request& request)
 
 write_plan plan_patch(const msg::view_ptr& view, const write_request& request) {
   transaction_draft draft(view);
-  auto found = fetch(draft, request);
-  const auto body = json::parse(request.body);
+  json::small_memory trees;
+  auto found = fetch(draft, request, trees.get());
+  const auto body = json::parse(request.body, {}, &trees.get());
   if (!body)
     throw api_error(undecodable(request.method, body.error()));
   const auto decoded = decode_patch(*body);
@@ -202,7 +197,7 @@ write_plan plan_patch(const msg::view_ptr& view, const write_request& request) {
   const auto& steps = *decoded;
   check_patch_rights(request, found.key, steps);
   refuse_read_only(request, found);
-  json::document target;
+  json::document target(&trees.get());
   auto& memory = target.GetAllocator();
   target.CopyFrom(found.doc, memory);
   if (hides_secret(request.asker, request.desc->name, found.key)) // so that no `test` step can guess it
@@ -217,7 +212,8 @@ write_plan plan_patch(const msg::view_ptr& view, const write_request& request) {
 write_plan plan_delete(const msg::view_ptr& view, const write_request& request) {
   const auto& desc = *request.desc;
   transaction_draft draft(view);
-  auto found = fetch(draft, request);
+  json::small_memory trees;
+  auto found = fetch(draft, request, trees.get());
   if (request.check)
     request.check("delete", found.key);
   if (desc.rules->check_delete)

@@ -276,6 +276,16 @@ void write_http(text_writer& out, const net::http_server_stats& http) {
   out.single("holdfast_http_websockets", "gauge", "Open websockets.", http.websockets);
 }
 
+void write_fast_path(text_writer& out, const fast_figures& fast) {
+  out.head("holdfast_fast_requests_total", "counter", "Requests answered on the fast path, by request loop.");
+  for (std::size_t i = 0; i < fast.answered.size(); ++i)
+    out.value("holdfast_fast_requests_total", "loop", std::to_string(i + 1),
+              std::to_string(fast.answered[i]));
+  out.single("holdfast_write_contests_total", "counter",
+             "Times that a write lost against others again, so that its objects were left to the first loop.",
+             fast.contests);
+}
+
 } // namespace
 
 std::uint64_t resident_bytes() {
@@ -308,6 +318,7 @@ std::string metrics_text(const metrics_input& input) {
   if (input.files)
     write_files(out, *input.files);
   write_http(out, input.http);
+  write_fast_path(out, input.fast);
   out.single("holdfast_auth_cache_hits_total", "counter", "Requests whose credential was known.",
              input.auth.hits);
   out.single("holdfast_auth_cache_misses_total", "counter", "Requests whose credential was checked.",

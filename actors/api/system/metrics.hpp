@@ -31,6 +31,7 @@ struct metrics_input {
   msg::files_status_ptr files;             ///< null: the room of files does not answer
   std::vector<msg::standing_finding> findings;
   net::http_server_stats http;
+  fast_figures fast;
   api_auth::counters auth;
   const msg::object_view* view = nullptr;
   std::uint64_t resident_bytes = 0;

@@ -17,9 +17,9 @@ namespace holdfast::api {
 /// What the daemon counts outside the API.
 struct node_figures {
   msg::installed_program installed;
-  std::uint64_t format = 1;    ///< that the cluster's log is written in
-  std::uint64_t elections = 0; ///< terms in which this node came to know a leader, since it started
-  std::uint64_t log_lines_lost = 0;                 ///< that stderr did not take
+  std::uint64_t format = 1;         ///< that the cluster's log is written in
+  std::uint64_t elections = 0;      ///< terms in which this node came to know a leader, since it started
+  std::uint64_t log_lines_lost = 0; ///< that stderr did not take
   runtime::latency_buckets::snapshot syncs;         ///< of the log
   std::map<std::string, std::string> consensus_ids; ///< by raft id
 };
@@ -29,6 +29,12 @@ struct request_times {
   runtime::latency_buckets read;
   runtime::latency_buckets write;
   runtime::latency_buckets forwarded; ///< passed on to the active member
+};
+
+/// What the fast path has done in this life of the API.
+struct fast_figures {
+  std::vector<std::uint64_t> answered; ///< by request loop; a further one tells within a second
+  std::uint64_t contests = 0;          ///< losses after which the writers of an object met at the first loop
 };
 
 /// The labels of members. Pure.

@@ -96,6 +96,8 @@ awaitable<std::string> collect_metrics(system_services& with) {
   if (const auto seen = co_await with.node.health(nothing))
     input.findings = seen->standing;
   input.http = with.node.http();
+  if (with.fast)
+    input.fast = with.fast();
   input.auth = with.auth.stats();
   input.resident_bytes = resident_bytes();
   input.figures = with.node.figures();

@@ -15,8 +15,9 @@ struct system_services {
   node_client& node;
   actor_rates rates{};
   request_times requests{};
-  bool default_password = false; ///< the default password was in use at the last look
-  std::string certificate_read{}; ///< PEM of the certificate that ends at the next one
+  std::function<fast_figures()> fast{}; ///< may be empty
+  bool default_password = false;        ///< the default password was in use at the last look
+  std::string certificate_read{};       ///< PEM of the certificate that ends at the next one
   std::int64_t certificate_ends_s = 0;
 };
 

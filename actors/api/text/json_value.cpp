@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <memory>
 #include <vector>
 
 namespace holdfast::api::json {
@@ -108,11 +109,13 @@ struct bounded_source {
       failure = "invalid JSON at offset " + std::to_string(zero) + ": a zero byte";
       return false;
     }
-    std::string copy;
-    copy.reserve(text.size() + longest_letter);
-    copy.append(text).append(longest_letter, '\0');
-    rapidjson::InsituStringStream in(copy.data());
-    rapidjson::Reader reader;
+    std::array<char, 2 * usual_text> short_copy;
+    const auto size = text.size() + longest_letter;
+    const auto long_copy = size > short_copy.size() ? std::make_unique_for_overwrite<char[]>(size) : nullptr;
+    char* copy = long_copy ? long_copy.get() : short_copy.data();
+    std::fill_n(copy + text.copy(copy, text.size()), longest_letter, '\0');
+    rapidjson::InsituStringStream in(copy);
+    thread_local rapidjson::Reader reader; // keeps its stack, which the depth bounds
     depth_guard guard(out, depth);
     const auto result =
         is_ascii(text) ? reader.Parse<plain_flags>(in, guard) : reader.Parse<checking_flags>(in, guard);
@@ -243,7 +246,8 @@ msg::result<document> parse(std::string_view text, const limits& bounds, allocat
   constexpr std::size_t bytes_a_unit = 8; // one long string is a single event
   msg::work_meter::spend(text.size() / bytes_a_unit);
   bounded_source source{text, bounds.depth, {}};
-  document out(memory);
+  static rapidjson::CrtAllocator heap; // has no state; without it each document allocates one
+  document out(memory, usual_text, &heap);
   out.Populate(source);
   if (!source.failure.empty())
     return msg::failure(std::move(source.failure));
@@ -253,10 +257,18 @@ msg::result<document> parse(std::string_view text, const limits& bounds, allocat
 
 std::string compact(const value& v) {
   msg::work_meter::spend(); // the length is that of a text that was parsed before
-  rapidjson::StringBuffer buffer(nullptr, usual_text);
-  rapidjson::Writer<rapidjson::StringBuffer> writer(buffer);
+  constexpr std::size_t kept_text = 16 * usual_text;
+  thread_local rapidjson::StringBuffer buffer(nullptr, usual_text);
+  thread_local rapidjson::Writer<rapidjson::StringBuffer> writer;
+  buffer.Clear();
+  writer.Reset(buffer);
   v.Accept(writer);
-  return {buffer.GetString(), buffer.GetSize()};
+  std::string out(buffer.GetString(), buffer.GetSize());
+  if (out.size() > kept_text) {
+    buffer.Clear();
+    buffer.ShrinkToFit();
+  }
+  return out;
 }
 
 std::string pretty(const value& v) {

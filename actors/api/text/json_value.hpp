@@ -7,6 +7,7 @@
 
 #include <rapidjson/document.h>
 
+#include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -16,6 +17,18 @@ namespace holdfast::api::json {
 using value = rapidjson::Value;
 using document = rapidjson::Document;
 using allocator = document::AllocatorType;
+
+/// Memory for the trees of one request. That of an ordinary object lies in this object itself. RapidJSON's own step of 64 KiB costs
+/// the heap more than all the work on such an object.
+class small_memory {
+public:
+  small_memory() : pool_(first_.data(), first_.size(), first_.size()) {}
+  [[nodiscard]] allocator& get() { return pool_; }
+
+private:
+  alignas(std::max_align_t) std::array<char, 4096> first_;
+  allocator pool_;
+};
 
 /// What a client may send in one body. Depth counts open arrays and objects.
 struct limits {

@@ -1,7 +1,7 @@
 // The folders below the base root and who may enter them, and the memory that the daemon may use.
 // Requirements: B-10, PRE-18.
 #include "tools/holdfastd/base_root.hpp"
-#include "tools/holdfastd/usable_memory.hpp"
+#include "tools/holdfastd/process_limits.hpp"
 
 #include <doctest/doctest.h>
 

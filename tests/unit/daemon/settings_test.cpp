@@ -148,7 +148,9 @@ TEST_CASE("CFG-13 HST-13 HST-14 what an enrolment needs is filled in beforehand,
 
 TEST_CASE("an option that would do nothing is refused") {
   CHECK(good({"--io-threads", "0"}).given.size() == 1);
-  CHECK(parse({"--io-threads", "2"}).error.find("--io-threads: '2' is not 0, 1 or none") == 0);
+  CHECK(good({"--io-threads", "8"}).request_loops == 8);
+  CHECK(parse({"--io-threads", "65"}).error.find("--io-threads: '65' is not a number from 0 to 64") == 0);
+  CHECK_FALSE(parse({"--io-threads", "2x"}).error.empty());
   CHECK(good({"--io-threads", "1"}).core_thread);
   CHECK_FALSE(good({"--io-threads", "none"}).core_thread);
   CHECK(parse({}, {{"RS_IO_THREADS", "2"}}).exit_code == 64);

@@ -6,11 +6,14 @@
 
 namespace holdfast::api {
 
+sought_place::sought_place(std::string_view prefix, std::string_view key) {
+  text_.append(prefix);
+  text_.push_back('\0'); // no prefix holds that byte
+  text_.append(key);
+}
+
 std::string place_of(std::string_view prefix, std::string_view key) {
-  std::string out;
-  out.reserve(prefix.size() + 1 + key.size());
-  out.append(prefix).append(1, '\0').append(key); // no prefix holds that byte
-  return out;
+  return std::string(sought_place(prefix, key).text());
 }
 
 const msg::object_ref& proposed_view::show(const proposed_object& object) const {
@@ -39,7 +42,7 @@ const proposed_object* proposed_view::after(const proposed_object& object) const
 }
 
 msg::object_ref proposed_view::get(std::string_view prefix, std::string_view key) const {
-  const auto* found = proposed_.empty() ? nullptr : proposed_.find(place_of(prefix, key));
+  const auto* found = proposed_.empty() ? nullptr : proposed_.find(sought_place(prefix, key).text());
   return found != nullptr ? show(*found) : committed_->get(prefix, key);
 }
 

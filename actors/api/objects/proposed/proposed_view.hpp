@@ -7,6 +7,7 @@
 #include "messages/object_view.hpp"
 #include "messages/transaction.hpp"
 
+#include <fmt/format.h>
 #include <pmap/map.hpp>
 #include <pmap/shared_string.hpp>
 
@@ -53,6 +54,16 @@ using proposed_table = pmap::map<pmap::shared_string, proposed_object>;
 
 /// One text for prefix and key, which sorts as the pair does.
 [[nodiscard]] std::string place_of(std::string_view prefix, std::string_view key);
+
+/// The same text for a look-up. One of ordinary length needs no allocation.
+class sought_place {
+public:
+  sought_place(std::string_view prefix, std::string_view key);
+  [[nodiscard]] std::string_view text() const { return {text_.data(), text_.size()}; }
+
+private:
+  fmt::basic_memory_buffer<char, 128> text_;
+};
 
 class proposed_view final : public msg::object_view {
 public:

@@ -66,7 +66,7 @@ plan_basis proposed_writes::committed_alone(msg::view_ptr committed) {
 bool proposed_writes::holds(const msg::precondition& expected, const plan_basis& basis,
                             const msg::object_view& committed) const {
   std::optional<msg::revision> now;
-  if (const auto* proposed = table_.find(place_of(expected.prefix, expected.key))) {
+  if (const auto* proposed = table_.find(sought_place(expected.prefix, expected.key).text())) {
     if (proposed->change().json)
       now = proposed->rev();
   } else if (const auto stored = committed.get(expected.prefix, expected.key)) {
@@ -117,7 +117,8 @@ proposed_write_ptr proposed_writes::add(msg::transaction tx, const plan_basis& b
   const auto& mutations = write->tx->mutations;
   write->replaced.resize(mutations.size());
   for (std::size_t i = 0; i < mutations.size(); ++i) {
-    const auto place = place_of(mutations[i].prefix, mutations[i].key);
+    const sought_place sought(mutations[i].prefix, mutations[i].key);
+    const auto place = sought.text();
     if (auto* newest = table_.find_for_update(place)) {
       write->replaced[i] = {newest->write, newest->mutation};
       *newest = {write, i};
@@ -158,7 +159,8 @@ void proposed_writes::withdraw(const proposed_write_ptr& failed) {
 void proposed_writes::take_out(const proposed_write& write) {
   for (auto i = write.replaced.size(); i-- > 0;) {
     const auto& change = write.tx->mutations[i];
-    const auto place = place_of(change.prefix, change.key);
+    const sought_place sought(change.prefix, change.key);
+    const auto place = sought.text();
     const auto* newest = table_.find(place);
     if (newest == nullptr || newest->write.get() != &write)
       continue;

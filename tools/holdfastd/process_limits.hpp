@@ -1,6 +1,7 @@
-// How much memory this process may use. Reads /proc and /sys; any thread.
+// How much memory and how many cores this process may use. Reads /proc and /sys; any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 
@@ -9,5 +10,8 @@ namespace holdfast::daemon {
 /// Bytes: the host's memory, or the lowest `memory.max` of the process's cgroup (version 2) and those above it.
 /// `root` is where `proc` and `sys` are.
 [[nodiscard]] std::uint64_t usable_memory(const std::filesystem::path& root = "/");
+
+/// Those that it may run on, or the lowest `cpu.max` of these cgroups, rounded up; 1 at least.
+[[nodiscard]] std::size_t usable_cores(const std::filesystem::path& root = "/");
 
 } // namespace holdfast::daemon

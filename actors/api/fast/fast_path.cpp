@@ -1,0 +1,102 @@
+#include "actors/api/fast/fast_path.hpp"
+
+#include "actors/api/fast/fast_session.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+namespace holdfast::api {
+
+bool is_plain(const net::http_head& head) {
+  static constexpr std::array<std::string_view, 10> common = {
+      "host",       "authorization", "content-type",    "content-length", "accept", "accept-encoding",
+      "user-agent", "connection",    "idempotency-key", "if-none-match"};
+  const auto is_common = [](const auto& field) {
+    return std::ranges::find(common, field.first) != common.end();
+  };
+  return head.peer_node.empty() && head.query.empty() && std::ranges::all_of(head.headers, is_common);
+}
+
+// It names the workers only so that its work is metered: a request on the fast path leaves before it would use one.
+fast_path::further_services::further_services(std::shared_ptr<store_client> way, const services& first)
+    : store(std::move(way)), shared{*store, changes, first.now, first.workers} {
+  shared.gate = first.gate;
+  shared.lost_again = first.lost_again;
+}
+
+fast_path::fast_path(system_services& first, const router& routes, request_loops loops)
+    : first_(first), routes_(routes), loops_(std::move(loops)) {
+  first.shared.lost_again = [this](const msg::transaction& lost, bool costly) { contest(lost, costly); };
+  first.fast = [this] { return figures(); };
+}
+
+bool fast_path::serves() const {
+  const auto& shared = first_.shared;
+  const auto stand = shared.routing ? shared.routing() : nullptr;
+  const auto place = shared.place ? shared.place() : nullptr;
+  return (!stand || (!stand->removed && (!stand->clustered || stand->active))) &&
+         (!place || !place->paired || place->serves);
+}
+
+std::unique_ptr<net::fast_session> fast_path::offer(const net::http_head& last, bool steady,
+                                                    std::shared_ptr<void> owner) {
+  if (!loops_.pool || !is_plain(last) || !serves())
+    return nullptr;
+  const auto* found = routes_.find(last.method, last.path).found;
+  const auto* admitted = found != nullptr && found->fast ? first_.auth.known(last) : nullptr;
+  if (admitted == nullptr)
+    return nullptr;
+  const bool adds_or_deletes = last.method == net::http_method::post || last.method == net::http_method::del;
+  const auto loop = steady && !adds_or_deletes ? loops_.pool->choose() : 0;
+  return std::make_unique<session>(*this, std::move(owner), loop, last.header("authorization"), *admitted);
+}
+
+services& fast_path::services_of(std::size_t loop) {
+  if (loop == 0)
+    return first_.shared;
+  states_.resize(std::max(states_.size(), loop + 1));
+  auto& own = states_[loop].further;
+  if (!own) {
+    own = std::make_unique<further_services>(loops_.store_for(loops_.pool->context(loop)), first_.shared);
+    own->shared.may_propose = [this](const msg::transaction& tx, const msg::object_view& before) {
+      return fits_further_loop(tx, before);
+    };
+  }
+  return own->shared;
+}
+
+void fast_path::contest(const msg::transaction& lost, bool costly) {
+  using namespace std::chrono_literals;
+  constexpr std::size_t most_contested = 256;
+  // Long enough for the next attempt, whose plan may take all that a worker allows.
+  const auto until = std::chrono::steady_clock::now() + 250ms +
+                     std::chrono::milliseconds(costly ? msg::limit("worker-work") : 0);
+  const std::span relied(lost.preconditions);
+  for (const auto& one : relied.first(std::min(relied.size(), most_contested)))
+    contested_.contest(one.prefix, one.key, until);
+  ++contests_;
+}
+
+bool fast_path::fits_further_loop(const msg::transaction& tx, const msg::object_view& before) const {
+  if (tx.mutations.size() != 1)
+    return tx.mutations.empty();
+  const auto& put = tx.mutations.front();
+  const auto replaces = [&put](const msg::precondition& one) {
+    return one.expect == msg::expectation::revision && one.key == put.key && one.prefix == put.prefix;
+  };
+  return put.json && std::ranges::any_of(tx.preconditions, replaces) &&
+         !contested_.contested(put.prefix, put.key, std::chrono::steady_clock::now()) &&
+         !changes_rights(put, before);
+}
+
+fast_figures fast_path::figures() const {
+  fast_figures out;
+  for (const auto& one : states_)
+    out.answered.push_back(one.answered);
+  out.contests = contests_;
+  return out;
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,98 @@
+#include "actors/api/fast/fast_session.hpp"
+
+#include <utility>
+
+namespace holdfast::api {
+
+fast_path::session::session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop,
+                            std::string_view authorization, api_auth::entry admitted)
+    : owner_(std::move(owner)), of_(of), loop_(loop), seat_(*of.loops_.pool, loop),
+      executor_(of.loops_.pool->context(loop).get_executor()), shared_(of.services_of(loop)),
+      credential_(authorization), admitted_(std::move(admitted)),
+      rights_changes_(of.first_.shared.rights_changes), endings_(of.endings_) {}
+
+// A move to another loop and back costs about what one request does.
+std::size_t fast_path::session::most_requests() const {
+  constexpr std::size_t on_first_loop = 32;
+  constexpr std::size_t on_further_loop = 256;
+  return loop_ == 0 ? on_first_loop : on_further_loop;
+}
+
+// The connection has shown this credential itself, so the time of the comparison tells it nothing.
+bool fast_path::session::admits(const net::http_head& head) const {
+  return head.header("authorization") == credential_ && is_plain(head) &&
+         of_.first_.shared.rights_changes == rights_changes_ && of_.endings_ == endings_ &&
+         shared_.now().ms < admitted_.expires_ms &&
+         (!shared_.gate || shared_.gate->bar() == msg::write_bar::none);
+}
+
+boost::asio::awaitable<std::optional<net::http_response>>
+fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange) {
+  const auto arrived = std::chrono::steady_clock::now();
+  const auto& head = exchange->head();
+  request_context ctx;
+  ctx.exchange = exchange;
+  ctx.shared = &shared_;
+  ctx.who = admitted_.who;
+  ctx.on_fast_path = true;
+  const auto* found = admits(head) ? of_.routes_.find(ctx).found : nullptr;
+  if (found == nullptr || !found->fast)
+    co_return std::nullopt;
+  std::optional<net::http_response> out;
+  try {
+    if (router::needs_right(*found, ctx))
+      co_await of_.routes_.check_right(found->who, ctx);
+    auto made = co_await std::get<plain_handler>(found->run)(ctx);
+    ctx.tell_copies(made);
+    out = std::move(made);
+  } catch (const needs_first_loop&) {
+    co_return std::nullopt;
+  } catch (const api_error& refusal) {
+    if (refusal.body().not_done) // the whole way waits for an active node
+      co_return std::nullopt;
+    out = to_response(refusal.body());
+  } catch (const std::exception& failure) {
+    out = log_handler_failure(head, failure);
+  }
+  note(ctx, arrived);
+  co_return out;
+}
+
+void fast_path::session::note(const request_context& ctx, std::chrono::steady_clock::time_point arrived) {
+  const auto now = std::chrono::steady_clock::now();
+  const auto& head = ctx.head();
+  const bool reads = head.method == net::http_method::get;
+  auto& times = of_.first_.requests;
+  (reads ? times.read : times.write).add(now - arrived);
+  ++answered_;
+  reads_ += reads ? 1 : 0;
+  if (ctx.wrote && runtime::recording()) {
+    constexpr std::size_t longest_path = 128; // the book keeps less
+    const auto path = ctx.path.substr(0, longest_path);
+    writes_.push_back(
+        {{ctx.written_at, arrived.time_since_epoch().count(), ctx.planned_ns, now.time_since_epoch().count()},
+         head.method_name.size(),
+         path.size()});
+    texts_.append(head.method_name).append(path);
+  }
+  if (loop_ == 0)
+    report();
+}
+
+void fast_path::session::report() {
+  of_.states_[loop_].answered += answered_;
+  of_.first_.auth.count_hits(std::exchange(answered_, 0));
+  if (auto* book = of_.first_.shared.writes) {
+    book->count_read(std::exchange(reads_, 0));
+    std::string_view texts = texts_;
+    for (const auto& [times, method_bytes, path_bytes] : writes_) {
+      book->note(times, texts.substr(0, method_bytes), texts.substr(method_bytes, path_bytes),
+                 admitted_.who->name());
+      texts.remove_prefix(method_bytes + path_bytes);
+    }
+  }
+  writes_.clear();
+  texts_.clear();
+}
+
+} // namespace holdfast::api

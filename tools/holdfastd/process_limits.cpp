@@ -1,0 +1,61 @@
+#include "tools/holdfastd/process_limits.hpp"
+
+#include <sched.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+namespace holdfast::daemon {
+
+namespace {
+
+/// The folders of the process's cgroup and of those above it.
+std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root) {
+  constexpr std::string_view unified = "0::/"; // cgroups(7)
+  std::vector<std::filesystem::path> out;
+  std::ifstream groups(root / "proc/self/cgroup");
+  for (std::string line; std::getline(groups, line);) {
+    if (!line.starts_with(unified))
+      continue;
+    for (auto group = std::filesystem::path(line.substr(unified.size())).relative_path();;
+         group = group.parent_path()) {
+      out.push_back(root / "sys/fs/cgroup" / group);
+      if (group.empty())
+        break;
+    }
+  }
+  return out;
+}
+
+} // namespace
+
+std::uint64_t usable_memory(const std::filesystem::path& root) {
+  const auto pages = ::sysconf(_SC_PHYS_PAGES);
+  auto bytes = pages > 0 ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(::getpagesize())
+                         : UINT64_MAX;
+  for (const auto& group : own_cgroups(root))
+    if (std::uint64_t most = 0; std::ifstream(group / "memory.max") >> most)
+      bytes = std::min(bytes, most);
+  return bytes;
+}
+
+std::size_t usable_cores(const std::filesystem::path& root) {
+  cpu_set_t allowed;
+  std::size_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                          ? static_cast<std::size_t>(CPU_COUNT(&allowed))
+                          : std::thread::hardware_concurrency();
+  for (const auto& group : own_cgroups(root)) {
+    std::size_t quota = 0;
+    std::size_t period = 0;
+    if (std::ifstream(group / "cpu.max") >> quota >> period && period > 0)
+      cores = std::min(cores, (quota + period - 1) / period);
+  }
+  return std::max<std::size_t>(cores, 1);
+}
+
+} // namespace holdfast::daemon
