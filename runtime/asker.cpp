@@ -1,5 +1,7 @@
 #include "runtime/asker.hpp"
 
+#include "runtime/spare_nodes.hpp"
+
 #include <boost/asio/steady_timer.hpp>
 #include <caf/make_actor.hpp>
 #include <caf/monitorable_actor.hpp>
@@ -32,7 +34,7 @@ public:
       const std::lock_guard lock(mutex_);
       if (!closed_) {
         id = ++last_id_;
-        open_.emplace(id, entry{std::move(ask), clock::now() + timeout});
+        spare_.put(open_, id, entry{std::move(ask), clock::now() + timeout});
         wake_sweeper = !std::exchange(sweeping_, true);
       }
     }
@@ -78,9 +80,7 @@ private:
     const auto found = open_.find(id);
     if (found == open_.end())
       return nullptr;
-    auto ask = std::move(found->second.ask);
-    open_.erase(found);
-    return ask;
+    return spare_.take(open_, found).ask;
   }
 
   void arm() {
@@ -118,6 +118,7 @@ private:
   boost::asio::steady_timer timer_;
   std::mutex mutex_;
   std::unordered_map<std::uint64_t, entry> open_;
+  spare_nodes<decltype(open_)> spare_;
   std::uint64_t last_id_ = 0;
   bool sweeping_ = false;
   bool closed_ = false;

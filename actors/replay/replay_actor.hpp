@@ -19,6 +19,7 @@
 #include "messages/fatal.hpp"
 #include "messages/state_verdict.hpp"
 #include "runtime/counting_actor.hpp"
+#include "runtime/spare_nodes.hpp"
 
 #include <chrono>
 #include <deque>
@@ -131,7 +132,8 @@ private:
   std::unordered_map<std::uint64_t, write_promise> sealed_; ///< of writers of secrets, by a number of its own
   std::unordered_map<std::uint64_t, write_promise> proposed_;  ///< by context
   std::unordered_map<std::uint64_t, write_promise> committed_; ///< by index
-  std::vector<msg::change> changes_;                           ///< of the batch in hand
+  runtime::spare_nodes<decltype(proposed_)> spare_;
+  std::vector<msg::change> changes_;                                 ///< of the batch in hand
   std::vector<std::pair<write_promise, msg::write_result>> answers_; ///< of the same
 
   std::vector<read_promise> next_round_;

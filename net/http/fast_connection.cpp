@@ -75,12 +75,6 @@ fast_connection::arrival fast_connection::look() {
   return parts_.in.size() >= head_bytes_ + body_bytes_ ? arrival::whole : arrival::in_part;
 }
 
-asio::awaitable<std::optional<std::string>> fast_connection::read_body(std::size_t limit) {
-  if (body_bytes_ > limit)
-    co_return std::nullopt;
-  co_return std::string(static_cast<const char*>(parts_.in.data().data()) + head_bytes_, body_bytes_);
-}
-
 /// False: the server must finish the answer.
 bool fast_connection::send(http_response& answer) {
   const auto text = answer.text();
@@ -108,6 +102,7 @@ asio::awaitable<fast_connection::outcome> fast_connection::run() {
   constexpr std::size_t read_room = 4096;
   const std::shared_ptr<http_exchange> self = shared_from_this();
   timer_.emplace(executor_);
+  const std::shared_ptr<void> end_timer(nullptr, [this](void*) { timer_.reset(); }); // however this ends
   watch_time();
   for (unsigned pieces = 0; !recalled_ && !idle_ && !outcome_.steady && !outcome_.lost;) {
     const auto came = look();
@@ -125,7 +120,8 @@ asio::awaitable<fast_connection::outcome> fast_connection::run() {
     if (pieces == 0) // it came with the one before: other connections go first
       co_await asio::post(executor_, asio::use_awaitable);
     pieces = 0;
-    auto answer = co_await session_.answer(self);
+    const std::string_view body(static_cast<const char*>(parts_.in.data().data()) + head_bytes_, body_bytes_);
+    auto answer = co_await session_.answer(self, body);
     if (!answer)
       break;
     parts_.in.consume(head_bytes_ + body_bytes_);
@@ -135,7 +131,6 @@ asio::awaitable<fast_connection::outcome> fast_connection::run() {
       break;
     outcome_.steady = answered_ >= session_.most_requests() || ticks_ >= ticks_a_session;
   }
-  timer_.reset();
   co_return std::move(outcome_);
 }
 

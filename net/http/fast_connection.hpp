@@ -51,13 +51,13 @@ public:
 
   [[nodiscard]] const http_head& head() const override { return parts_.head; }
   [[nodiscard]] boost::asio::any_io_executor executor() override { return executor_; }
-  boost::asio::awaitable<std::optional<std::string>> read_body(std::size_t limit) override;
   [[nodiscard]] bool gone() const override { return false; }
 
 private:
   enum class arrival : std::uint8_t { whole, in_part, unfit };
 
   // No session may use these.
+  boost::asio::awaitable<std::optional<std::string>> read_body(std::size_t) override { misused(); }
   boost::asio::awaitable<std::optional<std::size_t>> read_some(std::span<std::byte>) override { misused(); }
   boost::asio::awaitable<void> respond(http_response) override { misused(); }
   boost::asio::awaitable<void> respond_stream(http_response, std::optional<std::uint64_t>,

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
 
 namespace holdfast::net {
 
@@ -23,10 +24,10 @@ public:
   [[nodiscard]] virtual boost::asio::any_io_executor executor() const = 0;
   /// The session ends after so many requests, or after a second.
   [[nodiscard]] virtual std::size_t most_requests() const = 0;
-  /// The answer to a request of HTTP/1.1 that has come whole. Of the exchange only head(), executor() and read_body() may be
+  /// The answer to a request of HTTP/1.1 that has come whole. Of the exchange only head() and executor() may be
   /// used. Nothing: nothing was done, and the server's handler gets the same request. Called on executor(); never throws.
   virtual boost::asio::awaitable<std::optional<http_response>>
-  answer(const std::shared_ptr<http_exchange>& exchange) = 0;
+  answer(const std::shared_ptr<http_exchange>& exchange, std::string_view body) = 0;
 };
 
 /// Asked on the server's loop, with the head of a request that was just answered. `steady`: a session of this connection has

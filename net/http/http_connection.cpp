@@ -85,6 +85,8 @@ void http_connection::give_way() {
   constexpr std::uint16_t try_again_later = 1013;
   if (const auto socket = socket_.lock())
     socket->close_with(try_again_later, "too many connections: others need the room");
+  else if (fast_)
+    recall();
   else if (between_)
     leave();
   else

@@ -14,7 +14,7 @@ void http_connection::recall() {
     fast_->recall();
 }
 
-/// True when the last answer has said that the connection closes.
+/// True when the connection closes now: its last answer has said so, or it is idle and has to give way.
 asio::awaitable<bool> http_connection::take_fast_path() {
   const auto& make = shared_->options.fast_path;
   answered_ = false;
@@ -28,7 +28,8 @@ asio::awaitable<bool> http_connection::take_fast_path() {
     if (!steady)
       break;
   }
-  co_return answered_&& must_close();
+  const bool closes = answered_ ? must_close() : close_after_ && in_.size() == 0;
+  co_return closes;
 }
 
 /// True when the session has run to its end.

@@ -110,9 +110,7 @@ std::string_view decode_target(std::string_view target, http_head& head) {
   if (const auto fragment = target.find('#'); fragment != std::string_view::npos)
     target = target.substr(0, fragment);
   const auto mark = std::min(target.find('?'), target.size());
-  constexpr std::size_t kept_capacity = 512;
-  auto path = head.path.capacity() <= kept_capacity ? std::move(head.path) : std::string();
-  head.path.clear();
+  thread_local std::string path; // keeps its memory, as the head does
   if (const auto why = percent_decode(target.substr(0, mark), false, path); !why.empty())
     return why;
   if (path.empty() && mark < target.size())
@@ -125,7 +123,7 @@ std::string_view decode_target(std::string_view target, http_head& head) {
   if (mark < target.size())
     if (const auto why = decode_query(target.substr(mark + 1), query); !why.empty())
       return why;
-  head.path = std::move(path);
+  head.path = path;
   head.query = std::move(query);
   return {};
 }

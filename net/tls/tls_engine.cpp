@@ -86,7 +86,7 @@ tls_engine::tls_engine(SSL_CTX* context) {
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_, bio, bio);
   SSL_set_mode(ssl_, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-  SSL_set_options(ssl_, SSL_OP_NO_RENEGOTIATION); // so a write never needs a read
+  SSL_set_options(ssl_, SSL_OP_NO_RENEGOTIATION);
   SSL_set_read_ahead(ssl_, 1);
 }
 
@@ -152,8 +152,14 @@ tls_progress tls_engine::write(int socket, std::span<const char> bytes) {
   for (auto left = bytes.first(std::min(bytes.size(), most_a_call)); !left.empty();) {
     more_follows_ = left.size() > record_bytes;
     std::size_t sent = 0;
-    if (SSL_write_ex(ssl_, left.data(), std::min(left.size(), record_bytes), &sent) != 1)
-      return out.bytes > 0 ? out : lacking(0);
+    if (SSL_write_ex(ssl_, left.data(), std::min(left.size(), record_bytes), &sent) != 1) {
+      const auto end = lacking(0);
+      // OpenSSL sends nothing while it has half a KeyUpdate (RFC 8446 §4.6.3). No honest peer splits these five bytes, and a writer
+      // that waited for the rest would take it from the reader.
+      if (end.needs == tls_progress::need::readable)
+        return {.error = boost::asio::error::connection_aborted};
+      return out.bytes > 0 ? out : end;
+    }
     out.bytes += sent;
     left = left.subspan(sent);
   }

@@ -3,7 +3,8 @@
     races.py SANITIZED_BUILD PLAIN_BUILD [--swarm MINUTES] [NAME…]
 
 Such a daemon is ten times slower, so a test may miss one of its times. That is told and not judged. A run fails by a report; and the
-whole fails when the race that is planted in holdfastd-unsafe is not reported.
+whole fails when the race that is planted in holdfastd-unsafe is not reported. Daemons have four request loops and a thread for the links,
+unless RS_IO_THREADS says otherwise.
 """
 import argparse
 import os
@@ -23,7 +24,7 @@ def runs(sanitized, plain):
 
     def script(name, *arguments):
         return [sys.executable, TESTS / "integration" / f"{name}.py", daemon, *arguments]
-    scripts = {"one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
+    scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
                "monitoring": [], "files_spread": [], "sealed": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"],
@@ -39,7 +40,7 @@ def reports_of(name, command, **variables):
     began = time.monotonic()
     with open(folder / "output", "w") as output:
         ended = subprocess.run(["timeout", str(LONGEST_RUN), *command], stdout=output, stderr=output,
-                               env={**os.environ, "TSAN_OPTIONS": options, **variables})
+                               env={"RS_IO_THREADS": "4", **os.environ, "TSAN_OPTIONS": options, **variables})
     reports = sorted(folder.glob("report.*"))
     how = "passed" if ended.returncode == 0 else f"DID NOT PASS (exit code {ended.returncode})"
     print(f"{name}: {how} after {time.monotonic() - began:.0f} s; {len(reports)} processes report ({folder})", flush=True)

@@ -4,7 +4,7 @@
 //
 // A connection that stays busy gets its sessions on further loops. These read, and update one object at a time. They leave to the
 // first loop whatever changes rights, so that it knows of such a write before its answer leaves; and whatever adds, deletes or
-// links objects, so that plans which search the store see each other.
+// links objects or searches the store, so that such plans see each other.
 //
 // Calls come from the first loop, unless they say otherwise.
 #pragma once

@@ -27,14 +27,14 @@ bool fast_path::session::admits(const net::http_head& head) const {
 }
 
 boost::asio::awaitable<std::optional<net::http_response>>
-fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange) {
+fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, std::string_view body) {
   const auto arrived = std::chrono::steady_clock::now();
   const auto& head = exchange->head();
   request_context ctx;
   ctx.exchange = exchange;
   ctx.shared = &shared_;
   ctx.who = admitted_.who;
-  ctx.on_fast_path = true;
+  ctx.fast_body = body;
   const auto* found = admits(head) ? of_.routes_.find(ctx).found : nullptr;
   if (found == nullptr || !found->fast)
     co_return std::nullopt;

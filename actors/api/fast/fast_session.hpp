@@ -21,7 +21,7 @@ public:
   [[nodiscard]] boost::asio::any_io_executor executor() const override { return executor_; }
   [[nodiscard]] std::size_t most_requests() const override;
   boost::asio::awaitable<std::optional<net::http_response>>
-  answer(const std::shared_ptr<net::http_exchange>& exchange) override;
+  answer(const std::shared_ptr<net::http_exchange>& exchange, std::string_view body) override;
 
 private:
   struct unreported_write {

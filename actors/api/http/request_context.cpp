@@ -177,7 +177,7 @@ boost::asio::awaitable<std::string> request_context::json_body(std::size_t limit
 }
 
 boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
-  const auto announced = head().content_length.value_or(limit);
+  const auto announced = fast_body ? fast_body->size() : head().content_length.value_or(limit);
   if (announced > limit)
     throw api_error(too_large(head().method_name, limit));
   // Bytes count when they have arrived. An announced length costs a client nothing.
@@ -193,7 +193,9 @@ boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
       return !refused;
     });
   }
-  auto bytes = co_await exchange->read_body(limit);
+  std::optional<std::string> bytes(fast_body);
+  if (!bytes)
+    bytes = co_await exchange->read_body(limit);
   exchange->guard_body({});
   if (refused || (bytes && counts && !held.resize(bytes->size())))
     throw api_error(unavailable(head().method_name, "Too many large bodies at once; try again"));
@@ -223,7 +225,7 @@ bool request_context::lately_costly() {
 }
 
 boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()> work) {
-  if (on_fast_path)
+  if (fast_body)
     throw needs_first_loop();
   const auto& user = who ? who->name() : head().peer;
   try {
@@ -330,7 +332,9 @@ boost::asio::awaitable<msg::write_result> request_context::write(msg::transactio
   co_await refuse_overreach(tx, *made_from);
   stamp(tx);
   msg::transaction_ptr stamped = std::make_shared<const msg::transaction>(std::move(tx));
-  co_return co_await propose(std::move(stamped));
+  auto result = co_await propose(std::move(stamped));
+  take_result(result);
+  co_return result;
 }
 
 boost::asio::awaitable<void> request_context::refuse_overreach(const msg::transaction& tx,
@@ -357,8 +361,11 @@ void request_context::stamp(msg::transaction& tx) const {
 }
 
 boost::asio::awaitable<msg::write_result> request_context::propose(msg::transaction_ptr tx) {
-  const auto proposed_ns = runtime::recording() ? steady_ns() : 0;
-  auto result = co_await shared->store.write(std::move(tx));
+  proposed_ns_ = runtime::recording() ? steady_ns() : 0;
+  return shared->store.write(std::move(tx));
+}
+
+void request_context::take_result(msg::write_result& result) {
   switch (result.status) {
   case msg::write_status::not_done:
   case msg::write_status::overloaded: {
@@ -371,7 +378,7 @@ boost::asio::awaitable<msg::write_result> request_context::propose(msg::transact
     throw api_error(outcome_unknown(head().method_name));
   case msg::write_status::applied:
     wrote = true;
-    planned_ns = proposed_ns;
+    planned_ns = proposed_ns_;
     told_at = written_at = result.index;
     break;
   case msg::write_status::repeated:
@@ -382,7 +389,6 @@ boost::asio::awaitable<msg::write_result> request_context::propose(msg::transact
   case msg::write_status::conflict:
     break;
   }
-  co_return result;
 }
 
 net::http_response json_response(std::string body, unsigned status) {

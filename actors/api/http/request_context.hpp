@@ -246,13 +246,16 @@ struct request_context {
   /// 504. A change of more than most_written bytes is refused with 413 before it is proposed, a key that
   /// another request was sent under with 422 (repeat_mark.hpp).
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx, msg::view_ptr made_from);
-  /// The three steps of write(), for a writer that has something to do between them.
+  /// The steps of write(), for a writer that has something to do between them.
   boost::asio::awaitable<void> refuse_overreach(const msg::transaction& tx,
                                                 const msg::object_view& made_from);
   void stamp(msg::transaction& tx) const;
   boost::asio::awaitable<msg::write_result> propose(msg::transaction_ptr tx);
-  bool on_fast_path = false; ///< it can neither wait for a worker nor learn that its client left
-  bool wrote = false;        ///< a write of this request was applied: the whole request must not be repeated
+  /// Notes what propose() answered, or throws the refusal.
+  void take_result(msg::write_result& result);
+  /// Set on the fast path, where a request has come whole, and can neither wait for a worker nor learn that its client left.
+  std::optional<std::string_view> fast_body;
+  bool wrote = false; ///< a write of this request was applied: the whole request must not be repeated
   std::uint64_t written_at = 0; ///< log index of the last of these writes
   std::int64_t planned_ns = 0;  ///< when that one was proposed, by the steady clock
   std::uint64_t told_at = 0;    ///< the same, also of a repeat that changed nothing
@@ -300,6 +303,7 @@ private:
   [[nodiscard]] bool lately_costly();
   [[nodiscard]] std::string kind() const;
 
+  std::int64_t proposed_ns_ = 0;
   bool costly_ = false;              ///< some work of this request does not fit into a turn
   std::chrono::nanoseconds spent_{}; ///< CPU time on workers
 };

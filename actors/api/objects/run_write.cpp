@@ -88,6 +88,7 @@ private:
 
   [[nodiscard]] bool needs_no_entry(const attempt& tried) const;
   boost::asio::awaitable<std::optional<net::http_response>> submit(write_plan& made);
+  [[nodiscard]] bool fits_this_loop(const msg::transaction& tx) const;
   [[nodiscard]] bool must_yield(const msg::transaction& tx) const;
   void note_loss(const msg::transaction& tx);
   boost::asio::awaitable<void> take_turn();
@@ -144,8 +145,7 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::try_once() 
     made.tx.idempotency_key = idempotency_;
     made.tx.answer = {static_cast<std::uint16_t>(made.status), made.body};
   }
-  if (const auto& may = ctx_.shared->may_propose;
-      may && (losses_ >= losses_before_contest || !may(made.tx, *basis_.view)))
+  if (!fits_this_loop(made.tx))
     throw needs_first_loop();
   if (ctx_.who && !ctx_.who->superuser())
     co_await ctx_.refuse_overreach(made.tx, *basis_.view);
@@ -184,12 +184,13 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::submit(writ
   std::vector<proposed_write_ptr> seen;
   msg::write_result result;
   {
-    write_under_way mine(*proposed_, proposed_->add(std::move(made.tx), basis_));
-    // A view that is held makes each change of the store dearer.
-    seen = std::exchange(basis_, {}).writes_seen();
+    // A view that is held makes each change dearer, of the store and of the table.
+    seen = basis_.writes_seen();
+    write_under_way mine(*proposed_, proposed_->add(std::move(made.tx), std::exchange(basis_, {})));
     if (mine.write->tx->proposal != 0)
       turn_.reset();
     result = co_await ctx_.propose(mine.write->tx);
+    ctx_.take_result(result);
     if (result.status == msg::write_status::applied)
       mine.applied_at = result.index;
     if (result.status == msg::write_status::conflict)
@@ -201,6 +202,11 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::submit(writ
     co_return json_response(std::move(made.body), made.status);
   co_await wait_for_all(seen); // those of an earlier term may still be undecided
   co_return std::nullopt;
+}
+
+bool write_run::fits_this_loop(const msg::transaction& tx) const {
+  const auto& may = ctx_.shared->may_propose;
+  return !may || (losses_ < losses_before_contest && !basis_.view->searched() && may(tx, *basis_.view));
 }
 
 bool write_run::must_yield(const msg::transaction& tx) const {

@@ -18,6 +18,8 @@
 #include "messages/measured_view.hpp"
 #include "messages/object_view.hpp"
 
+#include <boost/container/small_vector.hpp>
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -67,7 +69,8 @@ struct apply_result {
   apply_status status = apply_status::applied;
   std::size_t failed_precondition = 0; ///< position, when conflict
   msg::stored_answer answer;           ///< the first answer, when repeated
-  std::vector<msg::change> changes;    ///< in the order of the mutations; empty unless applied
+  /// In the order of the mutations; empty unless applied.
+  boost::container::small_vector<msg::change, 1> changes;
 };
 
 /// Comparison of a state_hash entry with this member's own digest at that index.

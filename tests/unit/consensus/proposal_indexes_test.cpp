@@ -43,6 +43,15 @@ TEST_CASE(
   CHECK(revision_logged(indexes, 4, 6) == 12);
 }
 
+TEST_CASE("proposals of several request loops are known in whatever order they come") {
+  holdfast::consensus::proposal_indexes indexes;
+  indexes.note(2, 7, 10);
+  indexes.note(2, 5, 11);
+  indexes.note(2, 5, 12);
+  CHECK(revision_logged(indexes, 2, 5) == 11);
+  CHECK(revision_logged(indexes, 2, 7) == 10);
+}
+
 TEST_CASE("the index of a proposal is forgotten some entries after it was applied") {
   holdfast::consensus::proposal_indexes indexes;
   indexes.note(2, 5, 10);

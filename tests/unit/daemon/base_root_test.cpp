@@ -101,4 +101,10 @@ TEST_CASE("the memory that the daemon may use is the lowest limit of its cgroup 
   CHECK(usable_memory(top) == host);
   std::ofstream(top / "sys/fs/cgroup/slice/memory.max") << "5000\n";
   CHECK(usable_memory(top) == 5000);
+
+  const auto cores = usable_cores(top);
+  std::ofstream(top / "sys/fs/cgroup/slice/unit/cpu.max") << "max 100000\n";
+  CHECK(usable_cores(top) == cores);
+  std::ofstream(top / "sys/fs/cgroup/slice/cpu.max") << "50000 100000\n";
+  CHECK(usable_cores(top) == 1);
 }

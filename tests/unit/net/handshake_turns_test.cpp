@@ -31,6 +31,17 @@ double busy_seconds() {
 
 } // namespace
 
+TEST_CASE("a client that has given up before its turn gets no key exchange") {
+  server_fixture fixture([](std::shared_ptr<http_exchange>) -> asio::awaitable<void> { co_return; });
+  tcp::socket client(fixture.io);
+  client.connect(to_endpoint(fixture.at));
+  asio::write(client, asio::buffer(client_hello()));
+  client.shutdown(tcp::socket::shutdown_send);
+  until(fixture.io, 5s, [&] { return fixture.server->stats().handshakes_failed == 1; });
+  error_code ec;
+  CHECK(client.available(ec) == 0);
+}
+
 TEST_CASE("many handshakes at once: the loop looks at its timers and other sockets between them") {
   server_fixture fixture([](std::shared_ptr<http_exchange>) -> asio::awaitable<void> { co_return; });
   const std::string hello = client_hello();

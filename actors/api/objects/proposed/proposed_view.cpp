@@ -28,6 +28,7 @@ const msg::object_ref& proposed_view::show(const proposed_object& object) const 
 }
 
 const proposed_object* proposed_view::first_from(std::string_view prefix, std::string_view from) const {
+  searched_ = true;
   const proposed_object* found = nullptr;
   proposed_.visit_from(place_of(prefix, from),
                        [&found](const pmap::shared_string&, const proposed_object& object) {

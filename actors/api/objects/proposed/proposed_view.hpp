@@ -7,6 +7,7 @@
 #include "messages/object_view.hpp"
 #include "messages/transaction.hpp"
 
+#include <boost/container/small_vector.hpp>
 #include <fmt/format.h>
 #include <pmap/map.hpp>
 #include <pmap/shared_string.hpp>
@@ -33,7 +34,7 @@ struct proposed_write {
   completion answered;
   std::uint64_t index = 0;                              ///< where it was applied; 0: it was not, or not yet
   bool withdrawn = false;                               ///< it failed, or was planned over one that did
-  std::vector<version> replaced;                        ///< by each mutation
+  boost::container::small_vector<version, 1> replaced;  ///< by each mutation
   std::vector<std::weak_ptr<proposed_write>> followers; ///< were planned over it
 
   /// It may still be applied, for all that is known.
@@ -89,6 +90,8 @@ public:
 
   /// The proposed objects that a call has told of so far, by place_of().
   [[nodiscard]] const shown_objects& shown() const { return shown_; }
+  /// A prefix was scanned or counted. No precondition says what that found, so the plan relies on seeing all writes under way.
+  [[nodiscard]] bool searched() const { return searched_; }
 
 private:
   [[nodiscard]] const msg::object_ref& show(const proposed_object& object) const;
@@ -97,6 +100,7 @@ private:
 
   msg::view_ptr committed_;
   proposed_table proposed_;
+  mutable bool searched_ = false;
   mutable shown_objects shown_; ///< also keeps their records alive, as a view of the store does
 };
 

@@ -99,7 +99,7 @@ proposed_writes::verdict proposed_writes::judge(const msg::transaction& tx, cons
   return out;
 }
 
-proposed_write_ptr proposed_writes::add(msg::transaction tx, const plan_basis& basis) {
+proposed_write_ptr proposed_writes::add(msg::transaction tx, plan_basis basis) {
   const auto write = std::make_shared<proposed_write>();
   for (auto& one : tx.preconditions)
     one.rev = settled_revision(one, basis);
@@ -109,6 +109,7 @@ proposed_write_ptr proposed_writes::add(msg::transaction tx, const plan_basis& b
     expect_as_proposed(tx, shown.source);
     shown.source.write->followers.push_back(write);
   }
+  basis = {}; // so the table is changed in place, unless another plan holds it
   tx.proposal = worth_showing(tx) ? fresh_proposal_id() : 0;
   write->tx = std::make_shared<const msg::transaction>(std::move(tx));
   if (write->tx->proposal == 0)

@@ -52,7 +52,7 @@ public:
                               const msg::object_view* committed) const;
   /// Takes a transaction that judge() has just let pass. The caller proposes the `tx` of the result at once, and calls
   /// end() whatever becomes of it. Later plans see it unless its `proposal` is 0.
-  [[nodiscard]] proposed_write_ptr add(msg::transaction tx, const plan_basis& basis);
+  [[nodiscard]] proposed_write_ptr add(msg::transaction tx, plan_basis basis);
   /// `index`: where it was applied. 0: it was not, or nobody knows; then it goes with all that were planned over it.
   void end(const proposed_write_ptr& write, std::uint64_t index);
 
