@@ -10,7 +10,7 @@ from systems import resident_mb
 from tls_peers import GrpcEtcd
 
 KEYS = 1000
-DESCRIPTION, OBJECT = 256, 410  # bytes: a profile with such a description has so much JSON
+DESCRIPTION, OBJECT = 210, 410  # bytes: a profile with such a description and six digits in its name has so much JSON
 CONFLICT = 409
 
 
@@ -44,6 +44,8 @@ def check_lists(system):
     for query, count in (("Name=bench-7", 1), ("limit=100", 100)):
         found = client.call("GET", f"profiles?{query}")
         assert len(found) == count, f"?{query} gives {len(found)} objects: {json.dumps(found)[:100]}"
+    size = len(client.request("GET", "/api/v3/profiles/bench-7")[2]) + 5
+    assert size == OBJECT, f"the objects have {size} bytes, not {OBJECT}"
     client.close()
 
 

@@ -58,6 +58,8 @@ public:
     return rep_ == nullptr ? std::string_view{} : std::string_view{chars(rep_), rep_->size};
   }
   [[nodiscard]] std::uint64_t head() const noexcept { return head_; }
+  /// Where counter and text are; null for the empty string.
+  [[nodiscard]] const void* get() const noexcept { return rep_; }
 
   friend bool operator==(const shared_string& a, const shared_string& b) noexcept {
     return a.head_ == b.head_ && a.view() == b.view();
@@ -113,6 +115,8 @@ struct key_traits<shared_string> {
   static bool less(const shared_string& a, probe b) noexcept {
     return a.head() != b.head() ? a.head() < b.head() : a.view() < b.text();
   }
+  /// The heads do not decide: the comparison reads the text.
+  static bool compares_far(const shared_string& a, probe b) noexcept { return a.head() == b.head(); }
   static bool probe_less(probe a, const shared_string& b) noexcept {
     return a.head() != b.head() ? a.head() < b.head() : a.text() < b.view();
   }

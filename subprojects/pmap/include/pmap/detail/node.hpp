@@ -49,9 +49,23 @@ public:
     }
   }
   void copy(const slots& from, std::size_t count) noexcept {
+    from.prefetch(count);
     std::uninitialized_copy_n(from.data(), count, data());
   }
-  void clear(std::size_t count) noexcept { std::destroy_n(data(), count); }
+  void clear(std::size_t count) noexcept {
+    prefetch(count);
+    std::destroy_n(data(), count);
+  }
+  /// Asks for what the handles point to, all at once. In a large map each counter and each text is in another cold line, and an
+  /// atomic operation waits for its line before the next one begins.
+  void prefetch(std::size_t count) const noexcept {
+    for (std::size_t i = 0; i < count; ++i) {
+      if constexpr (std::is_pointer_v<T>)
+        __builtin_prefetch(data()[i]);
+      else if constexpr (requires { data()[i].get(); })
+        __builtin_prefetch(data()[i].get());
+    }
+  }
 
 private:
   void relocate(std::size_t from, std::size_t to) noexcept {
@@ -133,9 +147,21 @@ struct inner : node {
   slots<Key, N - 1> keys;
 };
 
+/// Asks for the lines that a search of these keys may need, so that it waits for memory twice and not at each of its steps.
+template <class Key, std::size_t N>
+void prepare_search(const slots<Key, N>& keys, std::size_t count, typename key_traits<Key>::probe probe) {
+  constexpr std::size_t line = 64;
+  for (std::size_t at = 0; at < sizeof keys; at += line)
+    __builtin_prefetch(reinterpret_cast<const char*>(&keys) + at);
+  if constexpr (requires { key_traits<Key>::compares_far(keys[0], probe); })
+    if (count > 0 && key_traits<Key>::compares_far(keys[count / 2], probe))
+      keys.prefetch(count);
+}
+
 /// First position whose key is not below the probe.
 template <class Key, std::size_t N>
 std::size_t lower_bound(const slots<Key, N>& keys, std::size_t count, typename key_traits<Key>::probe probe) {
+  prepare_search(keys, count, probe);
   std::size_t low = 0;
   while (count > 0) {
     const std::size_t half = count / 2;
@@ -152,6 +178,7 @@ std::size_t lower_bound(const slots<Key, N>& keys, std::size_t count, typename k
 /// First position whose key is above the probe.
 template <class Key, std::size_t N>
 std::size_t upper_bound(const slots<Key, N>& keys, std::size_t count, typename key_traits<Key>::probe probe) {
+  prepare_search(keys, count, probe);
   std::size_t low = 0;
   while (count > 0) {
     const std::size_t half = count / 2;
