@@ -33,13 +33,7 @@ msg::log_piece_ptr log_writer_impl::stream_entries(std::uint64_t from, std::uint
     entry.payload = std::make_shared<const std::string>(reinterpret_cast<const char*>(one.payload.data()),
                                                         one.payload.size());
     out->entries.push_back(std::move(entry));
-  }
-  if (!out->entries.empty()) {
-    const auto chain = log.chain_at({out->entries.back().index.value});
-    if (!chain)
-      out->entries.clear(); // the writer finds the damage by itself
-    else
-      out->chain = chain->value;
+    out->chain = one.chain.value;
   }
   return out;
 }

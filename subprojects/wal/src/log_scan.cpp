@@ -2,6 +2,8 @@
 
 #include "little_endian.hpp"
 
+#include <cstring>
+
 namespace holdfast::wal {
 namespace {
 
@@ -113,13 +115,18 @@ result<byte_view> window::view(std::uint64_t offset, std::size_t length) {
   if (offset < start_ || offset + length > start_ + buffer_.size()) {
     const auto wanted =
         static_cast<std::size_t>(std::min<std::uint64_t>(std::max(length, ahead_), source_bytes_ - offset));
+    // A record that the buffer ends in is not read from its beginning again.
+    const bool begins_inside = offset >= start_ && offset < start_ + buffer_.size();
+    const auto kept = begins_inside ? static_cast<std::size_t>(start_ + buffer_.size() - offset) : 0;
+    if (kept > 0)
+      std::memmove(buffer_.data(), buffer_.data() + (offset - start_), kept);
     buffer_.resize(wanted);
-    const auto got = source_.read_at(offset, buffer_);
+    const auto got = source_.read_at(offset + kept, std::span(buffer_).subspan(kept));
     if (!got) {
       buffer_.clear();
       return error{error_kind::corrupt, got.failure().system_error, got.failure().what};
     }
-    buffer_.resize(*got);
+    buffer_.resize(kept + *got);
     start_ = offset;
   }
   const auto from = static_cast<std::size_t>(offset - start_);

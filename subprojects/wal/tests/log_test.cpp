@@ -25,6 +25,20 @@ TEST_CASE("WAL-07 what was appended reads back from any index, in portions") {
   CHECK(l.read({301}, 10)->empty());
 }
 
+TEST_CASE("entries come with their chain values, also those that lie across two reads of the file") {
+  fake_file_system fs;
+  auto made = open_log(fs);
+  auto& l = *made.instance;
+  fill(l, 1, 4000, 1, 3000);
+  REQUIRE(l.record_bytes() > (128U << 10));
+  const auto all = l.read({1}, 64U << 20);
+  REQUIRE(all->size() == 4000);
+  for (const auto& one : *all) {
+    CHECK(one.payload == payload_of(one.index.value, 1));
+    CHECK(one.chain == *l.chain_at(one.index));
+  }
+}
+
 TEST_CASE("WAL-07 one entry is read even when it is larger than the limit") {
   fake_file_system fs;
   auto made = open_log(fs);
