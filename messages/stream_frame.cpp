@@ -14,6 +14,8 @@ constexpr std::size_t longest_stream_text = 1024;
 constexpr std::size_t longest_history = std::size_t{64} << 10;
 constexpr std::size_t longest_payload = std::size_t{8} << 20;
 constexpr std::uint64_t most_stream_entries = 65'536;
+/// No more stands beside the payload of an entry, or beside their list.
+constexpr std::size_t around_stream_payload = 16;
 
 // The fields of a frame are named once, in each_stream_field(). What differs between writing and reading is in these two.
 
@@ -33,6 +35,10 @@ public:
   }
   void digest(const blob_id& id) { out_.raw(std::as_bytes(std::span(id.sha256))); }
   void list(const std::vector<logged_entry>& all) {
+    std::size_t bytes = around_stream_payload;
+    for (const auto& one : all)
+      bytes += around_stream_payload + (one.payload ? one.payload->size() : 0);
+    out_.reserve(bytes);
     out_.varint(all.size());
     for (const auto& one : all) {
       out_.u64(one.term);

@@ -32,6 +32,8 @@ public:
   void zigzag(std::int64_t value);
   void text(std::string_view value);
   void raw(byte_view bytes) { out_.insert(out_.end(), bytes.begin(), bytes.end()); }
+  /// So many bytes follow: the buffer is not moved while they are written.
+  void reserve(std::size_t bytes) { out_.reserve(out_.size() + bytes); }
 
 private:
   void fixed(std::uint64_t value, unsigned bytes);

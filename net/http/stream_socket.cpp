@@ -10,6 +10,8 @@ using boost::asio::awaitable;
 
 /// What websocket::send_part() takes at once.
 constexpr std::size_t longest_part = std::size_t{64} << 10;
+/// A piece of a base or of an old log, with the entry that goes beyond its size.
+constexpr std::size_t usual_long_message = msg::stream_piece_bytes + longest_part;
 
 class websocket_stream final : public stream_socket {
 public:
@@ -32,6 +34,8 @@ public:
         close("a message is too long");
         co_return std::nullopt;
       }
+      if (message.empty() && !part->last)
+        message.reserve(usual_long_message);
       message += part->text;
       if (part->last)
         break;

@@ -52,9 +52,10 @@ struct websocket_frames::callbacks {
 
   static ssize_t write_frame(const std::uint8_t* bytes, std::size_t count, int /*flags*/, void* user) {
     auto& out = *of(user).out_;
-    if (out.size() >= output_bytes)
+    const auto room = of(user).output_room();
+    if (out.size() >= room)
       return -1;
-    count = std::min(count, output_bytes);
+    count = std::min(count, room);
     out.append(reinterpret_cast<const char*>(bytes), count);
     return static_cast<ssize_t>(count);
   }
@@ -86,6 +87,8 @@ struct websocket_frames::callbacks {
     if (frame->payload_length > me.longest_ - me.received_)
       return me.fail(WSLAY_CODE_MESSAGE_TOO_BIG, "message too long");
     me.received_ += frame->payload_length;
+    if (me.binary_ && me.takes_binary_)
+      me.awaited_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(frame->payload_length, part_bytes));
   }
 
   static void bytes_came(wslay_event_context* /*context*/, const wslay_event_on_frame_recv_chunk_arg* some,
@@ -93,6 +96,8 @@ struct websocket_frames::callbacks {
     auto& me = of(user);
     if (me.control_ || me.refuses_message() || me.ended())
       return;
+    me.open_.reserve(std::min(me.open_.size() + me.awaited_, part_bytes));
+    me.awaited_ -= static_cast<std::uint32_t>(std::min<std::size_t>(me.awaited_, some->data_length));
     me.open_.append(reinterpret_cast<const char*>(some->data), some->data_length);
     if (me.open_.size() >= part_bytes - most_taken)
       me.parts_.push_back({std::exchange(me.open_, {}), false, me.binary_});
@@ -193,10 +198,15 @@ void websocket_frames::close(std::uint16_t code, std::string_view why) {
   wslay_event_queue_close(context_.get(), code, octets(why), why.size()); // the first one counts
 }
 
+/// Binary messages are bulk. Records that are written together leave as one segment, and wake their reader once.
+std::size_t websocket_frames::output_room() const {
+  return sending_ && binary_out_ ? part_bytes : output_bytes;
+}
+
 void websocket_frames::fill(std::string& out) {
-  out.reserve(std::min(text_.size(), output_bytes) + 64);
+  out.reserve(std::min(text_.size(), output_room()) + 64);
   out_ = &out;
-  while (out.size() < output_bytes && !closed()) {
+  while (out.size() < output_room() && !closed()) {
     if (!frame_left_) { // pongs and close frames go between two frames of a message
       if (wslay_event_send(context_.get()) != 0)
         wslay_event_shutdown_write(context_.get());
@@ -221,7 +231,7 @@ void websocket_frames::send_frame() {
   frame.data_length = *frame_left_;
   const auto sent = wslay_frame_send(sender_.get(), &frame);
   if (sent < 0) {
-    if (out_->size() < output_bytes) // not for want of room: there is no mask
+    if (out_->size() < output_room()) // not for want of room: there is no mask
       wslay_event_shutdown_write(context_.get());
     return;
   }

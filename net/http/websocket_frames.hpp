@@ -43,6 +43,9 @@ public:
 
   /// Takes bytes that came, at most `most_taken`.
   void take(std::string_view bytes);
+  /// Bytes that surely follow in the frame of an accepted binary message, at most `part_bytes`. They cost a copy and no
+  /// answer, so they may be read at once.
+  [[nodiscard]] std::size_t awaited() const { return awaited_; }
   [[nodiscard]] std::optional<part> next_part();
   /// No further part comes: the other side has said goodbye, or it was ended.
   [[nodiscard]] bool ended() const;
@@ -55,7 +58,7 @@ public:
   void ping();
   /// Nothing is sent after this. `why`: at most 123 bytes (RFC 6455 §5.5).
   void close(std::uint16_t code, std::string_view why);
-  /// Bytes to be written next, at most about 16 KiB; empty: none.
+  /// Bytes to be written next, at most about 16 KiB, or `part_bytes` of a binary message; empty: none.
   void fill(std::string& out);
   /// The close frame has left through fill().
   [[nodiscard]] bool closed() const;
@@ -71,6 +74,7 @@ private:
 
   void fail(std::uint16_t code, std::string_view why);
   [[nodiscard]] bool refuses_message() const { return binary_ && !takes_binary_; }
+  [[nodiscard]] std::size_t output_room() const;
   void send_frame();
 
   std::unique_ptr<wslay_event_context, context_free> context_; ///< all but the messages that are sent
@@ -86,6 +90,7 @@ private:
   bool final_ = false;       ///< and is the last of its message
   bool binary_ = false;      ///< the message that comes in
   bool takes_binary_ = false;
+  std::uint32_t awaited_ = 0;
   websocket_goodbye goodbye_;
 
   std::string* out_ = nullptr; ///< of fill()

@@ -69,13 +69,22 @@ void websocket_session::watch_silence() {
 }
 
 asio::awaitable<void> websocket_session::read_more() {
-  ahead_ = std::string(room_, '\0');
+  const auto room = room_ + frames_.awaited();
+  ahead_ = std::string(room, '\0');
   error_code ec;
   const auto count = co_await stream_.read_some(asio::buffer(ahead_), ec);
-  room_ = count == room_ ? busy_room : waiting_room;
+  room_ = count == room ? busy_room : waiting_room;
   ahead_.resize(count);
   if (ec)
     abort();
+}
+
+/// The rest of a long frame, and so little beyond it that pings are answered before more is taken.
+void websocket_session::feed_frames() {
+  const auto some = std::string_view(ahead_).substr(0, frames_.awaited() + websocket_frames::most_taken);
+  for (std::size_t at = 0; at < some.size() && !frames_.ended(); at += websocket_frames::most_taken)
+    frames_.take(some.substr(at, websocket_frames::most_taken));
+  ahead_.erase(0, some.size());
 }
 
 /// The next part of a message; nothing: no more comes.
@@ -94,13 +103,11 @@ asio::awaitable<std::optional<websocket_frames::part>> websocket_session::next()
     }
     if (ahead_.empty())
       co_await read_more();
-    const auto some = std::min(ahead_.size(), websocket_frames::most_taken);
-    if (some == 0)
+    if (ahead_.empty())
       continue;
     heard_at_ = clock::now();
     asked_ = false;
-    frames_.take(std::string_view(ahead_).substr(0, some));
-    ahead_.erase(0, some);
+    feed_frames();
     if (frames_.ended())
       end_soon();
     pump(); // pongs, and the answer to a close frame

@@ -58,6 +58,7 @@ private:
   // What comes.
   asio::awaitable<std::optional<websocket_frames::part>> next();
   asio::awaitable<void> read_more();
+  void feed_frames();
   asio::awaitable<void> discard();
   void watch_silence();
 

@@ -148,6 +148,24 @@ TEST_CASE("who breaks the protocol is told why and not heard any more") {
   CHECK(verdict(std::string("\x81\xFF\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFF\0\0\0\0x", 15)) == 1009);
 }
 
+TEST_CASE("only the rest of an accepted binary frame may be read at once") {
+  const auto awaited = [](bool accepted, bool binary) {
+    pair ends;
+    if (accepted)
+      ends.client.accept_binary(1 << 20);
+    const std::string text(50'000, 'x');
+    ends.server.send(text, true, binary);
+    std::string out;
+    ends.server.fill(out);
+    CHECK(ends.server.sending() == !binary);
+    ends.client.take(std::string_view(out).substr(0, 4 + 1000));
+    return ends.client.awaited();
+  };
+  CHECK(awaited(true, true) == 49'000);
+  CHECK(awaited(true, false) == 0);
+  CHECK(awaited(false, true) == 0);
+}
+
 TEST_CASE("parts of one message count together") {
   pair ends;
   for (int i = 0; i < 10 && !ends.server.ended(); ++i)
