@@ -54,6 +54,8 @@ struct standby_config {
   std::shared_ptr<runtime::bulk_pace> pace;
   /// Held as long as work is under way: the end of the loop waits for its release.
   std::shared_ptr<void> life;
+  /// `head` behind a door (runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
+  msg::sink_actor head_door;
 };
 
 } // namespace holdfast::standby

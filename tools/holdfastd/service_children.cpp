@@ -1,5 +1,6 @@
 // How the root supervisor starts each room but the API, and what each is given.
 #include "fatal_exit.hpp"
+#include "runtime/door.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 
@@ -150,6 +151,8 @@ node::child_group service::standby_child() {
     config.replay = group_.replay();
     config.head =
         caf::actor_cast<msg::sink_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
+    if (auto* core = host_.scheduler().core_lane())
+      config.head_door = runtime::make_door(loop_.context(), *core, config.head);
     config.log_writer =
         caf::actor_cast<msg::log_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.log_writer()));
     config.files = files_.handle();

@@ -186,7 +186,9 @@ void gate_keeper::raise(std::uint64_t ceiling) {
     config_.gate->set_ceiling(ceiling);
   else
     config_.gate->raise_ceiling(ceiling);
-  caf::anon_send(config_.head, msg::ceiling_atom::value);
+  // Applying one entry costs its client less than waking the core, and this loop again. More of them would hold the loop.
+  const bool lone = ceiling > last && ceiling - last == 1 && config_.head_door;
+  caf::anon_send(lone ? config_.head_door : config_.head, msg::ceiling_atom::value);
 }
 
 /// An alarm that is set already rings earlier, and sets the next one.

@@ -20,6 +20,22 @@ TEST_CASE("SYN-16 a restarted active shows nothing new before its standby has it
   CHECK(node.gate->rests_here_alone(16));
 }
 
+TEST_CASE("a lone entry goes through the door, and more of them are left to the core's thread") {
+  std::atomic<int> passed{0};
+  active_node node(10s);
+  const auto door = node.loop.host.system().spawn([&passed](caf::event_based_actor*) {
+    return caf::behavior{[&passed](msg::ceiling_atom) { ++passed; }};
+  });
+  node.config.head_door = caf::actor_cast<msg::sink_actor>(caf::actor_cast<caf::strong_actor_ptr>(door));
+  node.restart(10, 15, {"b"});
+  node.follows("b", 14);
+  CHECK(node.settled([&] { return node.look() == 14; }));
+  CHECK(passed == 0);
+  node.follows("b", 15);
+  CHECK(node.settled([&] { return passed == 1; }));
+  caf::anon_send_exit(door, caf::exit_reason::kill);
+}
+
 TEST_CASE("SYN-16 a standby that does not come back is waited for once, and it is told") {
   active_node node(100ms);
   node.restart(10, 15, {"b"});
