@@ -46,14 +46,17 @@ class HoldfastPair:
 
     def copy(self):
         """Seconds until the standby has everything and is waited for."""
+        client = self.nodes[0].client(timeout=2)  # kept: a handshake for each look would compete with the copy
         began = time.monotonic()
         self.nodes[1].start(wait=False)
-        wait_for(self.in_sync, 600, "the standby to be in sync", step=0.02)
-        return time.monotonic() - began
+        wait_for(lambda: self.in_sync(client), 600, "the standby to be in sync", step=0.02)
+        taken = time.monotonic() - began
+        client.close()
+        return taken
 
-    def in_sync(self):
+    def in_sync(self, client=None):
         try:
-            return not self.nodes[0].client(timeout=2).call("GET", "system/standby")["Alone"]
+            return not (client or self.nodes[0].client(timeout=2)).call("GET", "system/standby")["Alone"]
         except (AssertionError, OSError):
             return False
 
