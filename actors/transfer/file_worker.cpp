@@ -5,8 +5,10 @@ namespace holdfast::transfer {
 file_worker::~file_worker() {
   urgent_.stop();
   bulk_.stop();
+  syncing_.stop();
   urgent_.join();
   bulk_.join();
+  syncing_.join();
 }
 
 } // namespace holdfast::transfer

@@ -1,5 +1,6 @@
 // Threads for all that files cost the disk and the processor: reading, writing, hashing. The event loop does none of it.
-// Two threads do bulk work; one is kept for what somebody waits for, so that a look-up never stands behind a copy.
+// Two threads do bulk work; one is kept for what somebody waits for, so that a look-up never stands behind a copy. Two
+// more wait for the disk at the end of copies, so that the next ones are written and hashed meanwhile.
 #pragma once
 
 #include <boost/asio/associated_executor.hpp>
@@ -17,7 +18,7 @@
 
 namespace holdfast::transfer {
 
-enum class work_lane : std::uint8_t { urgent, bulk };
+enum class work_lane : std::uint8_t { urgent, bulk, syncing };
 
 /// Any thread. Destroying it waits for the work under way; work that has not begun is dropped, and whoever waits for it
 /// is destroyed with the loop.
@@ -29,7 +30,7 @@ public:
   file_worker& operator=(const file_worker&) = delete;
 
   /// Runs `work` on a thread of that lane and comes back to the caller's executor with what it returned, which must not
-  /// be void. Throws what it throws. Work of one lane begins in the order of the calls; bulk work may overlap.
+  /// be void. Throws what it throws. Work of one lane begins in the order of the calls; but for urgent work it may overlap.
   template <class Work>
   boost::asio::awaitable<std::invoke_result_t<Work&>> run(work_lane lane, Work work) {
     using result = std::invoke_result_t<Work&>;
@@ -60,11 +61,12 @@ public:
 
 private:
   [[nodiscard]] boost::asio::thread_pool& pool(work_lane lane) {
-    return lane == work_lane::urgent ? urgent_ : bulk_;
+    return lane == work_lane::urgent ? urgent_ : lane == work_lane::bulk ? bulk_ : syncing_;
   }
 
   boost::asio::thread_pool urgent_{1};
   boost::asio::thread_pool bulk_{2};
+  boost::asio::thread_pool syncing_{2}; ///< a sync of the log waits behind what these have given the disk
 };
 
 } // namespace holdfast::transfer

@@ -20,6 +20,7 @@ struct pull_state {
   std::set<std::string> stuck; ///< holders that failed in this round
   std::set<std::string> wrong; ///< that had other bytes
   std::string from;            ///< under way, if any
+  bool arrived = false;        ///< under way, and waits for the disk alone
   unsigned rounds = 0;         ///< in which all holders failed
   pull_plan::instant rest_until;
 };
@@ -34,12 +35,14 @@ auto rank(const pull_wish& wish) {
 struct pull_plan::state {
   std::unordered_map<msg::blob_id, pull_state> all;
   std::map<decltype(rank(pull_wish{})), pull_state*> order;
+  std::set<const pull_state*> begun; ///< those of `all` that are under way
 
+  /// By holder, the copies that still take bytes from it.
   [[nodiscard]] std::map<std::string, std::size_t> running(bool large_alone) const {
     std::map<std::string, std::size_t> out;
-    for (const auto& [id, one] : all) {
-      if (!one.from.empty() && (!large_alone || one.wish.what.size > small_pull))
-        ++out[one.from];
+    for (const auto* one : begun) {
+      if (!one->arrived && (!large_alone || one->wish.what.size > small_pull))
+        ++out[one->from];
     }
     return out;
   }
@@ -51,6 +54,7 @@ pull_plan::~pull_plan() = default;
 void pull_plan::want(const std::vector<pull_wish>& all) {
   std::unordered_map<msg::blob_id, pull_state> next;
   state_->order.clear();
+  state_->begun.clear();
   for (const auto& wish : all) {
     auto known = state_->all.extract(wish.what.id);
     auto& one = next[wish.what.id];
@@ -59,8 +63,11 @@ void pull_plan::want(const std::vector<pull_wish>& all) {
     one.wish = wish;
   }
   state_->all = std::move(next);
-  for (auto& [id, one] : state_->all)
+  for (auto& [id, one] : state_->all) {
     state_->order.emplace(rank(one.wish), &one);
+    if (!one.from.empty())
+      state_->begun.insert(&one);
+  }
 }
 
 void pull_plan::note_holder(const msg::blob_id& id, const std::string& member) {
@@ -81,12 +88,19 @@ void pull_plan::forget_member(const std::string& member) {
   }
 }
 
+void pull_plan::arrived(const msg::blob_id& id) {
+  if (const auto at = state_->all.find(id); at != state_->all.end())
+    at->second.arrived = !at->second.from.empty();
+}
+
 void pull_plan::ended(const msg::blob_id& id, pull_end how, instant now) {
   const auto at = state_->all.find(id);
   if (at == state_->all.end())
     return;
   auto& one = at->second;
   const auto from = std::exchange(one.from, {});
+  one.arrived = false;
+  state_->begun.erase(&one);
   if (how == pull_end::whole) {
     state_->order.erase(rank(one.wish));
     state_->all.erase(at);
@@ -111,6 +125,8 @@ std::vector<pull_order> pull_plan::next(const std::string& active, instant now) 
   std::size_t under_way = 0;
   for (const auto& [member, count] : running)
     under_way += count;
+  const auto syncing = state_->begun.size() - under_way;
+  under_way += syncing - std::min(syncing, more_for_syncs);
   std::vector<pull_order> out;
   for (auto& [key, one] : state_->order) {
     if (under_way >= at_once + (one->wish.awaited ? more_for_readers : 0))
@@ -129,6 +145,7 @@ std::vector<pull_order> pull_plan::next(const std::string& active, instant now) 
     if (best == nullptr)
       continue;
     one->from = *best;
+    state_->begun.insert(one);
     ++running[*best];
     large[*best] += is_large ? 1 : 0;
     ++under_way;

@@ -1,6 +1,7 @@
 // Which missing content is copied next, and from whom. What a reader waits for goes first, then files up to 1 MiB, then
-// the rest, each by revision. Four at once; of large ones one from each holder. A holder without progress for 5 s is left
-// for the next one; when all failed, again after 1, 2, 4 … 60 s. Pure; the caller brings the time.
+// the rest, each by revision. Four at once; of large ones one from each holder. One that only waits for the disk makes room
+// for the next. A holder without progress for 5 s is left for the next one; when all failed, again after 1, 2, 4 … 60 s.
+// Pure; the caller brings the time.
 // Requirements: PRE-05, PRE-07.
 #pragma once
 
@@ -40,6 +41,8 @@ public:
   static constexpr std::size_t at_once = 4;
   /// More than that for content that a reader waits for: he gives up long before a large copy ends.
   static constexpr std::size_t more_for_readers = 16;
+  /// So many copies whose bytes have all come do not count: a slow disk holds the next ones up after that.
+  static constexpr std::size_t more_for_syncs = 4;
   static constexpr std::chrono::seconds stuck_after{5};
 
   pull_plan();
@@ -49,6 +52,8 @@ public:
   void want(const std::vector<pull_wish>& all);
   void note_holder(const msg::blob_id& id, const std::string& member);
   void forget_member(const std::string& member);
+  /// All its bytes have come: it needs its holder no more.
+  void arrived(const msg::blob_id& id);
   void ended(const msg::blob_id& id, pull_end how, instant now);
 
   /// What to begin now; it counts as under way until ended(). `active` is asked last.

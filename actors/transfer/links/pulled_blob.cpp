@@ -95,6 +95,10 @@ awaitable<pull_end> puller::fetch(copy_ptr one) {
     one->to->all_came = true;
     one->to->news.set(true);
   }
+  if (one->what) { // the way from the holder is free while this one is synced
+    plan_.arrived(one->what->id);
+    begin_due(steady::now());
+  }
   co_return co_await finish(one);
 }
 
@@ -183,12 +187,13 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
 awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
   const bool grows = !one->what;
   const bool has_link = !facts_.source || facts_.source->node != one->from; // the pace is measured over links
-  const auto buffer = std::make_shared<std::string>(pulled_piece, '\0');    // the worker may outlive this
-  auto& piece = *buffer;
+  // The worker may outlive this. Not filled with zeros, which costs a small file as much as a copy of its bytes.
+  const std::shared_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(pulled_piece);
+  const std::span piece(buffer.get(), pulled_piece);
   for (bool end = false; !end;) {
     std::size_t have = 0;
     while (have < piece.size() && !end) {
-      const auto room = std::as_writable_bytes(std::span(piece)).subspan(have);
+      const auto room = std::as_writable_bytes(piece).subspan(have);
       // The holder keeps the end of what it read last a day ago until it has hashed all of it.
       const bool waits = grows || (one->what->size > 4 * pulled_piece &&
                                    one->to->bytes + have + pulled_piece >= one->what->size);
@@ -206,7 +211,7 @@ awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
     if (have == 0)
       continue;
     co_await take_turn(have);
-    auto write = [writer = one->writer, buffer, have] { return writer->write({buffer->data(), have}); };
+    auto write = [writer = one->writer, buffer, have] { return writer->write({buffer.get(), have}); };
     const auto written = co_await worker_.run(work_lane::bulk, std::move(write));
     if (!written) {
       facts_.status.trouble = "content cannot be written: " + written.failure().what;
@@ -232,7 +237,7 @@ void puller::tell_progress(copy& one) {
 
 awaitable<pull_end> puller::finish(copy_ptr one) {
   auto end = [writer = std::exchange(one->writer, nullptr)] { return writer->finish(); };
-  const auto made = co_await worker_.run(work_lane::bulk, std::move(end));
+  const auto made = co_await worker_.run(work_lane::syncing, std::move(end));
   if (!made && made.failure().kind == wal::error_kind::corrupt) {
     one->to->is_wrong = true;
     one->to->news.set(true);
@@ -262,6 +267,8 @@ pull_end puller::keep(copy& one, const msg::blob_id& id) {
 
 /// Closes what is left of a copy that did not end, and syncs it for the next one.
 awaitable<void> puller::put_away(copy_ptr one) {
+  if (!one->writer && !one->unwanted)
+    co_return;
   auto close = [writer = std::exchange(one->writer, nullptr), blobs = &blobs_, part = one->part,
                 unwanted = one->unwanted]() mutable {
     const bool kept = writer && !unwanted && writer->sync().ok();

@@ -65,6 +65,41 @@ TEST_CASE("a reader does not wait for the end of copies that are under way") {
   CHECK(numbers_of(plan.next("a", noon)) == std::vector<int>{6});
 }
 
+TEST_CASE("copies that wait for the disk make room for the next ones, but not without end") {
+  pull_plan plan;
+  std::vector<pull_wish> all;
+  for (std::uint8_t i = 1; i <= 10; ++i)
+    all.push_back(wish_for(i, 10));
+  plan.want(all);
+  for (const auto& wish : all)
+    plan.note_holder(wish.what.id, "b");
+  CHECK(plan.next("a", noon).size() == 4);
+  for (std::size_t i = 0; i < 4; ++i)
+    plan.arrived(all[i].what.id);
+  plan.want(all);
+  CHECK(numbers_of(plan.next("a", noon)) == std::vector<int>{5, 6, 7, 8});
+  plan.arrived(all[4].what.id);
+  CHECK(plan.next("a", noon).empty());
+  plan.ended(all[0].what.id, pull_end::whole, noon);
+  CHECK(numbers_of(plan.next("a", noon)) == std::vector<int>{9});
+}
+
+TEST_CASE("a large copy that could not be synced takes its holder again") {
+  pull_plan plan;
+  const auto one = wish_for(1, large);
+  const auto two = wish_for(2, large);
+  plan.want({one, two});
+  plan.note_holder(one.what.id, "b");
+  CHECK(numbers_of(plan.next("a", noon)) == std::vector<int>{1});
+  plan.arrived(one.what.id);
+  plan.ended(one.what.id, pull_end::stuck, noon);
+  plan.note_holder(two.what.id, "b");
+  const auto later = noon + std::chrono::seconds(1);
+  CHECK(numbers_of(plan.next("a", later)) == std::vector<int>{1});
+  plan.arrived(one.what.id);
+  CHECK(numbers_of(plan.next("a", later)) == std::vector<int>{2});
+}
+
 TEST_CASE("of large files one comes from each holder, and the active is asked last") {
   pull_plan plan;
   const std::vector<pull_wish> all{wish_for(1, large), wish_for(2, large), wish_for(3, large)};
