@@ -186,7 +186,9 @@ void puller::take(const std::string& member, const files_frame& frame) {
   if (const auto* held = std::get_if<frames::held>(&frame)) {
     for (const auto& id : held->ids)
       plan_.note_holder(id, member);
-    poke_();
+    // A member that catches up says so of each file; that is no news to whoever lacks nothing.
+    if (!awaited_.empty() || !table_.missing(1).empty())
+      poke_();
   } else if (const auto* end = std::get_if<frames::whole>(&frame)) {
     on_whole(member, *end);
   } else if (const auto* answer = std::get_if<frames::echo>(&frame)) {
