@@ -224,8 +224,8 @@ awaitable<void> transfer::keep_small_bodies(msg::view_ptr view, std::vector<msg:
     auto write = [view, some = std::move(some), blobs = parts_->blobs.get()] {
       std::vector<msg::blob_id> written;
       for (const auto& id : some) {
-        const auto body = small_body_of(*view, id);
-        if (body && blobs->write_young(id, body->bytes))
+        const auto body = unchecked_body_of(*view, id); // write_young() refuses a wrong one
+        if (body && blobs->write_young(id, *body))
           written.push_back(id);
       }
       return written;

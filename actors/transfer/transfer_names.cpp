@@ -67,12 +67,16 @@ std::vector<std::string> names_without_content(const file_table& table, const ms
   return out;
 }
 
-std::optional<small_content> small_body_of(const msg::object_view& view, const msg::blob_id& id) {
+std::optional<std::string> unchecked_body_of(const msg::object_view& view, const msg::blob_id& id) {
   const auto object = view.get(msg::bodies_prefix, to_string(id));
   const std::string_view text = object ? std::string_view(object->json) : std::string_view();
   if (text.size() < 2 || !text.starts_with('"') || !text.ends_with('"'))
     return std::nullopt;
-  auto bytes = net::from_base64(text.substr(1, text.size() - 2)); // JSON escapes nothing of base64
+  return net::from_base64(text.substr(1, text.size() - 2)); // JSON escapes nothing of base64
+}
+
+std::optional<small_content> small_body_of(const msg::object_view& view, const msg::blob_id& id) {
+  auto bytes = unchecked_body_of(view, id);
   if (!bytes || net::sha256(*bytes) != id.sha256)
     return std::nullopt;
   return small_content{id, std::move(*bytes)};

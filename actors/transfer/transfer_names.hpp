@@ -37,6 +37,9 @@ void add_shown_names(const file_table& table, const msg::blob_id& id, std::vecto
 /// Names whose content is neither on this disk nor in the log. On a node that is alone it is lost.
 [[nodiscard]] std::vector<std::string> names_without_content(const file_table& table,
                                                              const msg::object_view& view);
+/// What the log has under that digest, for whoever hashes it himself. Nothing: it has none.
+[[nodiscard]] std::optional<std::string> unchecked_body_of(const msg::object_view& view,
+                                                           const msg::blob_id& id);
 /// The small body with that digest. Nothing: the log has none, or another one than its name says.
 [[nodiscard]] std::optional<small_content> small_body_of(const msg::object_view& view,
                                                          const msg::blob_id& id);

@@ -91,7 +91,7 @@ public:
   virtual std::vector<part_facts> parts() = 0;
   virtual void drop_part(const std::string& id) = 0;
 
-  /// A small body out of the log: whole at once, synced by settle().
+  /// A small body out of the log: whole at once, synced by settle(). `corrupt`: these bytes have another digest.
   virtual wal::status write_young(const msg::blob_id& id, std::string_view bytes) = 0;
   /// Syncs all young ones together. On return they are blobs like others.
   virtual wal::status settle() = 0;
