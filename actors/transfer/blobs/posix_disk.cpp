@@ -154,6 +154,14 @@ disk_entry entry_of(std::string name, const struct stat& st) {
   return out;
 }
 
+wal::result<std::string> last_name_of(const std::string& path) {
+  const auto slash = path.rfind('/');
+  auto name = slash == std::string::npos ? path : path.substr(slash + 1);
+  if (name.empty() || name == "." || name == "..")
+    return wal::invalid("no such name: " + path);
+  return name;
+}
+
 /// A path as the calls take it that change a directory: the directory, open, and the last component.
 struct disk_place {
   net::unique_fd directory;
@@ -253,13 +261,15 @@ public:
   }
 
   wal::result<disk_entry> look(const std::string& path) override {
-    const auto place = place_of(path);
-    if (!place)
-      return place.failure();
+    auto name = last_name_of(path);
+    if (!name)
+      return name.failure();
+    // One call tells that nothing is there, as with each new file. A symbolic link at the end is opened as itself.
+    const net::unique_fd fd(open_beneath(root_.get(), path, O_PATH));
     struct stat st {};
-    if (::fstatat(place->directory.get(), place->name.c_str(), &st, AT_SYMLINK_NOFOLLOW) < 0)
+    if (!fd.valid() || ::fstat(fd.get(), &st) < 0)
       return disk_failure("stat", path, errno);
-    return entry_of(place->name, st);
+    return entry_of(std::move(*name), st);
   }
 
   wal::status set_mode(const std::string& path, unsigned mode) override {
@@ -311,11 +321,12 @@ public:
 
 private:
   wal::result<disk_place> place_of(const std::string& path) const {
-    const auto slash = path.rfind('/');
+    auto name = last_name_of(path);
+    if (!name)
+      return name.failure();
     disk_place out;
-    out.name = slash == std::string::npos ? path : path.substr(slash + 1);
-    if (out.name.empty() || out.name == "." || out.name == "..")
-      return wal::invalid("no such name: " + path);
+    out.name = std::move(*name);
+    const auto slash = path.rfind('/');
     const auto above = slash == std::string::npos ? std::string() : path.substr(0, slash);
     out.directory = net::unique_fd(open_beneath(root_.get(), above, O_PATH | O_DIRECTORY));
     if (!out.directory.valid())
