@@ -119,6 +119,9 @@ void append_request(std::string& out, const request_line& line) {
 }
 
 void append_chunk(std::string& out, std::string_view body) {
+  // Else the line end after the body would move all of it once more.
+  constexpr std::size_t longest_frame = 20;
+  out.reserve(out.size() + body.size() + longest_frame);
   if (body.empty())
     append_buffers(out, http::make_chunk_last());
   else
