@@ -58,7 +58,8 @@ public:
                                                                    : msg::write_status::repeated;
     out.answer = std::move(result.answer);
     if (!result.changes.empty())
-      hub_.publish(std::make_shared<const std::vector<msg::change>>(std::move(result.changes)));
+      hub_.publish(
+          std::make_shared<const std::vector<msg::change>>(result.changes.begin(), result.changes.end()));
     return out;
   }
 

@@ -53,7 +53,8 @@ public:
     out.answer = std::move(result.answer);
     serving = serving && !ends_after_write;
     if (instance && !result.changes.empty())
-      instance->on_changes(std::make_shared<const std::vector<msg::change>>(std::move(result.changes)));
+      instance->on_changes(
+          std::make_shared<const std::vector<msg::change>>(result.changes.begin(), result.changes.end()));
     co_return out;
   }
   replay::object_store store;
