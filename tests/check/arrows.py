@@ -13,7 +13,7 @@ SUBPROJECTS = ["raft", "wal", "pmap"]
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["text"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["params", "events", "jobs", "content"],
-               ["machines", "system"], ["console"]]
+               ["machines", "system"], ["console", "fast"]]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
 CAF_OR_ASIO = re.compile(r"^(caf/|boost/asio|boost/beast)")
 

@@ -26,7 +26,7 @@ class HoldfastPair:
     """The first node is active, the second one its standby."""
 
     name = "holdfast"
-    writer = Holdfast.writer
+    writer, target = Holdfast.writer, Holdfast.target
 
     def __init__(self, daemon, root):
         place = Holdfast.Place(daemon, root)

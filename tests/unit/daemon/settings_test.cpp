@@ -153,7 +153,7 @@ TEST_CASE("an option that would do nothing is refused") {
   CHECK_FALSE(parse({"--io-threads", "2x"}).error.empty());
   CHECK(good({"--io-threads", "1"}).core_thread);
   CHECK_FALSE(good({"--io-threads", "none"}).core_thread);
-  CHECK(parse({}, {{"RS_IO_THREADS", "2"}}).exit_code == 64);
+  CHECK(parse({}, {{"RS_IO_THREADS", "-1"}}).exit_code == 64);
 }
 
 TEST_CASE("WAL-05 the limit of the log takes a size with its unit, within bounds") {

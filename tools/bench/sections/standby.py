@@ -2,7 +2,8 @@
 import contextlib
 import time
 
-from load import Probe, wrk
+from generated_load import generate
+from load import Probe
 from standby_peers import POSTGRES, HoldfastPair, PostgresPair
 
 KEYS, VALUE = 1000, 64
@@ -61,12 +62,14 @@ def pair(bench, name, objects=KEYS, size=VALUE, copied=True):
 
 
 def commits(bench):
+    """Neither side's clock runs while its clients connect."""
     with pair(bench, "commits") as (ours, theirs):
         for name, clients, field, unit, goal in [("commit, 1 client, p50", 1, "p50_us", "us", ("ratio", "<=", 1.0)),
                                                  ("commits, 64 clients", 64, "rate", "/s", ("ratio", ">=", 1.5))]:
             mine, other = [], []
             for _ in range(bench.options.rounds):
-                mine.append(wrk(ours, "put", clients, bench.options.seconds, KEYS, VALUE)[field])
+                mine.append(generate(ours, connections=clients, seconds=bench.options.seconds, keys=KEYS, value=VALUE,
+                                     authorization=ours.leader().authorization)[field])
                 other.append(theirs.load(clients, bench.options.seconds, KEYS, VALUE)[field])
             bench.table.add(name, unit, mine, other, goal, peer=theirs.name)
 

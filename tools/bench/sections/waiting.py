@@ -1,6 +1,7 @@
 """Thousands of agents that wait: in long polls, and on streams of events."""
 import contextlib
 import operator
+import resource
 import select
 import time
 
@@ -127,7 +128,10 @@ def hear(system, count, rounds):
 
 def watchers(bench):
     """1,000 and 10,000 watchers: until one hears of its key, until all hear of a common one, and their memory."""
-    counts = (100,) if bench.options.quick else (1000, 10_000)
+    fitting = resource.getrlimit(resource.RLIMIT_NOFILE)[1] * 3 // 8  # of the daemon's half for clients, below where it makes room
+    if fitting < 10_000:
+        bench.table.skip("10000 watchers", "a process may not open enough files here")
+    counts = (100,) if bench.options.quick else (1000, min(10_000, fitting))
     for count in counts:
         with Lineup(bench) as lineup:
             lineup.fill(count + 1)
