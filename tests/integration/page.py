@@ -14,6 +14,7 @@ import hashlib
 import http.server
 import pathlib
 import re
+import socket
 import ssl
 import statistics
 import subprocess
@@ -63,9 +64,14 @@ def other_site(node, address):
     with http.server.ThreadingHTTPServer(address, OtherSite) as server:
         server.handle_error = lambda *_: None
         server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        accepted = []
+        server.verify_request = lambda connection, _: accepted.append(connection) or True
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         yield
         server.shutdown()
+        for connection in accepted:  # a browser opens spare ones, and would send its next request for that address here
+            with contextlib.suppress(OSError):
+                socket.socket.shutdown(connection, socket.SHUT_RDWR)
 
 
 def log_in(browser, user, password):
