@@ -1,4 +1,4 @@
-// How the API asks the other actors. Event loop only.
+// How the API asks the other actors. First request loop only, but each loop has a replay_client of its own.
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
