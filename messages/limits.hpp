@@ -55,8 +55,7 @@ inline constexpr limit_row limit_table[] = {
     {"event-turn", 1024, "streams looked at", "then others have the loop; a receiver counts as 16"},
     {"events-waiting", 4096, "events", "beyond, streams end: their clients look again"},
     // Shapes of what clients send.
-    {"changes-a-write", 10000, "objects and references",
-     "every member applies a write in one turn of its loop"},
+    {"changes-a-write", 10000, "objects and references", "later writes wait while every member applies it"},
     {"records", 10000, "entries a list", "a template or claim takes thirty times its text in memory"},
     {"patch-steps", 1000, "operations", "each may look through the whole object"},
     {"pattern-filters", 4, "filters a list", "each searches every object"},

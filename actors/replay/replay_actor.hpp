@@ -8,12 +8,15 @@
 // index, and that index was applied. Reads that arrive while a round is out share the next one. That one
 // begins when no round is out any more, or a millisecond after the last: between near members many reads
 // share few rounds, and between distant ones a read takes one round trip instead of up to two.
+//
+// A large entry is applied on a thread of its own (store/large_entry.hpp). Later entries wait for it; all else goes on.
 #pragma once
 
 #include "actors/replay/change_feed.hpp"
 #include "actors/replay/compaction_policy.hpp"
 #include "actors/replay/log/base_payload.hpp"
 #include "actors/replay/secrets/secret_seal.hpp"
+#include "actors/replay/store/large_entry.hpp"
 #include "actors/replay/store/object_store.hpp"
 #include "messages/consensus.hpp"
 #include "messages/fatal.hpp"
@@ -44,14 +47,21 @@ struct replay_config {
   std::function<msg::ha_state_ptr()> ha_state;
   /// Secrets stay so long in files of the log that were written before they were sealed; then the log is cut.
   std::chrono::milliseconds clear_text_life = std::chrono::minutes(10);
+  /// Runs the work on a large entry. Empty: a new thread does; tests choose the moment.
+  std::function<void(std::function<void()>)> run_apart;
 };
 
 using reclaim_atom = caf::atom_constant<caf::atom("reclaim")>;
 /// Reads wait, and the last round may be old enough for another one.
 using next_round_atom = caf::atom_constant<caf::atom("nextround")>;
+/// The thread of a large entry is done.
+using large_done_atom = caf::atom_constant<caf::atom("largedone")>;
+/// Batches wait that came while a large entry was applied.
+using next_batch_atom = caf::atom_constant<caf::atom("nextbatch")>;
 /// The flag of reclaim_atom: the next step of what is under way; false: something began to wait.
 using replay_self =
-    msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>, caf::reacts_to<next_round_atom>>;
+    msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>, caf::reacts_to<next_round_atom>,
+                                    caf::reacts_to<large_done_atom>, caf::reacts_to<next_batch_atom>>;
 
 class replay_impl final : public runtime::counting_actor<replay_self::base> {
 public:
@@ -82,9 +92,15 @@ private:
 
   // Entries.
   void load(const msg::state_image_ptr& image, std::uint64_t bytes, std::uint64_t last_index);
+  void take_batch(const msg::apply_ptr& batch);
+  void apply_waiting();
   void apply(const msg::apply_batch& batch);
   void apply_one(const raft::entry& entry, const msg::apply_batch& batch);
   void apply_command(std::uint64_t index, msg::transaction transaction);
+  void begin_large(const raft::entry& entry, std::optional<msg::transaction> decoded);
+  void end_large();
+  void note_applied(std::uint64_t index, apply_result& outcome);
+  void fail_entry(std::uint64_t index, std::uint8_t kind, msg::codec_error error, bool unknown_kind);
   void apply_cut(std::uint64_t index, const msg::compact_mark& mark, const msg::apply_batch& batch);
   void apply_activation(std::uint64_t index, const msg::activation& activation);
   void apply_gate(std::uint64_t index, const msg::version_gate& gate);
@@ -135,6 +151,10 @@ private:
   runtime::spare_nodes<decltype(proposed_)> spare_;
   std::vector<msg::change> changes_;                                 ///< of the batch in hand
   std::vector<std::pair<write_promise, msg::write_result>> answers_; ///< of the same
+
+  std::shared_ptr<large_entry> large_; ///< belongs to its thread until large_done_atom
+  bool large_outdated_ = false;        ///< a snapshot was installed meanwhile
+  std::deque<msg::apply_ptr> waiting_; ///< the batch of `large_`, and later ones
 
   std::vector<read_promise> next_round_;
   std::map<std::uint64_t, std::vector<read_promise>> rounds_; ///< that are out, by context

@@ -1,6 +1,5 @@
 #include "actors/replay/store/object_store.hpp"
 
-#include "actors/replay/store/answer_memory.hpp"
 #include "actors/replay/store/state_hash.hpp"
 
 #include <algorithm>
@@ -14,34 +13,10 @@ namespace {
 /// The least that a write frees (free_as_added): about the nodes that one write replaces while readers take
 /// every version.
 constexpr std::size_t least_nodes_freed = 32;
-/// How many old answers a write without a key forgets. It looks no key up, so it need not forget all that are
-/// due.
-constexpr std::size_t answers_expired_by_others = 8;
 
-/// First numbers of what goes into the chain, so that different kinds of entries never look alike.
-enum class absorbed : std::uint64_t { applied = 1, conflict, repeated, activation, gate, compact, hash_mark };
-
-std::uint64_t absorb(std::uint64_t before, absorbed what, std::uint64_t index) {
-  return chain(chain(before, static_cast<std::uint64_t>(what)), index);
-}
-
-bool holds(const store_state& state, const msg::precondition& p) {
-  const msg::object_ref* found = state.find(p.prefix, p.key);
-  switch (p.expect) {
-  case msg::expectation::absent:
-    return found == nullptr;
-  case msg::expectation::exists:
-    return found != nullptr;
-  case msg::expectation::revision:
-    return found != nullptr && (*found)->rev == p.rev;
-  }
-  return false;
-}
-
-msg::change make_change(msg::change::action what, msg::mutation& m, const msg::transaction& tx,
-                        msg::object_ref object, msg::object_ref original) {
-  return {what,    std::move(m.prefix), std::move(m.key),   tx.principal,
-          tx.time, std::move(object),   std::move(original)};
+std::size_t nodes_to_free(std::size_t live_before) {
+  const auto now = pmap::live_nodes();
+  return std::max(least_nodes_freed, now - std::min(now, live_before));
 }
 
 } // namespace
@@ -131,111 +106,36 @@ void object_store::advance(std::uint64_t index) {
 /// Frees as many waiting nodes as were added since the last write. Otherwise writes that come faster than the
 /// host calls reclaim() would fill the memory.
 void object_store::free_as_added() {
-  const auto now = pmap::live_nodes();
-  const auto added = now - std::min(now, nodes_before_);
-  freed_->step(std::max(least_nodes_freed, added));
+  freed_->step(nodes_to_free(nodes_before_));
   nodes_before_ = pmap::live_nodes();
 }
 
 apply_result object_store::apply(std::uint64_t index, msg::transaction tx) {
   advance(index);
   free_as_added();
-  state_.time = std::max(state_.time, tx.time);
-  expire_answers(state_, limits_, tx.idempotency_key.empty() ? answers_expired_by_others : all_answers);
-  apply_result result = evaluate(tx);
-  auto& hash = state_.digest.commands;
-  switch (result.status) {
-  case apply_status::repeated:
-    hash = absorb(hash, absorbed::repeated, index);
-    break;
-  case apply_status::conflict:
-    hash = chain(absorb(hash, absorbed::conflict, index), result.failed_precondition);
-    break;
-  case apply_status::applied:
-    hash = absorb(hash, absorbed::applied, index);
-    result.changes.reserve(tx.mutations.size());
-    for (auto& m : tx.mutations) {
-      if (m.json)
-        put(m, index, tx, result);
-      else
-        remove(m, index, tx, result);
-    }
-    if (!tx.idempotency_key.empty())
-      remember_answer(state_, limits_, index, std::move(tx.idempotency_key), std::move(tx.answer));
-    break;
-  }
+  auto result = apply_transaction(state_, limits_, index, std::move(tx));
   history_->record(index, state_.digest);
   return result;
 }
 
-apply_result object_store::evaluate(const msg::transaction& tx) {
-  apply_result result;
-  if (!tx.idempotency_key.empty()) {
-    if (const auto* known = state_.answers.by_key.find(tx.idempotency_key); known != nullptr) {
-      result.status = apply_status::repeated;
-      result.answer = (*known)->answer;
-      return result;
-    }
-  }
-  const auto failed = std::ranges::find_if_not(
-      tx.preconditions, [this](const msg::precondition& p) { return holds(state_, p); });
-  if (failed != tx.preconditions.end()) {
-    result.status = apply_status::conflict;
-    result.failed_precondition = static_cast<std::size_t>(failed - tx.preconditions.begin());
-  }
-  return result;
+void store_copy::apply(std::uint64_t index, msg::transaction tx) {
+  const auto before = pmap::live_nodes();
+  result_ = apply_transaction(state_, limits_, index, std::move(tx));
+  state_.applied_index = index;
+  freed_->step(nodes_to_free(before));
 }
 
-void object_store::put(msg::mutation& m, std::uint64_t index, const msg::transaction& tx,
-                       apply_result& result) {
-  prefix_table* table = state_.prefixes.find_for_update(m.prefix);
-  if (table == nullptr) {
-    state_.prefixes.insert_new(pmap::shared_string{m.prefix}, prefix_table{});
-    table = state_.prefixes.find_for_update(m.prefix);
-  }
-  table->last_change = msg::revision{index};
-  msg::object_ref made(*m.json, msg::revision{index});
-  table->sum += msg::number_of(*made);
-  auto& digest = state_.digest;
-  const std::uint64_t added = object_hash(m.prefix, m.key, *made);
-  digest.contents += added;
-  digest.commands = chain(digest.commands, added);
-  if (msg::object_ref* slot = table->objects.find_for_update(m.key); slot != nullptr) {
-    const std::uint64_t removed = object_hash(m.prefix, m.key, **slot);
-    digest.contents -= removed;
-    digest.commands = chain(digest.commands, removed);
-    table->sum -= msg::number_of(**slot);
-    msg::object_ref original = std::exchange(*slot, made);
-    result.changes.push_back(
-        make_change(msg::change::action::update, m, tx, std::move(made), std::move(original)));
-    return;
-  }
-  table->objects.insert_new(pmap::shared_string{m.key}, made);
-  ++state_.objects;
-  result.changes.push_back(make_change(msg::change::action::create, m, tx, std::move(made), nullptr));
+store_copy object_store::copy() const {
+  return {state_, limits_, freed_};
 }
 
-void object_store::remove(msg::mutation& m, std::uint64_t index, const msg::transaction& tx,
-                          apply_result& result) {
-  auto& digest = state_.digest;
-  const msg::object_ref* found = state_.find(m.prefix, m.key);
-  if (found == nullptr) {
-    // Also a delete of nothing is part of the chain: members must agree that there was nothing.
-    digest.commands = chain(digest.commands, std::uint64_t{0});
-    return;
-  }
-  msg::object_ref original = *found;
-  const std::uint64_t removed = object_hash(m.prefix, m.key, *original);
-  digest.contents -= removed;
-  digest.commands = chain(digest.commands, removed);
-  prefix_table* table = state_.prefixes.find_for_update(m.prefix);
-  table->objects.erase(m.key);
-  table->sum -= msg::number_of(*original);
-  table->last_change = msg::revision{index};
-  --state_.objects;
-  msg::object_ref object = original;
-  result.changes.push_back(
-      make_change(msg::change::action::remove, m, tx, std::move(object), std::move(original)));
+void object_store::adopt(store_copy&& changed) {
+  if (changed.made_at_ != state_.applied_index)
+    throw std::logic_error("the store changed while an entry was applied to its copy");
+  advance(changed.state_.applied_index);
+  freed_->free_later(std::exchange(state_, std::move(changed.state_)));
+  history_->record(state_.applied_index, state_.digest);
+  nodes_before_ = pmap::live_nodes();
 }
 
 bool object_store::apply(std::uint64_t index, const msg::activation& act) {

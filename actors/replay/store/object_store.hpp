@@ -2,14 +2,10 @@
 // result. Pure: no clock, no I/O, no actor; the same entries give the same state, digest and snapshot bytes
 // on every member (WAL-06, architecture §5).
 //
-// Order inside one transaction: an idempotency key that is known → `repeated`, the first answer, nothing
-// changed; a precondition that fails → `conflict` with its position, nothing changed; else every mutation
-// takes effect and the revision of what was put is the entry's index. A delete of an object that does not
-// exist changes nothing.
-//
 // Threads: one owner calls everything that is not const. Snapshots may be read and dropped by any thread.
 #pragma once
 
+#include "actors/replay/store/apply_transaction.hpp"
 #include "actors/replay/store/deferred_free.hpp"
 #include "actors/replay/store/digest_history.hpp"
 #include "actors/replay/store/store_state.hpp"
@@ -18,15 +14,13 @@
 #include "messages/measured_view.hpp"
 #include "messages/object_view.hpp"
 
-#include <boost/container/small_vector.hpp>
-
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace holdfast::replay {
 
@@ -63,21 +57,31 @@ private:
 };
 using snapshot_ptr = std::shared_ptr<const state_snapshot>;
 
-enum class apply_status : std::uint8_t { applied, conflict, repeated };
-
-struct apply_result {
-  apply_status status = apply_status::applied;
-  std::size_t failed_precondition = 0; ///< position, when conflict
-  msg::stored_answer answer;           ///< the first answer, when repeated
-  /// In the order of the mutations; empty unless applied.
-  boost::container::small_vector<msg::change, 1> changes;
-};
-
 /// Comparison of a state_hash entry with this member's own digest at that index.
 enum class hash_verdict : std::uint8_t {
   equal,
   differs, ///< this member or the proposer is wrong: it must stop serving and say so
   unknown, ///< too long ago, or before the snapshot this member started from
+};
+
+/// The state of one moment, to which another thread applies one transaction while the store goes on serving that moment.
+/// One thread at a time.
+class store_copy {
+public:
+  /// As object_store::apply. Once.
+  void apply(std::uint64_t index, msg::transaction tx);
+  [[nodiscard]] apply_result& result() { return result_; }
+
+private:
+  friend class object_store;
+  store_copy(store_state state, store_limits limits, std::shared_ptr<deferred_free> freed)
+      : state_(std::move(state)), made_at_(state_.applied_index), limits_(limits), freed_(std::move(freed)) {}
+
+  store_state state_;
+  std::uint64_t made_at_; ///< log index
+  store_limits limits_;
+  std::shared_ptr<deferred_free> freed_;
+  apply_result result_;
 };
 
 class object_store {
@@ -88,6 +92,10 @@ public:
   /// Applies one transaction. `index` must be above applied_index(), else std::logic_error (the host broke
   /// the log's order). Typically 1 µs for one put.
   apply_result apply(std::uint64_t index, msg::transaction tx);
+  /// The same in three steps, of which the owner's two are O(1): copy(), store_copy::apply(), adopt(). Nothing may be applied or
+  /// loaded in between; std::logic_error when the index shows that it was.
+  [[nodiscard]] store_copy copy() const;
+  void adopt(store_copy&& changed);
 
   /// Notes which node is active. False: the epoch is below the known one (the entry lost a race), and nothing
   /// changes.
@@ -131,9 +139,6 @@ public:
 private:
   void advance(std::uint64_t index);
   void free_as_added();
-  apply_result evaluate(const msg::transaction& tx);
-  void put(msg::mutation& m, std::uint64_t index, const msg::transaction& tx, apply_result& result);
-  void remove(msg::mutation& m, std::uint64_t index, const msg::transaction& tx, apply_result& result);
 
   store_limits limits_;
   store_state state_;

@@ -15,6 +15,13 @@ namespace holdfast::replay {
 [[nodiscard]] std::uint64_t chain(std::uint64_t before, std::string_view text);
 [[nodiscard]] std::uint64_t chain(std::uint64_t before, std::uint64_t number);
 
+/// First numbers of what goes into the chain, so that different kinds of entries never look alike.
+enum class absorbed : std::uint64_t { applied = 1, conflict, repeated, activation, gate, compact, hash_mark };
+
+[[nodiscard]] inline std::uint64_t absorb(std::uint64_t before, absorbed what, std::uint64_t index) {
+  return chain(chain(before, static_cast<std::uint64_t>(what)), index);
+}
+
 /// What one object adds to the sum over the contents. Pure.
 [[nodiscard]] std::uint64_t object_hash(std::string_view prefix, std::string_view key,
                                         const msg::object_record& object);

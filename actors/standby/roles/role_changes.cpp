@@ -84,13 +84,19 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
 /// A node that yielded takes its role back when nobody says that he was promoted. Just after its start it knows nobody to ask.
 awaitable<bool> role_keeper::learn_others() {
   const auto held = state_;
+  const bool applied = co_await await_store();
+  if (applied)
+    co_await read_records();
+  co_return applied;
+}
+
+awaitable<bool> role_keeper::await_store() {
+  const auto held = state_;
   const auto until = std::chrono::steady_clock::now() + copies_limit;
   while (!facts_.closed && std::chrono::steady_clock::now() < until) {
     const auto head = co_await config_.ask->ask(config_.head, answers_limit, msg::status_atom::value);
-    if (head && head.value->last_index != 0 && head.value->applied_index >= head.value->last_index) {
-      co_await read_records();
+    if (head && head.value->last_index != 0 && head.value->applied_index >= head.value->last_index)
       co_return true;
-    }
     co_await rest(between_role_looks);
   }
   co_return false;
@@ -280,6 +286,13 @@ awaitable<std::uint64_t> role_keeper::missing_content() {
 
 /// Nobody hands over. The log may name content that the last active node acknowledged alone.
 awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::string warning) {
+  const auto held = state_;
+  if (facts_.role.role != standby_role::yielded && facts_.role.role != standby_role::promoting) {
+    const bool applied = co_await await_store();
+    if (!applied && !force)
+      co_return refuse_switch(409, "This node has not applied all that it received, so it cannot tell "
+                                   "whether files are missing. Try again, or add --force");
+  }
   const auto missing = co_await missing_content();
   if (missing == 0 || facts_.role.role == standby_role::yielded)
     co_return co_await take_over(force, std::move(warning));
@@ -310,8 +323,9 @@ awaitable<std::string> role_keeper::fetch_the_rest() {
     const bool one_line = gone.now == facts_.role.own ||
                           (gone.now == facts_.sink.now && facts_.sink.state == msg::sync_state::in_sync);
     if (gone.index != 0 && one_line && facts_.synced >= gone.index) {
+      const bool applied = co_await await_store();
       files = co_await missing_content();
-      if (files == 0)
+      if (applied && files == 0)
         co_return std::string();
     }
     co_await held->nodes->ask_all(short_question);

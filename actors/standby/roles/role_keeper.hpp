@@ -83,6 +83,8 @@ private:
   answer_t take_over_alone(bool force, std::string warning);
   /// Nothing was heard within the last second of a node that is active or has yielded.
   [[nodiscard]] bool is_source_silent() const;
+  /// Until the store has applied the whole log, which large entries may take a while. False: not within 5 s.
+  boost::asio::awaitable<bool> await_store();
   boost::asio::awaitable<std::uint64_t> missing_content();
   /// Of an active node that lost what `better` has. False: the role could not be written to the disk.
   boost::asio::awaitable<bool> await_decision(heard_epoch better);

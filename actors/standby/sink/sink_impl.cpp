@@ -109,10 +109,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
         if (plan_)
           perform_and_go_on(plan_->on_frame(*frame));
       },
-      [this](lost_atom, const std::string& why) {
-        plan_->on_lost(why);
-        tell_news();
-      },
+      [this](lost_atom, const std::string& why) { note_lost(why); },
   };
 }
 
@@ -128,15 +125,27 @@ void sink_impl::refuse_read(std::uint64_t context) {
   send(replay_, msg::read_atom::value, msg::reads_ptr(std::move(refused)));
 }
 
+void sink_impl::note_lost(const std::string& why) {
+  waits_for_replay_ = false;
+  plan_->on_lost(why);
+  tell_news();
+}
+
 void sink_impl::note_installed(bool good) {
   coming_.reset();
   uncompared_.reset(); // of the log that the base has replaced
+  handed_bytes_ = 0;
   if (plan_)
     perform_and_go_on(plan_->on_installed(good));
 }
 
 void sink_impl::note_applied(std::uint64_t index) {
   applied_ = index;
+  if (index >= newest_.index.value) {
+    handed_bytes_ = 0;
+    if (std::exchange(waits_for_replay_, false) && link_)
+      link_->next();
+  }
   if (!plan_)
     return;
   plan_->on_applied(index, config_.files ? files_ : index);
@@ -237,7 +246,11 @@ void sink_impl::open_link() {
 void sink_impl::perform_and_go_on(sink_steps steps) {
   const bool wait = steps.wait;
   perform(std::move(steps));
-  if (!wait && link_)
+  if (wait || !link_)
+    return;
+  constexpr std::uint64_t most_handed_bytes = 16U << 20; // the stream may be faster than replay
+  waits_for_replay_ = handed_bytes_ >= most_handed_bytes;
+  if (!waits_for_replay_)
     link_->next();
 }
 
@@ -292,6 +305,8 @@ void sink_impl::write(const sink_steps& steps) {
 }
 
 void sink_impl::apply(msg::apply_batch batch) {
+  for (const auto& entry : batch.entries)
+    handed_bytes_ += raft::payload_size(entry);
   const auto& last = batch.entries.back();
   newest_ = {last.term, last.index, last.kind, nullptr};
   send(replay_, msg::apply_atom::value, msg::apply_ptr(std::make_shared<msg::apply_batch>(std::move(batch))));

@@ -62,6 +62,7 @@ protected:
 private:
   void refuse_proposal(std::uint64_t context);
   void refuse_read(std::uint64_t context);
+  void note_lost(const std::string& why);
   void note_installed(bool good);
   void note_applied(std::uint64_t index);
   void follow(const msg::sink_orders_ptr& orders);
@@ -104,7 +105,9 @@ private:
   std::chrono::steady_clock::time_point holder_made_;
   std::uint64_t last_found_ = 0; ///< end of the log when this life began
   std::uint64_t read_up_to_ = 0;
-  raft::entry newest_; ///< that replay was given; without its payload
+  raft::entry newest_;             ///< that replay was given; without its payload
+  std::uint64_t handed_bytes_ = 0; ///< given to replay since it last had applied everything
+  bool waits_for_replay_ = false;  ///< the next frame is not asked for before it has
   std::uint64_t commit_told_ = 0;
   msg::sink_news told_;
   std::chrono::steady_clock::time_point heard_{}; ///< when the last frame came

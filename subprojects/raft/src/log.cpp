@@ -197,10 +197,13 @@ void core::expire_proposals() {
 }
 
 void core::hand_out_entries() {
+  constexpr std::uint64_t most_read_ahead_bytes = 16U << 20; // a disk may be faster than the state machine
   const bool log_gives_way = incoming_ && incoming_->installing;
   while (handed_out_ < commit_ && !apply_read_pending_ && !log_gives_way) {
     const std::uint64_t ahead = handed_out_.value - applied_.value;
-    if (ahead >= limits_.max_apply_ahead_entries)
+    if (ahead == 0)
+      read_ahead_bytes_ = 0;
+    if (ahead >= limits_.max_apply_ahead_entries || read_ahead_bytes_ >= most_read_ahead_bytes)
       return;
     const index_t first = handed_out_.next();
     const index_t last =
@@ -235,6 +238,7 @@ void core::log_for_apply(const ev::log_entries& e) {
       return;
     }
     out_->apply.push_back(x);
+    read_ahead_bytes_ += payload_size(x);
     handed_out_ = x.index;
   }
 }

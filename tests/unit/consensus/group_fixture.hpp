@@ -44,6 +44,7 @@ public:
     store.feed = feed;
     store.compaction = compaction;
     store.ha_state = ha_state;
+    store.run_apart = run_apart;
     store.clear_text_life = clear_text_life;
     consensus::consensus_config core;
     core.seed = ++seed_;
@@ -110,6 +111,7 @@ public:
   std::function<msg::ha_state_ptr()> ha_state; ///< for the root keys of this node; empty: it has none
   std::chrono::milliseconds clear_text_life = std::chrono::seconds(1);
   std::function<std::uint64_t()> free_bytes;
+  std::function<void(std::function<void()>)> run_apart = [](const std::function<void()>& work) { work(); };
   std::vector<msg::fatal_report> fatal;
   msg::log_writer_actor writer;
   msg::replay_group_actor replay;

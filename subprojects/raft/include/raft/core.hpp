@@ -330,6 +330,7 @@ private:
   index_t applied_;
   index_t durable_;
   bool apply_read_pending_ = false;
+  std::uint64_t read_ahead_bytes_ = 0; ///< read from disk and handed out since all was last applied
 
   role_variant role_;
   instant election_deadline_;
