@@ -118,6 +118,7 @@ struct snapshot_bytes {
 };
 using snapshot_bytes_ptr = std::shared_ptr<const snapshot_bytes>;
 using frame_ptr = std::shared_ptr<const std::string>; ///< one encoded raft::message
+using frame_parts = std::vector<frame_ptr>;           ///< the same in pieces (raft::encode_in_parts)
 
 } // namespace holdfast::msg
 
@@ -138,6 +139,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::view_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::activation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::raft::snapshot_meta)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::raft::log_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::frame_parts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::raft::node_id)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::raft::membership_change)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::raft::ev::snapshot_available)
@@ -147,7 +149,8 @@ namespace holdfast::msg {
 /// The local face of a remote member, as consensus sees it. It owns its queues and drops what is too much:
 /// consensus never waits for a peer.
 using peer_actor =
-    caf::typed_actor<caf::reacts_to<frame_atom, frame_ptr>, caf::reacts_to<chunk_atom, snapshot_bytes_ptr>>;
+    caf::typed_actor<caf::reacts_to<frame_atom, frame_ptr>, caf::reacts_to<frame_atom, frame_parts>,
+                     caf::reacts_to<chunk_atom, snapshot_bytes_ptr>>;
 
 /// consensus: owns the raft core.
 using consensus_actor = caf::typed_actor<

@@ -64,14 +64,28 @@ struct stored_answer {
   std::string body;
 };
 
+/// The encoding of a transaction that no longer changes. A copy of the transaction may change, and so has none.
+struct kept_encoding {
+  kept_encoding() = default;
+  kept_encoding(const kept_encoding&) noexcept {}
+  kept_encoding& operator=(const kept_encoding&) noexcept {
+    bytes.reset();
+    return *this;
+  }
+  ~kept_encoding() = default;
+
+  std::shared_ptr<const std::string> bytes;
+};
+
 struct transaction {
   std::string idempotency_key; ///< empty: none
   std::string principal;       ///< who asked, for the event
   log_time time;
   std::vector<precondition> preconditions;
   std::vector<mutation> mutations;
-  stored_answer answer; ///< kept only with an idempotency key
-  proposal_id proposal = 0; ///< by which later transactions may expect its revision; not encoded
+  stored_answer answer;             ///< kept only with an idempotency key
+  proposal_id proposal = 0;         ///< by which later transactions may expect its revision; not encoded
+  mutable kept_encoding encoding{}; ///< see encode_ahead() in messages/transaction_codec.hpp
 };
 
 using transaction_ptr = std::shared_ptr<const transaction>;

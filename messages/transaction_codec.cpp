@@ -39,7 +39,9 @@ codec_error check_parts(const transaction& tx, const transaction_limits& limits)
   return codec_error::none;
 }
 
-void write(const transaction& tx, byte_buffer& out) {
+/// `write_json` writes an object as wire_writer::text does.
+template <class WriteJson>
+void write(const transaction& tx, byte_buffer& out, const WriteJson& write_json) {
   wire_writer w{out};
   w.u8(format_version);
   w.text(tx.idempotency_key);
@@ -59,7 +61,7 @@ void write(const transaction& tx, byte_buffer& out) {
     w.text(m.key);
     w.u8(m.json ? what_put : what_delete);
     if (m.json)
-      w.text(*m.json);
+      write_json(w, *m.json);
   }
   if (!tx.idempotency_key.empty()) {
     w.u16(tx.answer.status);
@@ -172,11 +174,33 @@ codec_error encode(const transaction& tx, byte_buffer& out, const transaction_li
     return error;
   const std::size_t start = out.size();
   out.reserve(std::max(out.capacity(), start + size_bound(tx)));
-  write(tx, out);
+  write(tx, out, [](wire_writer& w, std::string_view json) { w.text(json); });
   if (out.size() - start <= limits.total)
     return codec_error::none;
   out.resize(start);
   return codec_error::over_limit;
+}
+
+void encode_ahead(const transaction& tx) {
+  constexpr std::size_t large = std::size_t{64} << 10U;
+  const auto bound = size_bound(tx);
+  if (bound < large || bound > transaction_limits{}.total || tx.encoding.bytes ||
+      check(tx) != codec_error::none)
+    return;
+  std::string all;
+  all.reserve(bound);
+  byte_buffer fields; // between two objects, which go straight into `all`
+  const auto take_fields = [&] {
+    all.append(reinterpret_cast<const char*>(fields.data()), fields.size());
+    fields.clear();
+  };
+  write(tx, fields, [&](wire_writer& w, std::string_view json) {
+    w.varint(json.size());
+    take_fields();
+    all.append(json);
+  });
+  take_fields();
+  tx.encoding.bytes = std::make_shared<const std::string>(std::move(all));
 }
 
 decoded_transaction decode_transaction(byte_view in, const transaction_limits& limits) {

@@ -54,6 +54,10 @@ enum class codec_error : std::uint8_t {
 [[nodiscard]] codec_error encode(const transaction& tx, byte_buffer& out,
                                  const transaction_limits& limits = {});
 
+/// Encodes a large transaction on the caller's thread and keeps the bytes in `tx.encoding`, so that the core need not
+/// (architecture §2). Does nothing with a small one, and with one that check() refuses. Call it before another thread may propose `tx`.
+void encode_ahead(const transaction& tx);
+
 struct decoded_transaction {
   codec_error error = codec_error::none;
   transaction tx; ///< meaningful only when error is none

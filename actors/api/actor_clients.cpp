@@ -2,6 +2,7 @@
 
 #include "actors/api/api_listener.hpp"
 #include "messages/log_line.hpp"
+#include "messages/transaction_codec.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
@@ -39,6 +40,7 @@ awaitable<msg::read_result> replay_client::read(msg::consistency how) {
 }
 
 awaitable<msg::write_result> replay_client::write(msg::transaction_ptr tx) {
+  msg::encode_ahead(*tx);
   auto asked = co_await ask_.ask(replay_, write_limit, msg::write_atom::value, std::move(tx));
   if (asked)
     co_return std::move(*asked.value);

@@ -48,6 +48,11 @@ public:
   behavior_type make_behavior() override {
     return {
         [this](msg::frame_atom, const msg::frame_ptr& frame) { send_raft(*frame); },
+        [this](msg::frame_atom, const msg::frame_parts& parts) {
+          const auto link = links_->raft.best();
+          if (link && raft::version_of(*parts.front()) <= raft_version_on(*link))
+            link->send_parts(frame_raft, parts);
+        },
         [this](msg::chunk_atom, const msg::snapshot_bytes_ptr& chunk) {
           if (const auto link = links_->bulk.best())
             link->send(frame_chunk, 0, encode_chunk(*chunk));

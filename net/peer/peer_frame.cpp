@@ -2,13 +2,17 @@
 
 namespace holdfast::net {
 
-void append_frame(std::string& out, std::uint8_t type, std::uint8_t flags, std::string_view body) {
-  const auto size = static_cast<std::uint32_t>(body.size());
+void append_frame_header(std::string& out, std::uint8_t type, std::uint8_t flags, std::size_t body_bytes) {
+  const auto size = static_cast<std::uint32_t>(body_bytes);
   for (unsigned shift = 0; shift < 32; shift += 8)
     out.push_back(static_cast<char>(size >> shift));
   out.push_back(static_cast<char>(type));
   out.push_back(static_cast<char>(flags));
   out.append(2, '\0');
+}
+
+void append_frame(std::string& out, std::uint8_t type, std::uint8_t flags, std::string_view body) {
+  append_frame_header(out, type, flags, body.size());
   out.append(body);
 }
 

@@ -30,6 +30,7 @@ inline constexpr std::uint8_t frame_hello = 0;
 inline constexpr std::uint8_t frame_hello_answer = 1;
 inline constexpr std::uint8_t frame_first_user_type = 2;
 
+void append_frame_header(std::string& out, std::uint8_t type, std::uint8_t flags, std::size_t body_bytes);
 void append_frame(std::string& out, std::uint8_t type, std::uint8_t flags, std::string_view body);
 
 enum class frame_status : std::uint8_t { whole, need_more, too_long, malformed };

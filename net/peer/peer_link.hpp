@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -103,6 +104,8 @@ public:
   /// nothing was queued. Log traffic is then simply dropped (the protocol repeats itself); bulk waits for
   /// on_drained.
   virtual bool send(std::uint8_t type, std::uint8_t flags, std::string_view body) = 0;
+  /// The same for a body in parts, none of them empty, and without flags. The link holds them until they are sent, and copies none.
+  virtual bool send_parts(std::uint8_t type, std::span<const std::shared_ptr<const std::string>> parts) = 0;
   [[nodiscard]] virtual std::size_t queued() const = 0;
   /// Whether a frame that is sent now would wait behind congested_bytes or more, here or in the kernel.
   [[nodiscard]] virtual bool congested() = 0;

@@ -1,9 +1,7 @@
 #include "net/peer/peer_session.hpp"
 
 #include <boost/asio/ssl/error.hpp>
-#include <linux/sockios.h>
 #include <openssl/ssl.h>
-#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <array>
@@ -333,73 +331,6 @@ asio::awaitable<bool> peer_session::read_more(std::size_t wanted) {
                       ? "the other side closed the link"
                       : ec.message();
   co_return !ec;
-}
-
-bool peer_session::send(std::uint8_t type, std::uint8_t flags, std::string_view body) {
-  const auto& limits = net_->settings.limits;
-  if (!up_ || cut_ || net_->dead() || type < frame_first_user_type || body.size() > limits.max_frame)
-    return false;
-  const auto now = queued();
-  // An empty queue takes any frame, or one larger than the queue could never be sent.
-  if (now + body.size() + frame_header_bytes > limits.send_queue && now > 0) {
-    ++net_->stats.frames_dropped;
-    above_low_water_ = true;
-    return false;
-  }
-  append_frame(queue_, type, flags, body);
-  backlog_ += frame_header_bytes + body.size();
-  ++net_->stats.frames_out;
-  above_low_water_ = above_low_water_ || queued() >= limits.low_water;
-  flush();
-  return true;
-}
-
-/// The kernel takes megabytes, so the queue alone says little. It is asked only when enough was sent.
-bool peer_session::congested() {
-  if (backlog_ < congested_bytes || cut_)
-    return false;
-  int in_kernel = 0;
-  if (::ioctl(stream_.next_layer().native_handle(), SIOCOUTQ, &in_kernel) != 0)
-    in_kernel = 0;
-  backlog_ = queued() + static_cast<std::size_t>(in_kernel);
-  return backlog_ >= congested_bytes;
-}
-
-/// Sends the first frame at once. Frames that are queued while it is on its way leave together in the next
-/// write.
-void peer_session::flush() {
-  if (busy_ || cut_)
-    return;
-  if (written_ == writing_.size()) {
-    if (queue_.empty())
-      return;
-    writing_.clear();
-    written_ = 0;
-    std::swap(writing_, queue_);
-    if (queue_.capacity() > kept_frame_buffer)
-      queue_ = {};
-  }
-  busy_ = true;
-  ++net_->stats.writes;
-  stream_.async_write_some(
-      asio::buffer(writing_.data() + written_, writing_.size() - written_),
-      [self = shared_from_this()](const error_code& ec, std::size_t n) { self->on_written(ec, n); });
-}
-
-void peer_session::on_written(const error_code& ec, std::size_t n) {
-  busy_ = false;
-  written_ += n;
-  net_->stats.bytes_out += n;
-  if (ec) {
-    close(ec.message());
-    return;
-  }
-  flush();
-  if (above_low_water_ && queued() < net_->settings.limits.low_water) {
-    above_low_water_ = false;
-    if (drained_ && !net_->dead())
-      drained_();
-  }
 }
 
 void peer_session::resume() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/peer/peer_state.hpp"
+#include "net/peer/send_queue.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -42,7 +43,8 @@ public:
   [[nodiscard]] net_address remote() const override { return remote_; }
   [[nodiscard]] bool up() const override { return up_; }
   bool send(std::uint8_t type, std::uint8_t flags, std::string_view body) override;
-  [[nodiscard]] std::size_t queued() const override { return queue_.size() + writing_.size() - written_; }
+  bool send_parts(std::uint8_t type, std::span<const send_queue::part> parts) override;
+  [[nodiscard]] std::size_t queued() const override { return queue_.size(); }
   [[nodiscard]] bool congested() override;
   void on_drained(std::function<void()> callback) override { drained_ = std::move(callback); }
   void pause() override { paused_ = true; }
@@ -59,6 +61,8 @@ private:
   asio::awaitable<bool> read_more(std::size_t wanted);
   bool deliver();
   bool hand_over(const peer_frame& frame);
+  [[nodiscard]] bool has_room(std::uint8_t type, std::size_t body_bytes);
+  void note_queued(std::size_t body_bytes);
   void flush();
   void on_written(const error_code& ec, std::size_t n);
   void guard(std::chrono::milliseconds time);
@@ -85,9 +89,7 @@ private:
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
 
-  std::string queue_;   ///< frames waiting
-  std::string writing_; ///< being written, written_ bytes of it are
-  std::size_t written_ = 0;
+  send_queue queue_;
   std::size_t backlog_ = 0; ///< unacknowledged when the kernel was last asked, and all that was queued since
   bool busy_ = false;
   bool above_low_water_ = false;

@@ -6,6 +6,7 @@
 #include <array>
 #include <concepts>
 #include <type_traits>
+#include <utility>
 
 namespace holdfast::raft {
 namespace {
@@ -135,12 +136,15 @@ void field(reader& r, duration& v) {
   v = duration{r.error() ? 0 : static_cast<std::int64_t>(us)};
 }
 
+void before_payload(writer& w, const entry& e) {
+  field(w, e.term);
+  field(w, e.index);
+  w.number(e.kind, 1);
+}
 void field(writer& w, const std::vector<entry>& v) {
   w.number(v.size(), 4);
   for (const entry& e : v) {
-    field(w, e.term);
-    field(w, e.index);
-    w.number(e.kind, 1);
+    before_payload(w, e);
     w.bytes(e.payload ? std::string_view{*e.payload} : std::string_view{});
   }
 }
@@ -341,6 +345,34 @@ std::string encode(const message& m) {
   bytes.reserve(room_for(m));
   encode(m, bytes);
   return bytes;
+}
+
+std::vector<payload_ptr> encode_in_parts(const message& m, std::size_t least_shared) {
+  const auto shared = [least_shared](const entry& e) {
+    return payload_size(e) >= std::max<std::size_t>(least_shared, 1);
+  };
+  const auto* append = std::get_if<append_request>(&m.body);
+  if (!append || std::ranges::none_of(append->entries, shared))
+    return {};
+  std::vector<payload_ptr> parts;
+  std::string bytes;
+  writer w{bytes};
+  write_head(w, m);
+  before_entries(w, *append);
+  w.number(append->entries.size(), 4);
+  for (const entry& e : append->entries) {
+    before_payload(w, e);
+    if (!shared(e)) {
+      w.bytes(e.payload ? std::string_view{*e.payload} : std::string_view{});
+      continue;
+    }
+    w.number(e.payload->size(), 4);
+    parts.push_back(std::make_shared<const std::string>(std::exchange(bytes, {})));
+    parts.push_back(e.payload);
+  }
+  if (!bytes.empty())
+    parts.push_back(std::make_shared<const std::string>(std::move(bytes)));
+  return parts;
 }
 
 std::shared_ptr<const std::string> output_encoder::encode(const message& m) {

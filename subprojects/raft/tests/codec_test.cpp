@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 using namespace holdfast::raft;
 using namespace holdfast::raft::test;
 
@@ -87,6 +89,29 @@ TEST_CASE("entries for several followers are encoded once, to the bytes that eac
   for (const message& m : messages)
     CHECK(*encoder.encode(m) == encode(m));
   CHECK(encoder.copies() == 3);
+}
+
+TEST_CASE("an append in parts has the same bytes, and shares its large payloads") {
+  const auto large = std::make_shared<const std::string>(100, 'L');
+  const auto small = std::make_shared<const std::string>("s");
+  for (const auto& payloads :
+       {std::vector{large}, {small, large, large, small}, {large, payload_ptr{}, large}}) {
+    append_request append;
+    for (const auto& payload : payloads)
+      append.entries.push_back(
+          {{3}, {append.entries.size() + 1}, payload ? first_application_kind : kind_noop, payload});
+    message m = sample_messages().front();
+    m.body = append;
+    const auto parts = encode_in_parts(m, 100);
+    std::string whole;
+    for (const auto& part : parts) {
+      CHECK_FALSE(part->empty());
+      whole += *part;
+    }
+    CHECK(whole == encode(m));
+    CHECK(std::ranges::count(parts, large) == std::ranges::count(payloads, large));
+    CHECK(encode_in_parts(m, 101).empty());
+  }
 }
 
 TEST_CASE("heartbeats and their answers are told from all other messages by their bytes") {

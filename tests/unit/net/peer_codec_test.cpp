@@ -1,5 +1,6 @@
 #include "net/peer/peer_frame.hpp"
 #include "net/peer/peer_hello.hpp"
+#include "net/peer/send_queue.hpp"
 
 #include <doctest/doctest.h>
 
@@ -86,3 +87,34 @@ TEST_CASE("a hello is judged in a fixed order and protocols meet at the highest 
 }
 
 } // namespace holdfast::net
+
+TEST_CASE(
+    "frames leave a send queue in their order, however little each write takes, and parts are not copied") {
+  const std::vector<holdfast::net::send_queue::part> parts{std::make_shared<const std::string>("head"),
+                                                           std::make_shared<const std::string>(40, 'x')};
+  for (const std::size_t most : {1U, 7U, 30U, 1000U}) {
+    holdfast::net::send_queue queue;
+    std::string wanted;
+    std::string got;
+    bool shared = false;
+    for (unsigned step = 0; step < 32 || queue.size() > 0; ++step) {
+      const auto next = queue.next().substr(0, most); // frames come while a write is under way
+      if (step < 32 && step % 5 < 2) {
+        queue.add(2, parts);
+        holdfast::net::append_frame(wanted, 2, 0, *parts[0] + *parts[1]);
+      } else if (step < 32) {
+        queue.add(3, 1, std::to_string(step));
+        holdfast::net::append_frame(wanted, 3, 1, std::to_string(step));
+      }
+      shared = shared || next.data() == parts[1]->data();
+      got += next;
+      if (!next.empty())
+        queue.sent(next.size());
+      CHECK(queue.size() == wanted.size() - got.size());
+    }
+    CHECK(got == wanted);
+    CHECK(shared);
+    CHECK(queue.next().empty());
+    CHECK(parts[1].use_count() == 1);
+  }
+}

@@ -59,6 +59,10 @@ void encode(const message& m, std::string& to);
 [[nodiscard]] std::string encode(const message& m);
 [[nodiscard]] std::variant<message, decode_error> decode_message(std::string_view bytes, const limits& lim);
 
+/// The bytes of encode() as a row of parts, none of them empty, in which payloads of `least_shared` bytes and more stand
+/// themselves: they are not copied. Empty when the message has no such payload.
+[[nodiscard]] std::vector<payload_ptr> encode_in_parts(const message& m, std::size_t least_shared);
+
 /// Encodes the messages of one output, to the same bytes as encode(). An append with the entries of the one
 /// before it gets a copy of their bytes, so a further follower costs one allocation and one copy. The appends
 /// must stay alive and unchanged while the encoder is used.
