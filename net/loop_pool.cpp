@@ -2,6 +2,7 @@
 
 #include "messages/log_line.hpp"
 
+#include <boost/asio/post.hpp>
 #include <pthread.h>
 
 #include <algorithm>
@@ -38,6 +39,17 @@ void loop_pool::stop() {
 
 boost::asio::io_context& loop_pool::context(std::size_t loop) {
   return loop == 0 ? own_ : further_[loop - 1]->loop.context();
+}
+
+bool loop_pool::all_turn() {
+  bool all = true;
+  for (const auto& one : further_) {
+    if (one->owes_sign.exchange(true))
+      all = false;
+    else
+      boost::asio::post(one->loop.context(), [&owed = one->owes_sign] { owed = false; });
+  }
+  return all;
 }
 
 std::size_t loop_pool::worth_using() {

@@ -4,6 +4,7 @@
 
 #include "net/event_loop.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <ctime>
@@ -46,11 +47,14 @@ public:
   [[nodiscard]] std::size_t choose();
   /// `loop`: 0, or what choose() said.
   [[nodiscard]] boost::asio::io_context& context(std::size_t loop);
+  /// Asks each further loop for a sign of life. False: one still owes that of an earlier call.
+  [[nodiscard]] bool all_turn();
   /// Ends the further loops. Any thread, once the server's loop has stopped.
   void stop();
 
 private:
   struct further_loop {
+    std::atomic<bool> owes_sign = false;
     event_loop loop;
     std::thread thread;
     clockid_t clock{};

@@ -17,7 +17,7 @@ import threading
 import time
 
 from cluster_harness import Cluster
-from core_thread import threads
+from core_thread import held, threads
 from costly import basic
 from harness import BASIC, Workplace, client_context, wait_for
 
@@ -192,6 +192,28 @@ def role_moves(place):
     assert client.request("GET", "/api/v3/profiles/w0")[0] == 503
 
 
+def hung_loop(place):
+    """R2: a further loop that hangs leaves its clients without answers, so the role goes as it does for the first."""
+    cluster = Cluster(place, extra=LOOPS).form()
+    active = cluster.active()
+    clients = [active.client(timeout=30) for _ in range(2)]
+    wait_for(lambda: keep_busy(clients, "profiles/global") or "loop 2" in threads(active), 20, "a second loop")
+    with held(active, "loop 2"):
+        wait_for(lambda: "its event loop for requests has stood still" in active.log_text(), 20, "the member to notice", 0.1)
+        wait_for(lambda: cluster.active(without=[active]) is not active, 20, "the role to go")
+
+
+def reads_alone(node):
+    """A node that votes alone answers linearizable reads without a message to the core."""
+    def messages():
+        text = client.request("GET", "/metrics")[2].decode()
+        return int(re.search(r'^holdfast_actor_messages_total{[^}]*"replay"[^}]*} (\d+)$', text, re.MULTILINE).group(1))
+    client = node.client(timeout=30)
+    before = messages()
+    keep_busy([client], "profiles/global", 1000)
+    assert messages() - before < 500
+
+
 def allocations(place, library):
     """What a put of one of 32 clients allocates, on all threads. They send while the daemon is stopped, and so come together."""
     counts = place.path / "counts"
@@ -218,11 +240,12 @@ def allocations(place, library):
 def main():
     with Workplace(sys.argv[1]) as place:
         node = place.node(extra=LOOPS).start()
-        for part in (spread, one_object, one_token, rights, pipelined):
+        for part in (spread, one_object, one_token, rights, pipelined, reads_alone):
             part(node)
         assert node.terminate() == 0
-    with Workplace(sys.argv[1]) as place:
-        role_moves(place)
+    for part in (role_moves, hung_loop):
+        with Workplace(sys.argv[1]) as place:
+            part(place)
     for library in sys.argv[2:]:
         with Workplace(sys.argv[1]) as place:
             allocations(place, library)

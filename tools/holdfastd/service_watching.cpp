@@ -25,10 +25,12 @@ boost::asio::awaitable<std::optional<std::string>> metrics_of(std::shared_ptr<ap
   co_return co_await instance->metrics();
 }
 
-boost::asio::awaitable<void> count_turns(std::shared_ptr<std::atomic<std::uint64_t>> turns) {
+boost::asio::awaitable<void> count_turns(std::shared_ptr<std::atomic<std::uint64_t>> turns,
+                                         net::loop_pool& loops) {
   boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
   for (;;) {
-    ++*turns;
+    if (loops.all_turn())
+      ++*turns;
     pause.expires_after(consensus::request_pulse);
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
@@ -79,7 +81,8 @@ void service::start_loops() {
     net::name_this_thread("loop");
     host_.bind_loop_thread();
     if (settings_.core_thread)
-      boost::asio::co_spawn(loop_.context(), count_turns(group_.request_turns()), boost::asio::detached);
+      boost::asio::co_spawn(loop_.context(), count_turns(group_.request_turns(), *loops_),
+                            boost::asio::detached);
     feed_watchdog();
     if (somebody_is_notified())
       boost::asio::co_spawn(loop_.context(), keep_status_text(), boost::asio::detached);
