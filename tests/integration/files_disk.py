@@ -10,12 +10,14 @@ Each member's files are on a small file system of their own, in a mount namespac
 import hashlib
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
 from cluster_harness import Cluster, node_serves, serve
 from events import register
 from harness import Workplace, need_root, skip, wait_for
+from pair_tools import metric
 from websocket_client import WebSocket
 
 OCTETS = {"Content-Type": "application/octet-stream"}
@@ -67,10 +69,14 @@ def is_safe(active):
 def one_full(cluster):
     active = cluster.active()
     other, third = (node for node in cluster.nodes if node is not active)
+    watcher = WebSocket(active)
+    register(watcher, f"files.full,complete.{other.state_file()['ConsensusID']}")
     ballast = fill(other)
     content = os.urandom(3 << 20)
     digest = keep(active, "while-one-is-full", content)
     wait_for(lambda: own_row(other)["Missing"] > 0, 20, "the member to say what it lacks")
+    shown = [metric(other, f"holdfast_files_{name}") for name in ("full", "missing", "missing_bytes")]
+    assert shown == [1, 1, len(content)] and 0 < metric(other, "holdfast_files_free_bytes") < FLOOR, shown
     third.kill()  # so that failOverSafe speaks of the full one
     wait_for(lambda: not is_safe(active), 20, "STA-07: a member that lacks a file not to count")
     assert not has(other, "while-one-is-full", digest)
@@ -78,6 +84,9 @@ def one_full(cluster):
     wait_for(lambda: has(other, "while-one-is-full", digest), 60, "the member to get what it lacked", step=0.1)
     wait_for(lambda: not own_row(other)["Full"], 20, "the member to have room again", step=0.1)
     wait_for(lambda: is_safe(active), 20, "STA-07: the member to count again")
+    actions = (event["Action"] for event in iter(watcher.receive, None))
+    assert "full" in actions and "complete" in actions  # in this order
+    watcher.close()
     third.start()
     serve(third)
 
@@ -85,8 +94,12 @@ def one_full(cluster):
 def two_full(cluster):
     active = cluster.active()
     ballast = [fill(node) for node in cluster.nodes if node is not active]
+    wait_for(lambda: sum(row["Full"] for row in active.client().call("GET", "system/consensus/files")["Members"]) == 2, 20,
+             "the active member to hear of both")
     status, text = upload(active, "while-two-are-full", os.urandom(3 << 20))
-    assert status == 507 and any(digit in text for digit in "123456789"), (status, text)
+    assert status == 507 and f"no room for {3 << 20} bytes" in text, (status, text)
+    free = sorted(map(int, re.findall(r" (\d+)(?: bytes free|,|\. Delete)", text)))
+    assert len(free) == 3 and 0 < free[0] <= free[1] < FLOOR < free[2], f"the room of each member is not told: {text}"
     cluster.put(active, "written", "while two disks are full", timeout=20)
     status, _, data = active.client(timeout=20).request("DELETE", "/api/v3/files/while-one-is-full")
     assert status in (200, 204), (status, data[:300])
@@ -135,6 +148,7 @@ def rot(cluster, damaged):
         status, _, data = node.client(timeout=60).request("GET", f"/api/v3/files/{name}")
         assert status == 200 and data == content
     assert watcher.receive()["Action"] == "bad"
+    assert metric(active, "holdfast_files_bad_total") >= 1
     watcher.close()
 
 

@@ -2,6 +2,7 @@
 
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/blobs/body_rules.hpp"
+#include "actors/transfer/member_events.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
 #include "messages/wall_clock.hpp"
@@ -73,13 +74,7 @@ awaitable<void> blob_care::watch_room() {
   if (!own.full || was_full)
     co_return;
   msg::log_line("files_disk_full").with("free", own.free_bytes).error();
-  const auto name = own_name(*facts_.setup);
-  tell("full", name,
-       msg::json_object()
-           .text("ConsensusID", name)
-           .number("FreeBytes", own.free_bytes)
-           .number("MissingBytes", own.missing_bytes)
-           .take());
+  tell_full(config_.watchers, own_name(*facts_.setup), own);
 }
 
 /// Also when there is some room, but none for what is missing next.
@@ -211,21 +206,9 @@ awaitable<void> blob_care::doubt(msg::blob_id id) {
   }
   const auto hex = to_string(id);
   msg::log_line("files_content_bad").with("sha256", hex).with("names", paths.size()).error();
-  tell("bad", hex, msg::json_object().text("Sha256", hex).raw("Paths", msg::json_list(paths)).take());
+  tell_watchers(config_.watchers, "bad", hex,
+                msg::json_object().text("Sha256", hex).raw("Paths", msg::json_list(paths)).take());
   note(id, false);
-}
-
-void blob_care::tell(const char* action, const std::string& key, std::string object) const {
-  if (!config_.watchers)
-    return;
-  msg::notice out;
-  out.time = {msg::wall_ms()};
-  out.type = "files";
-  out.action = action;
-  out.key = key;
-  out.object = std::move(object);
-  caf::anon_send(config_.watchers, msg::notice_atom::value,
-                 std::make_shared<const msg::notice>(std::move(out)));
 }
 
 } // namespace holdfast::transfer

@@ -46,7 +46,6 @@ private:
   boost::asio::awaitable<void> sweep();
   boost::asio::awaitable<std::vector<msg::blob_id>> unnamed();
   [[nodiscard]] bool is_full(const disk_room& room) const;
-  void tell(const char* action, const std::string& key, std::string object) const;
 
   boost::asio::awaitable<void> scrub();
   boost::asio::awaitable<void> look_at_all(std::vector<msg::blob_id> ids);

@@ -1,5 +1,6 @@
 #include "actors/transfer/links/puller.hpp"
 
+#include "actors/transfer/member_events.hpp"
 #include "actors/transfer/transfer_names.hpp"
 #include "messages/json_text.hpp"
 #include "messages/wall_clock.hpp"
@@ -136,21 +137,8 @@ void puller::count_rate(instant now) {
 /// Watchers hear when this member has everything again.
 void puller::tell_complete() {
   const bool lacks = facts_.status.own.missing > 0;
-  if (!std::exchange(lacked_, lacks) || lacks || !config_.watchers)
-    return;
-  const auto name = own_name(*facts_.setup);
-  msg::notice out;
-  out.time = {msg::wall_ms()};
-  out.type = "files";
-  out.action = "complete";
-  out.key = name;
-  out.object = msg::json_object()
-                   .text("ConsensusID", name)
-                   .number("Names", facts_.status.own.names)
-                   .number("Bytes", facts_.status.own.bytes)
-                   .take();
-  caf::anon_send(config_.watchers, msg::notice_atom::value,
-                 std::make_shared<const msg::notice>(std::move(out)));
+  if (std::exchange(lacked_, lacks) && !lacks)
+    holdfast::transfer::tell_complete(config_.watchers, own_name(*facts_.setup), facts_.status.own);
 }
 
 void puller::begin_copy(const pull_order& order) {

@@ -1,6 +1,7 @@
 #include "actors/transfer/links/transfer_links.hpp"
 
 #include "actors/transfer/links/upload_rules.hpp"
+#include "actors/transfer/member_events.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -45,7 +46,15 @@ void transfer_links::send(const files_frame& frame, const std::string& member) {
 void transfer_links::take(const std::string& member, const files_frame& frame) {
   const auto now = steady::now();
   if (const auto* said = std::get_if<frames::state>(&frame)) {
-    facts_.heard[member] = said->what;
+    const auto before = std::exchange(facts_.heard[member], said->what);
+    const auto& members = facts_.setup->members;
+    if (const auto who = std::ranges::find(members, member, &msg::file_member::raft_id);
+        who != members.end()) {
+      if (said->what.full && !before.full)
+        tell_full(config_.watchers, who->consensus_id, said->what);
+      if (said->what.missing == 0 && before.missing > 0)
+        tell_complete(config_.watchers, who->consensus_id, said->what);
+    }
     heard_at_[member] = now;
   } else if (const auto* held = std::get_if<frames::held>(&frame)) {
     if (held_by_.size() > most_held)

@@ -1,0 +1,44 @@
+#include "actors/transfer/member_events.hpp"
+
+#include "messages/json_text.hpp"
+#include "messages/wall_clock.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace holdfast::transfer {
+
+void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, const std::string& key,
+                   std::string object) {
+  if (!watchers)
+    return;
+  msg::notice out;
+  out.time = {msg::wall_ms()};
+  out.type = "files";
+  out.action = action;
+  out.key = key;
+  out.object = std::move(object);
+  caf::anon_send(watchers, msg::notice_atom::value, std::make_shared<const msg::notice>(std::move(out)));
+}
+
+void tell_full(const msg::notice_sink_actor& watchers, const std::string& member,
+               const msg::files_state& now) {
+  tell_watchers(watchers, "full", member,
+                msg::json_object()
+                    .text("ConsensusID", member)
+                    .number("FreeBytes", now.free_bytes)
+                    .number("MissingBytes", now.missing_bytes)
+                    .take());
+}
+
+void tell_complete(const msg::notice_sink_actor& watchers, const std::string& member,
+                   const msg::files_state& now) {
+  tell_watchers(watchers, "complete", member,
+                msg::json_object()
+                    .text("ConsensusID", member)
+                    .number("Names", now.names)
+                    .number("Bytes", now.bytes)
+                    .take());
+}
+
+} // namespace holdfast::transfer
