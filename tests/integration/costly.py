@@ -29,6 +29,7 @@ def prepare(node):
         admin.call("POST", "users", {"Name": name, "Roles": ["some"] if name == "low" else []})
         admin.call("PUT", f"users/{name}/password", {"Password": name + "-word"})
     admin.call("POST", "profiles", {"Name": "big", "Meta": {f"k{n}": "v" for n in range(20000)}})
+    admin.call("POST", "profiles", {"Name": "largest"})
     for n in range(3):
         admin.call("POST", "profiles", {"Name": f"long{n}", "Description": "a" * 4096})
 
@@ -42,6 +43,7 @@ def costly():
     yield "GET", f"profiles?Description={pattern}", None
     yield "POST", "contents", {"meta": {"Name": "chain"}, "sections": {"profiles": chain}}
     yield "POST", "profiles", {"Name": "wide", "Profiles": list(chain)}
+    yield "PUT", "profiles/largest", {"Name": "largest", "Description": "a" * 7_500_000}
 
 
 def attack(node, answers):

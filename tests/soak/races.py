@@ -25,7 +25,7 @@ def runs(sanitized, plain):
     def script(name, *arguments):
         return [sys.executable, TESTS / "integration" / f"{name}.py", daemon, *arguments]
     scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
-               "monitoring": [], "files_spread": [], "sealed": [], "catch_up": [], "rotation": ["--rotations", "2"],
+               "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
