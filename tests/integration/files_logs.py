@@ -137,9 +137,6 @@ def archives(cluster):
     late.process.send_signal(signal.SIGSTOP)
     status, data = upload(cluster.nodes[2], "files/os/image.tgz?explode=true", archive_of(members))
     late.process.send_signal(signal.SIGCONT)
-    if status == 501:
-        print("archives are not unpacked by this build: " + data[:200].decode(errors="replace"))
-        return
     assert status == 201, (status, data[:300])
     wanted = {name: members["boot/kernel"] if isinstance(content, str) else content for name, content in members.items()}
 

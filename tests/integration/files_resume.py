@@ -4,6 +4,7 @@ the same for a download. The digest is right, and at most 64 MiB are sent twice.
 
     files_resume.py DAEMON CLI
 """
+import ctypes.util
 import hashlib
 import http.client
 import json
@@ -102,6 +103,30 @@ def download(program, place, digest, env, first):
     assert found.hexdigest() == digest
 
 
+def make_image(path, name, content):
+    """An ISO 9660 image with Rock Ridge and Joliet, as libarchive writes it."""
+    library = ctypes.CDLL(ctypes.util.find_library("archive"))
+    library.archive_write_new.restype = library.archive_entry_new.restype = ctypes.c_void_p
+    image, entry = ctypes.c_void_p(library.archive_write_new()), ctypes.c_void_p(library.archive_entry_new())
+    library.archive_entry_set_pathname(entry, name.encode())
+    library.archive_entry_set_mode(entry, 0o100644)
+    library.archive_entry_set_size(entry, ctypes.c_int64(len(content)))
+    assert library.archive_write_set_format_iso9660(image) == library.archive_write_open_filename(image, bytes(path)) == 0
+    assert library.archive_write_header(image, entry) == 0
+    assert library.archive_write_data(image, content, ctypes.c_size_t(len(content))) == len(content)
+    assert library.archive_write_free(image) == 0
+
+
+def explode_image(program, place, env):
+    def files(*words):
+        return subprocess.run([program, "files", *words], env=env, check=True, stdout=subprocess.PIPE, timeout=120).stdout
+    name, content = "images/pxeboot/A kernel with a long name", os.urandom(1 << 20)
+    make_image(place.path / "os.iso", name, content)
+    files("upload", place.path / "os.iso", "as", "os/os.iso", "--explode")
+    assert name.encode() in files("list", "os", "--recurse") and name.encode() not in files("list", "os")
+    assert files("download", f"os/{name}") == content
+
+
 def main():
     daemon, program = sys.argv[1:3]
     with Workplace(daemon) as place:
@@ -122,6 +147,7 @@ def main():
         passive.start()
         subprocess.run([program, "files", "wait", "--all", "5m"], env=env, check=True, capture_output=True, timeout=400)
         download(program, place, digest, env, passive)
+        explode_image(program, place, env)
         print("files: an upload and a download went on at another member")
 
 

@@ -7,11 +7,13 @@ copied, or while a client reads it, harms nobody.
 """
 import hashlib
 import os
+import signal
 import sys
 
 from catch_up import Load, generation
 from cluster_harness import Cluster, serve
 from harness import Workplace, wait_for
+from pair_tools import metric
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 LARGE = 24 << 20
@@ -69,6 +71,9 @@ def spread(cluster, wanted):
         digest, headers = read(node, f"from-0/of%20{LARGE}.img")
         assert digest == wanted[f"files/from-0/of {LARGE}.img"]
         assert headers["etag"] == f'"SHA256:{digest}"', headers
+        wait_for(lambda n=node: metric(n, "holdfast_files_names") == len(wanted), 20, "the metric of names", step=0.1)
+        for name, least in (("bytes", 3 * LARGE), ("received_bytes_total", LARGE), ("served_bytes_total", LARGE)):
+            assert metric(node, f"holdfast_files_{name}") >= least, name
 
 
 def keep_many(node, folder, sizes, wanted):
@@ -121,11 +126,14 @@ def delete_while_copied(cluster, wanted):
     digest = hashlib.sha256(content).hexdigest()
     wait_for(lambda: any((hidden / "in").glob("*.part")) or (hidden / "blobs" / digest[:2] / digest).exists(), 30,
              "the copy to begin", step=0.002)
+    late.process.send_signal(signal.SIGSTOP)  # in the middle of its copy
     active.client(timeout=30).call("DELETE", "files/short-lived")
+    late.process.send_signal(signal.SIGCONT)
     wait_for_trees(cluster.nodes, wanted)
     assert download.status == 200 and download.read() == content
     serve(late)
     wait_for(lambda: lacks_nothing(late), 20, "the member to want nothing", step=0.1)
+    wait_for(lambda: not any((hidden / "in").glob(f"*{digest[:16]}*")), 20, "what was copied so far to go", step=0.1)
 
 
 def lose_active(cluster, wanted):

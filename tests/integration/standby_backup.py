@@ -8,6 +8,7 @@ Covers B-11 and C-27.
 import collections
 import contextlib
 import datetime
+import hashlib
 import random
 import re
 import shutil
@@ -15,6 +16,7 @@ import subprocess
 import sys
 import time
 
+from catch_up import generation
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, url_of
 from harness import USER, wait_for
@@ -140,6 +142,42 @@ def test_moments(place, holdfast):
     restore_moments(place, holdfast, random.Random(27), changes=150, restores=3, bits=30)
 
 
+def test_gap_and_age(place, holdfast):
+    """B-11: a moment that the server dropped before it was fetched is refused; --keep drops old runs and what only they name."""
+    backup = Backup(place, holdfast, place.node("source", extra=["--log-limit", "64KiB"]).start())
+    client, old, chance = backup.source.client(), b"o" * len(FILE), random.Random(28)
+
+    def now():
+        return client.call("GET", "system/consensus/verify")["StateIndex"], client.call("GET", "profiles")
+
+    def holds_old():
+        return any(file.name == hashlib.sha256(old).hexdigest() for file in backup.files())
+    for name, content in (("a.img", FILE), ("old.img", old)):
+        client.call("POST", f"files/{name}", content, {"Content-Type": "application/octet-stream"})
+    early = now()
+    backup.fetch()
+    client.call("DELETE", "files/old.img")
+    client.call("POST", "profiles", {"Name": "later"})
+    missed, cuts = now()[0], generation(backup.source)
+    wait_for(lambda: client.call("PUT", "profiles/later", {"Description": chance.randbytes(8000).hex()})
+             and generation(backup.source) >= cuts + 3, LIMIT, "the log to be cut three times")
+    backup.fetch("--keep", "1d")
+
+    def refusal(index):
+        code, _, error = backup.cli.run(backup.source, "restore", str(backup.folder), "--to", str(index),
+                                        "--base-root", str(place.path / "refused"))
+        return error if code == 1 else f"exit code {code}"
+    expect("does not have that moment" in (text := refusal(missed)), f"a moment in the gap: {text}")
+    expect(holds_old(), "content went that a young run names")
+    expect_restored(backup, *early)
+
+    backup.fetch("--keep", "1ms")
+    expect("does not go back that far" in (text := refusal(early[0])), f"a moment that was dropped: {text}")
+    expect(not holds_old(), "content stays that no run names")
+    backup.verify()
+    expect_restored(backup, "latest", now()[1])
+
+
 def status_with(node, token, method="GET", path="profiles"):
     body = {"Name": "any"} if method == "POST" else None
     return node.client(authorization=f"Bearer {token}").request(method, f"/api/v3/{path}", body)[0]
@@ -259,4 +297,4 @@ def test_of_a_cluster(place, holdfast):
 
 
 if __name__ == "__main__":
-    run_apart((test_moments, test_of_a_pair, test_of_a_cluster), *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart((test_moments, test_gap_and_age, test_of_a_pair, test_of_a_cluster), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -131,8 +131,11 @@ def test_absence(place, *_):
 
 
 def test_edit(place, *_):
-    """TRB-06, SYN-14: Passive is looked at on the first start alone, and when somebody changed it while all were stopped."""
-    first, second = pair(place)
+    """TRB-06, SYN-14: Passive is looked at on the first start alone, and when somebody changed it while all were stopped.
+    D-02: the signals can be switched off."""
+    first, second = pair(place, extra=["--ha-signals=false"])
+    first.process.send_signal(signal.SIGUSR2)
+    wait_for(lambda: "event=signal_ignored" in first.log_text(), 20, "the signal to be ignored")
     expect(written(first, "edited"), "a write of the pair")
     for node in (second, first):
         expect(node.terminate() == 0, "a clean end")

@@ -132,6 +132,22 @@ def rights(node):
     assert any((one.get("Prefix"), one.get("Key")) == ("profiles", "pea") for one in seen)
 
 
+def objects_again(node):
+    """A reader of objects that has missed nothing goes on where it was; one that has missed a change is told of it."""
+    def until_live(more=""):
+        stream, seen = WebSocket(node, f"{STREAM}?content=objects{more}"), []
+        while not seen or seen[-1]["Type"] != "live":
+            seen.append(stream.receive())
+        stream.close()
+        return seen
+    first = until_live()
+    where = f"&from={first[-1]['Index']}&epoch={first[0]['Epoch']}&node={first[0]['Node']}"
+    assert len(until_live(where)) == 1
+    write(node.client(), "missed")
+    again = until_live(where)
+    assert again[0]["Type"] == "begin" and any(one.get("Key") == "missed" for one in again)
+
+
 def in_real_time(node):
     consumer = Consumer(node)
     welcome, _ = consumer.until(WELCOME)
@@ -202,7 +218,7 @@ def many_slow(node):
 def main(daemon):
     with Workplace(daemon) as workplace:
         node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
-        run_tests((rights, in_real_time, many_slow, gone_for_long), node)
+        run_tests((rights, objects_again, in_real_time, many_slow, gone_for_long), node)
 
 
 if __name__ == "__main__":

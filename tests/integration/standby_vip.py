@@ -10,9 +10,10 @@ import time
 
 from cluster_tools import expect, quietly
 from harness import Client, Workplace, wait_for
-from pair_tools import LIMIT, PLANNED, TOKEN, become, has, wait_whole
-from vip_rig import Rig, VipNode, Watch
+from pair_tools import LIMIT, PLANNED, TOKEN, become, has, shown, wait_whole
+from vip_rig import Rig, VipNode, Watch, sh
 
+FILE = b"x" * 100_000
 MOST_GAP = 5  # seconds without the address in a planned switch, on a busy machine
 
 
@@ -37,6 +38,7 @@ def set_up(rig, place):
     place.nodes.extend((first, second))
     first.start()
     first.client().call("POST", "profiles", {"Name": "from before"})
+    first.client().call("POST", "files/before.img", FILE, {"Content-Type": "application/octet-stream"})
     expect(first.terminate() == 0, "a clean end")
     first.start(wrapper=drop_in(rig, False), wait=False)
     wait_for(lambda: quietly(lambda: serves(rig, first, "first")), LIMIT, "SYN-02: the first node to serve on the address")
@@ -44,12 +46,28 @@ def set_up(rig, place):
     wait_whole(first, second)  # it finds the active at the address
     expect(rig.holders() == [1], "a standby does not take the address")
     wait_for(lambda: has(second, "from%20before"), 20, "SYN-05: the data of the first node")
+    copy = second.root / "tftpboot/files/before.img"
+    wait_for(lambda: copy.exists() and copy.read_bytes() == FILE, 20, "SYN-05: the file of the first node")
+    expect([node.state_file()["Passive"] for node in (first, second)] == [False, True], "SYN-04: who is passive")
     return first, second
 
 
 def after_a_kill(active, other):
     active.kill()
     become(other, "active")
+
+
+def beside_a_holder(rig, active, other):
+    """VIP-07: a promoted node leaves the address alone while another host answers for it, and says which."""
+    active.kill()
+    wait_for(lambda: not rig.holders(), 20, "the dead node's address to go")
+    sh(f"ip -n {rig.client} addr add {rig.vip}/32 dev c0")
+    become(other, "active")
+    mac = sh(f"ip -n {rig.client} -br link show c0").split()[2]
+    wait_for(lambda: f"still held by {mac}" in str(shown(other)), 20, "the promoted node to name the holder")
+    expect(not rig.holders(), "VIP-07: the address is on two hosts")
+    sh(f"ip -n {rig.client} addr del {rig.vip}/32 dev c0")
+    wait_for(lambda: quietly(lambda: serves(rig, other, "free")), 20, "the promoted node to take the address once it is free")
 
 
 def main():
@@ -67,6 +85,7 @@ def main():
                 active.start(wrapper=drop_in(rig, False), wait=False)
             wait_whole(other, active)
             active, other = other, active
+        beside_a_holder(rig, active, other)
         watch.stop()
         overlap, moments = watch.overlap()
         expect(overlap == 0, f"both nodes held the address for {overlap:.3f} s: {moments}")

@@ -25,7 +25,7 @@ from standby_backup import restore_moments  # noqa: E402
 from standby_fork import cut_and_heal  # noqa: E402
 from standby_pair import shows_lag  # noqa: E402
 from standby_roles import stays_passive  # noqa: E402
-from standby_streams import beside_slow  # noqa: E402
+from standby_streams import MOST_LOG, beside_slow, wal_size  # noqa: E402
 from standby_sync import silence_standby  # noqa: E402
 from table import percentile  # noqa: E402
 
@@ -138,6 +138,22 @@ def slow_consumers(place, _):
     return {"alone_p99_ms": alone * 1000, "p99_ms": beside * 1000, "consumers_ratio": beside / alone}
 
 
+def gone_standby(place, _):
+    """SYN-15: the log is cut as ever while a standby is gone. A thousand times its limit is written, as in a week under load."""
+    active, other = pair(place, extra=["--log-limit", "256KiB"])
+    other.kill()
+    client, largest = active.client(timeout=20), 0
+    client.call("POST", "profiles", {"Name": "again"})
+    for _ in range(4000):
+        client.call("PUT", "profiles/again", {"Description": os.urandom(32 << 10).hex()})
+        largest = max(largest, wal_size(active))
+    expect(largest < MOST_LOG, f"the log grew to {largest >> 20} MiB")
+    other.start(wait=False)
+    wait_whole(active, other)
+    wait_equal_logs(active, other)
+    return {"largest_log_mib": largest / (1 << 20)}
+
+
 def moments(place, binary):
     """B-11: restores to random indexes and times, flipped bits, and the state hashes that the live log has recorded."""
     seed = random.randrange(1 << 32)
@@ -170,7 +186,7 @@ def distant(place, _):
     return {"alone_p50_ms": alone, "p50_ms": beside, "distant_ratio": beside / alone, "catch_up_s": time.monotonic() - began}
 
 
-CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, moments, distant, nobody_active)
+CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, gone_standby, moments, distant, nobody_active)
 
 
 def main(daemon, binary, *names):
