@@ -85,6 +85,24 @@ def test_content_on_its_way(place, _):
     expect(status == 409, f"a promotion without the file: {status} {answer}")
 
 
+def test_store_behind(place, _):
+    """SYN-05: a standby whose store lags takes no more than it can hold, and is promoted only when it has applied its log."""
+    active, other = pair(place)
+    control, writer = other.client(timeout=30), active.client(timeout=30)
+    control.call("POST", "system/actors/replay/suspend")
+    writer.call("POST", "profiles", {"Name": "large"})
+    for number in range(45):  # each is answered when the standby has it, or has been given up
+        writer.call("PUT", "profiles/large", {"Description": f"{number:1000000}"})
+    taken = sum(path.stat().st_size for path in other.wal.glob("log.*"))
+    expect(taken < 32 << 20, f"it took {taken >> 20} MiB that it cannot apply")
+    active.kill()
+    wait_for(lambda: "has not applied all" in str(answer := switch(other, "active")) or expect(answer[0] != 200, "it was promoted"),
+             LIMIT, "the promotion to be refused")
+    control.call("POST", "system/actors/replay/resume")
+    become(other, "active")
+    expect(has(other, "large"), "what it had received is lost")
+
+
 def test_moved_standby(place, _):
     """C-11: the old active asks for its standby at an address where that is no more. It is told of the promotion."""
     active, standby = pair(place)
@@ -166,6 +184,6 @@ def test_last_second_of_a_backup(place, holdfast):
 
 
 if __name__ == "__main__":
-    run_apart((test_empty_disk, test_content_of_a_silent_standby, test_content_on_its_way, test_moved_standby,
+    run_apart((test_empty_disk, test_content_of_a_silent_standby, test_content_on_its_way, test_store_behind, test_moved_standby,
                test_yielded_on_another_line, test_strict_yield, test_flood_of_greetings, test_last_second_of_a_backup),
               *sys.argv[1:3], chosen=sys.argv[3:])
