@@ -25,7 +25,8 @@ public:
   }
 
   /// Tells every subscriber. Null: changes were missed, so subscribers must read anew what they derived from
-  /// the state. Any thread.
+  /// the state. Empty: entries were applied that are old news, after somebody was shown a view without them; that is the same for
+  /// whoever keeps what he derived until he hears of a change. Any thread.
   void tell(const msg::changes_ptr& batch) {
     for (const auto& subscriber : living())
       caf::anon_send(subscriber, msg::changes_atom::value, batch);

@@ -13,6 +13,7 @@ import time
 
 from cluster_harness import Cluster, node_serves
 from cluster_tools import expect, own_id, peers, quietly, run_tests, wait_member
+from costly import basic
 from harness import Workplace, wait_for
 
 RECEIVING = re.compile(r"snapshot_receiving generation=(\d+) bytes=(\d+) stored=(\d+)")
@@ -66,6 +67,29 @@ def test_cuts(cluster, load):
     wait_member(cluster, old)
     load.until_cut()
     expect_equal(cluster, "after a hand-over, a death and three cuts")
+
+
+def test_replayed_password(cluster, load):
+    """A password that a member took while it had only its snapshot is refused once it has replayed the change."""
+    def status(node):
+        return node.client(timeout=10, authorization=basic("leaver", "the first word")).request(
+            "GET", "/api/v3/profiles?consistency=local")[0]
+    client = cluster.active().client(timeout=20)
+    client.call("POST", "users", {"Name": "leaver"})
+    client.call("PUT", "users/leaver/password", {"Password": "the first word"})
+    load.until_cut()
+    client.call("PUT", "users/leaver/password", {"Password": "the second word"})
+    expect_equal(cluster, "with both passwords")
+    early, *others = cluster.nodes
+    for node in cluster.nodes:
+        node.kill()
+    early.start(wait=False)
+    wait_for(lambda: quietly(lambda: status(early)) == 200, 20, "the member to answer from its snapshot")
+    for node in others:
+        node.start(wait=False)
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    wait_for(lambda: status(early) == 403, 10, "the old password to be refused", step=0.1)
 
 
 def test_late_joiner(cluster, load):
@@ -292,7 +316,7 @@ def main():
     with Workplace(sys.argv[1]) as workplace:
         cluster = Cluster(workplace, 3, extra=["--log-limit", "128KiB"]).form()
         load = Load(cluster, 8000)
-        run_tests((test_cuts, test_late_joiner, test_long_absence), cluster, load)
+        run_tests((test_cuts, test_replayed_password, test_late_joiner, test_long_absence), cluster, load)
         fill(cluster, 40, 150_000)
         big = Load(cluster, 400_000)
         big.until_cut(times=2)

@@ -50,11 +50,19 @@ node::child_group consensus_group::as_child() {
           [this] { stopped(); }};
 }
 
+// The indexes of the next life name other entries, and what was derived from the state so far may be untrue there.
+void consensus_group::forget_told() {
+  setup_.replay.feed->told.reset();
+  setup_.replay.feed->tell(std::make_shared<const std::vector<msg::change>>());
+}
+
 // Copying a log may take minutes, so its writer does it on its own thread. Each life tries until it is done, and never again:
 // what comes later must not be cut.
 void consensus_group::prepare_standby_life() {
   const auto plan = *std::exchange(standby_plan_, std::nullopt);
   setup_.follows = plan.follows;
+  if (plan.cut_after)
+    forget_told();
   setup_.disk.before_open = nullptr; // of the change before
   setup_.disk.before_open = [plan, disk = setup_.disk, done = std::make_shared<std::atomic<bool>>(false)] {
     auto error = *done ? std::string() : change_log(plan, disk);
@@ -82,7 +90,7 @@ std::vector<caf::actor> consensus_group::start() {
     setup_.disk.first = {plan_->self, plan_->cluster,     plan_->founder,
                          false,       plan_->votes_again, plan_->copied};
     setup_.follows = plan_->follows.value_or(setup_.follows);
-    setup_.replay.feed->told.reset(); // the indexes of this life are those of another log
+    forget_told();
     plan_.reset();
   }
   if (standby_plan_)

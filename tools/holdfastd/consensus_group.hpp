@@ -38,6 +38,10 @@ public:
   /// How long the log's syncs took, in all lives.
   [[nodiscard]] std::shared_ptr<const runtime::time_histogram> syncs() const { return setup_.disk.syncs; }
   [[nodiscard]] const msg::log_writer_actor& log_writer() const { return log_writer_.handle(); }
+  /// The same, for whoever reads entries.
+  [[nodiscard]] msg::log_source_actor log_source() const {
+    return caf::actor_cast<msg::log_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(log_writer()));
+  }
 
   /// The next life begins with this: once none of the present actors lives, `move_files` runs, and the disk
   /// is opened as that node. Loop thread.
@@ -65,6 +69,7 @@ public:
 
 private:
   std::vector<caf::actor> start();
+  void forget_told();
   void prepare_standby_life();
   [[nodiscard]] msg::group_head_actor start_head();
   void stopped();

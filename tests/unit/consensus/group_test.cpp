@@ -291,6 +291,26 @@ TEST_CASE("changes are told once, in order, and a restart of the group neither r
   caf::anon_send_exit(listener, caf::exit_reason::user_shutdown);
 }
 
+TEST_CASE("whoever was shown a view before the log was replayed hears that it is out of date") {
+  group_fixture group;
+  group.start();
+  REQUIRE(group.write("a", "{}"));
+  std::vector<std::size_t> sizes;
+  auto listener = group.world.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
+    return {[&](msg::changes_atom, const msg::changes_ptr& batch) { sizes.push_back(batch->size()); }};
+  });
+  caf::anon_send(group.replay, msg::changes_atom::value, listener);
+  group.feed->told =
+      *group.feed->told + 1; // as after a start with one more entry on the disk than is known to be committed
+  group.feed->local_view->clear();
+  REQUIRE(group.world.ask<msg::read_result>(group.replay, msg::read_atom::value, msg::consistency::local));
+  REQUIRE(group.write("old news", "{}"));
+  CHECK(sizes == std::vector<std::size_t>{0});
+  REQUIRE(group.write("b", "{}"));
+  CHECK(sizes == std::vector<std::size_t>{0, 1});
+  caf::anon_send_exit(listener, caf::exit_reason::user_shutdown);
+}
+
 TEST_CASE("the state of a group that ended is freed at once, not with the last of its timers") {
   group_fixture group;
   group.start();
