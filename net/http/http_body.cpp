@@ -301,14 +301,21 @@ asio::awaitable<void> http_connection::respond_stream(const http_head& head, htt
     if (length && sent + piece.size() > *length)
       break;
     sent += piece.size();
-    const bool copied = framing == body_framing::chunked || piece.size() <= counted_answer;
-    if (framing == body_framing::chunked)
+    const bool chunked = framing == body_framing::chunked;
+    const bool copied = piece.size() <= counted_answer;
+    if (chunked && copied)
       append_chunk(out_, piece);
+    else if (chunked)
+      append_chunk_head(out_, piece.size());
     else if (copied)
       out_ += piece;
     bool fine = co_await write_out();
     if (fine && !copied)
       fine = co_await write_all(piece);
+    if (fine && !copied && chunked) {
+      append_chunk_end(out_);
+      fine = co_await write_out();
+    }
     if (!fine || piece.empty())
       break;
   }

@@ -128,6 +128,14 @@ void append_chunk(std::string& out, std::string_view body) {
     append_buffers(out, http::make_chunk(boost::asio::const_buffer(body.data(), body.size())));
 }
 
+void append_chunk_head(std::string& out, std::size_t size) {
+  append_buffers(out, http::chunk_header(size));
+}
+
+void append_chunk_end(std::string& out) {
+  append_buffers(out, http::chunk_crlf());
+}
+
 void append_continue(std::string& out) {
   http::response<http::empty_body> message;
   message.version(11);

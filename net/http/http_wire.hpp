@@ -36,6 +36,9 @@ struct answer_head {
 void append_head(std::string& out, const answer_head& head);
 /// Appends one chunk of a chunked body; an empty one ends the body.
 void append_chunk(std::string& out, std::string_view body);
+/// What stands before and after a chunk whose bytes are not copied. `size` is not 0.
+void append_chunk_head(std::string& out, std::size_t size);
+void append_chunk_end(std::string& out);
 /// The answer that makes a websocket of the connection; `accept`: see websocket_accept().
 void append_upgrade(std::string& out, const std::string& accept);
 /// "HTTP/1.1 100 Continue".
