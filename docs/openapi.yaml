@@ -606,6 +606,13 @@ paths:
       responses:
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/uploads/{id}/copies:
+    parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: "How many members keep up with an upload that this member takes at this moment."
+      responses:
+        "200": {description: Holders and Members., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/uploads/commit:
     post:
       summary: "For members alone: give names to content that a majority holds."

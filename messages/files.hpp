@@ -178,10 +178,19 @@ struct member_files {
   files_state state;
 };
 
+/// How an upload spreads while the member that takes it still reads its client.
+struct upload_copies {
+  std::string id;
+  std::string principal;
+  std::size_t holders = 0; ///< members that keep up with what arrives, this one included
+  std::size_t members = 0;
+};
+
 /// For status calls, metrics and health. Byte counts since the process began.
 struct files_status {
   files_state own;
   std::vector<member_files> others;
+  std::vector<upload_copies> receiving;
   std::uint64_t pull_rate = 0;   ///< bytes a second that arrive from members now
   std::uint64_t received = 0;    ///< bytes from clients
   std::uint64_t pulled = 0;      ///< from members

@@ -5,8 +5,11 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 namespace holdfast::transfer {
+
+namespace {
 
 void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, const std::string& key,
                    std::string object) {
@@ -20,6 +23,8 @@ void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, c
   out.object = std::move(object);
   caf::anon_send(watchers, msg::notice_atom::value, std::make_shared<const msg::notice>(std::move(out)));
 }
+
+} // namespace
 
 void tell_full(const msg::notice_sink_actor& watchers, const std::string& member,
                const msg::files_state& now) {
@@ -38,6 +43,22 @@ void tell_complete(const msg::notice_sink_actor& watchers, const std::string& me
                     .text("ConsensusID", member)
                     .number("Names", now.names)
                     .number("Bytes", now.bytes)
+                    .take());
+}
+
+void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member, const msg::blob_id& id,
+              const file_table& names) {
+  std::vector<std::string> paths;
+  for (const auto& name : names.names_of(id)) {
+    const auto shown = msg::public_name(name.prefix);
+    paths.push_back(msg::json_string(std::string(shown.empty() ? name.prefix : shown) + "/" + name.key));
+  }
+  const auto hex = to_string(id);
+  tell_watchers(watchers, "bad", hex,
+                msg::json_object()
+                    .text("ConsensusID", member)
+                    .text("Sha256", hex)
+                    .raw("Paths", msg::json_list(paths))
                     .take());
 }
 

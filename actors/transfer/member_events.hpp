@@ -1,7 +1,8 @@
-// The events files.full and files.complete. Watchers are at the active member, so each member tells them of itself and of the others
+// The events files.full, files.complete and files.bad. Watchers are at the active member, so each member tells them of itself and of the others
 // that it hears. Any thread.
 #pragma once
 
+#include "actors/transfer/file_table.hpp"
 #include "messages/files.hpp"
 #include "messages/notice.hpp"
 
@@ -9,13 +10,13 @@
 
 namespace holdfast::transfer {
 
-/// An event of the type `files`; `object` is JSON. `watchers` may be null.
-void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, const std::string& key,
-                   std::string object);
-/// `member` is a ConsensusID.
+// `member` is a ConsensusID; `watchers` may be null.
 void tell_full(const msg::notice_sink_actor& watchers, const std::string& member,
                const msg::files_state& now);
 void tell_complete(const msg::notice_sink_actor& watchers, const std::string& member,
                    const msg::files_state& now);
+/// On the thread of `names`.
+void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member, const msg::blob_id& id,
+              const file_table& names);
 
 } // namespace holdfast::transfer

@@ -257,8 +257,10 @@ awaitable<std::uint64_t> transfer::handled(std::uint64_t applied) {
 awaitable<msg::files_status_ptr> transfer::status() {
   auto out = std::make_shared<msg::files_status>(facts_.status);
   table_.count(out->own);
-  if (parts_)
+  if (parts_) {
     out->others = parts_->links.others();
+    out->receiving = parts_->uploads.copies();
+  }
   co_return out;
 }
 

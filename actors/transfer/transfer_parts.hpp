@@ -37,7 +37,7 @@ struct transfer::parts {
   std::unique_ptr<file_disk> disk;
   std::unique_ptr<blob_store> blobs;
   transfer_tools tools;
-  blob_care care{tools};
+  blob_care care{tools, [this](const msg::blob_id& id) { links.send(frames::damaged{id}); }};
   tree_keeper tree{tools, [this](std::vector<msg::blob> what) { return links.spread(std::move(what)); }};
   transfer_links links{tools};
   puller pull{tools, links};

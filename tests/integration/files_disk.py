@@ -147,7 +147,11 @@ def rot(cluster, damaged):
         wait_for(lambda n=node: has(n, name, digest), 60, "the damaged copy to be mended", step=0.1)
         status, _, data = node.client(timeout=60).request("GET", f"/api/v3/files/{name}")
         assert status == 200 and data == content
-    assert watcher.receive()["Action"] == "bad"
+    told = set()
+    while told != {node.state_file()["ConsensusID"] for node in victims}:  # also of a passive member
+        event = watcher.receive()
+        assert event["Action"] == "bad" and event["Object"]["Paths"] == [f"files/{name}"], event
+        told.add(event["Object"]["ConsensusID"])
     assert metric(active, "holdfast_files_bad_total") >= 1
     watcher.close()
 

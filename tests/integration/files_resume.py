@@ -9,6 +9,7 @@ import hashlib
 import http.client
 import json
 import os
+import pty
 import subprocess
 import sys
 import threading
@@ -103,6 +104,24 @@ def download(program, place, digest, env, first):
     assert found.hexdigest() == digest
 
 
+def bar_with_copies(program, source, env, held):
+    """At a terminal the bar tells how many members keep up with an upload."""
+    ours, theirs = pty.openpty()
+    command = subprocess.Popen([program, "files", "upload", str(source), "as", "watched.img"], env=env, stdout=subprocess.DEVNULL,
+                               stderr=theirs)
+    os.close(theirs)
+    shown = b""
+    try:
+        while held not in shown:
+            shown += os.read(ours, 4096)
+    except OSError as ended:
+        raise AssertionError(f"the bar never said {held}: {shown[-300:]}") from ended
+    finally:
+        command.kill()
+        command.wait()
+        os.close(ours)
+
+
 def make_image(path, name, content):
     """An ISO 9660 image with Rock Ridge and Joliet, as libarchive writes it."""
     library = ctypes.CDLL(ctypes.util.find_library("archive"))
@@ -144,6 +163,7 @@ def main():
         env = environment(cluster, passive, place.path / "home")
         known_members(program, env)
         upload(program, cluster, source, digest, env, passive)
+        bar_with_copies(program, source, env, b"held by 2 of 3")
         passive.start()
         subprocess.run([program, "files", "wait", "--all", "5m"], env=env, check=True, capture_output=True, timeout=400)
         download(program, place, digest, env, passive)

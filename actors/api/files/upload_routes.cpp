@@ -5,7 +5,10 @@
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "messages/json_text.hpp"
 #include "net/digest.hpp"
+
+#include <algorithm>
 
 namespace holdfast::api {
 
@@ -133,6 +136,20 @@ awaitable<http_response> get_upload(request_context& ctx) {
   co_return answer;
 }
 
+/// For a client that shows its progress. get_upload() would end the request that sends the bytes.
+awaitable<http_response> get_copies(request_context& ctx) {
+  const std::string id(ctx.param("id"));
+  require_files(ctx, "uploads", id);
+  const auto status = co_await ctx.shared->files->status();
+  if (!status)
+    throw api_error(unavailable(ctx.head().method_name, "The files of this node do not answer"));
+  const auto found = std::ranges::find(status->receiving, id, &msg::upload_copies::id);
+  if (found == status->receiving.end() || !(ctx.who->superuser() || found->principal == ctx.who->name()))
+    throw api_error({"uploads", id, ctx.head().method_name, {"Not Found"}, http_status::not_found});
+  co_return json_response(
+      msg::json_object().number("Holders", found->holders).number("Members", found->members).take());
+}
+
 awaitable<http_response> delete_upload(request_context& ctx) {
   const std::string id(ctx.param("id"));
   co_await find_upload(ctx, id);
@@ -157,6 +174,7 @@ void add_upload_routes(router& routes) {
   const auto anybody_known = admit::every_account();
   routes.add(http_method::post, "uploads/commit", anybody_known, post_commit);
   routes.add(http_method::get, "uploads/{id}", anybody_known, get_upload);
+  routes.add(http_method::get, "uploads/{id}/copies", anybody_known, get_copies);
   routes.add(http_method::del, "uploads/{id}", anybody_known, delete_upload);
   routes.add(route{http_method::patch, "uploads/{id}", anybody_known, raw_handler{patch_upload}});
 }

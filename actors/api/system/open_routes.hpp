@@ -62,6 +62,7 @@ inline constexpr route_name account_routes[] = {
     // An upload belongs to who began it. A commit is taken from members alone, and needs the right to each file in it.
     {net::http_method::post, "uploads/commit"},
     {net::http_method::get, "uploads/{id}"},
+    {net::http_method::get, "uploads/{id}/copies"},
     {net::http_method::patch, "uploads/{id}"},
     {net::http_method::del, "uploads/{id}"},
 };

@@ -199,15 +199,13 @@ awaitable<void> blob_care::doubt(msg::blob_id id) {
   if (facts_.closed || health == blob_health::good || !table_.is_held(id))
     co_return;
   ++facts_.status.bad;
-  std::vector<std::string> paths;
-  for (const auto& name : table_.names_of(id)) {
-    const auto shown = msg::public_name(name.prefix);
-    paths.push_back(msg::json_string(std::string(shown.empty() ? name.prefix : shown) + "/" + name.key));
-  }
-  const auto hex = to_string(id);
-  msg::log_line("files_content_bad").with("sha256", hex).with("names", paths.size()).error();
-  tell_watchers(config_.watchers, "bad", hex,
-                msg::json_object().text("Sha256", hex).raw("Paths", msg::json_list(paths)).take());
+  msg::log_line("files_content_bad")
+      .with("sha256", to_string(id))
+      .with("names", table_.names_of(id).size())
+      .error();
+  tell_bad(config_.watchers, own_name(*facts_.setup), id, table_);
+  if (tell_members_)
+    tell_members_(id);
   note(id, false);
 }
 

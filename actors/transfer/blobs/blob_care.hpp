@@ -26,7 +26,9 @@ struct scrub_mark {
 
 class blob_care : transfer_part {
 public:
-  explicit blob_care(const transfer_tools& with) : transfer_part(with) {}
+  /// `tell_members`: that this member's copy of some content was damaged; may be null.
+  explicit blob_care(const transfer_tools& with, std::function<void(const msg::blob_id&)> tell_members = {})
+      : transfer_part(with), tell_members_(std::move(tell_members)) {}
 
   /// About every second, one call at a time. Fills free_bytes, full and settled of the facts' own state, and the store's
   /// small bodies go once a majority has settled them (on the active).
@@ -53,6 +55,7 @@ private:
   boost::asio::awaitable<blob_health> hash(msg::blob_id id, bool slowly);
   void show_scrub_age();
 
+  std::function<void(const msg::blob_id&)> tell_members_;
   std::uint64_t young_bytes_ = 0;
   instant unsettled_since_{};  ///< small bodies came that are not known to be synced; zero: none
   std::uint64_t settled_ = 0;  ///< log index

@@ -86,7 +86,7 @@ void each_field(Frame& frame, Field field) {
     field(frame.ids);
   } else if constexpr (std::is_same_v<kind, frames::drop>) {
     field(frame.upload);
-  } else if constexpr (std::is_same_v<kind, frames::doubt>) {
+  } else if constexpr (std::is_same_v<kind, frames::doubt> || std::is_same_v<kind, frames::damaged>) {
     field(frame.id);
   } else if constexpr (std::is_same_v<kind, frames::unpack>) {
     field(frame.archive.id), field(frame.archive.size);

@@ -92,11 +92,17 @@ struct progress {
   bool operator==(const progress&) const = default;
 };
 
+/// 12: the sender's copy of this was damaged; for whoever watches events elsewhere.
+struct damaged {
+  msg::blob_id id;
+  bool operator==(const damaged&) const = default;
+};
+
 } // namespace frames
 
-using files_frame =
-    std::variant<frames::state, frames::offer, frames::whole, frames::held, frames::who, frames::drop,
-                 frames::doubt, frames::unpack, frames::probe, frames::echo, frames::progress>;
+using files_frame = std::variant<frames::state, frames::offer, frames::whole, frames::held, frames::who,
+                                 frames::drop, frames::doubt, frames::unpack, frames::probe, frames::echo,
+                                 frames::progress, frames::damaged>;
 
 /// The caller keeps lists within most_frame_blobs.
 [[nodiscard]] std::string encode_frame(const files_frame& frame);

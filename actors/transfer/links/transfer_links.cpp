@@ -56,6 +56,10 @@ void transfer_links::take(const std::string& member, const files_frame& frame) {
         tell_complete(config_.watchers, who->consensus_id, said->what);
     }
     heard_at_[member] = now;
+  } else if (const auto* bad = std::get_if<frames::damaged>(&frame)) {
+    const auto& members = facts_.setup->members;
+    if (const auto who = std::ranges::find(members, member, &msg::file_member::raft_id); who != members.end())
+      tell_bad(config_.watchers, who->consensus_id, bad->id, table_);
   } else if (const auto* held = std::get_if<frames::held>(&frame)) {
     if (held_by_.size() > most_held)
       held_by_.clear(); // whoever needs to know asks again

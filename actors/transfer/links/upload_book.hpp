@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace holdfast::transfer {
 
@@ -30,6 +31,8 @@ public:
 
   boost::asio::awaitable<msg::landing_result> receive(msg::upload_wish_ptr wish);
   boost::asio::awaitable<msg::upload_state> state_of(std::string id);
+  /// Of those that clients send at this moment. Unlike state_of() it disturbs none.
+  [[nodiscard]] std::vector<msg::upload_copies> copies() const;
   /// Its bytes as they arrive, for a member that copies them.
   boost::asio::awaitable<msg::source_result> open(std::string id);
   /// Deletes it here and everywhere.

@@ -174,6 +174,15 @@ void upload_book::offer(upload& one) {
   }
 }
 
+std::vector<msg::upload_copies> upload_book::copies() const {
+  std::vector<msg::upload_copies> out;
+  const auto members = std::max<std::size_t>(facts_.setup->members.size(), 1);
+  for (const auto& [id, one] : uploads_)
+    out.push_back({id, one->wish.principal,
+                   std::min(one->window.holders(one->arrived, steady::now()), members), members});
+  return out;
+}
+
 /// Waits until a majority is close enough to that byte.
 awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std::uint64_t reach) {
   if (facts_.setup->alone || reach < offered_from)

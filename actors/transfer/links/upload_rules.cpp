@@ -122,6 +122,14 @@ std::vector<std::string> upload_window::furthest_first(instant now) const {
   return out;
 }
 
+std::size_t upload_window::holders(std::uint64_t arrived, instant now) const {
+  const auto keeps_up = [&](const copy& one) {
+    return one.bytes >= arrived ||
+           (one.bytes > 0 && one.bytes + 2 * most >= arrived && now - one.since <= 4 * window_step);
+  };
+  return 1 + static_cast<std::size_t>(std::ranges::count_if(copies_, keeps_up));
+}
+
 bool upload_window::is_hopeless(const msg::files_setup& setup, std::uint64_t arrived, instant now) const {
   bool enough = false;
   const auto* last = completing(setup, enough);

@@ -36,6 +36,8 @@ public:
   [[nodiscard]] std::uint64_t majority_has(const msg::files_setup& setup) const;
   /// Raft ids of the members that copied some of it within the last 2 s.
   [[nodiscard]] std::vector<std::string> furthest_first(instant now) const;
+  /// How many members have all that arrived, or still copy and lack no more than twice the most. This one counts too.
+  [[nodiscard]] std::size_t holders(std::uint64_t arrived, instant now) const;
   /// True when nothing moved within `patience`, though the copy that completes the majority lacks some of what arrived.
   [[nodiscard]] bool is_hopeless(const msg::files_setup& setup, std::uint64_t arrived, instant now) const;
 

@@ -84,7 +84,8 @@ public:
     drawn_at = index;
     co_return true;
   }
-  asio::awaitable<msg::files_status_ptr> status() override { co_return nullptr; }
+  asio::awaitable<msg::files_status_ptr> status() override { co_return told; }
+  msg::files_status_ptr told;
   asio::awaitable<std::string> control(std::string verb, std::string path) override {
     controls.push_back(verb + ' ' + path);
     co_return verb == "held" ? not_held : "";

@@ -55,6 +55,19 @@ TEST_CASE("an upload is nobody's but the user's who began it") {
   CHECK(w.files.parts.contains("someone"));
 }
 
+TEST_CASE("whoever sends an upload learns how many members keep up with it, and no other user does") {
+  files_world w;
+  auto status = std::make_shared<msg::files_status>();
+  status->receiving.push_back({"someone", "anna", 2, 3});
+  w.files.told = status;
+  CHECK(w.ask("GET", "uploads/someone/copies").status == 200);
+  CHECK(w.ask("GET", "uploads/other/copies").status == 404);
+  w.auth.who = std::make_shared<test_identity>(std::set<std::string>{"files post"}, false);
+  CHECK(w.ask("GET", "uploads/someone/copies").status == 404);
+  status->receiving.front().principal = w.auth.who->name();
+  CHECK(w.ask("GET", "uploads/someone/copies").status == 200);
+}
+
 TEST_CASE("a digest that was sent along is held against the content") {
   files_world w;
   for (const std::string& content : {std::string("small"), std::string("nothing else")}) {

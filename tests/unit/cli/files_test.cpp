@@ -347,6 +347,8 @@ TEST_CASE("a member that goes on verifying has not failed") {
 TEST_CASE("the line of a transfer tells size, rate and the time that is left") {
   CHECK(progress_line("big.iso", 3'100'000'000, 4'700'000'000, 112'000'000) ==
         "big.iso  3.1 of 4.7 GB  112 MB/s  15 s left");
+  CHECK(progress_line("a", 1000, 3000, 1000, "held by 2 of 3") ==
+        "a  1.0 of 3.0 KB  1.0 KB/s  held by 2 of 3  2 s left");
   CHECK(progress_line("a", 512, std::nullopt, 0) == "a  512 bytes");
   std::vector<std::string> lines;
   using namespace std::chrono_literals;

@@ -278,6 +278,7 @@ TEST_CASE(
   const auto lost = w.cli("https://a:1", read_prefs);
   CHECK(lost.err.find("cannot reach https://a:1: connection refused; nor https://b:1: connection refused") !=
         std::string::npos);
+  CHECK(lost.err.find("--endpoint names another member") != std::string::npos);
 }
 
 TEST_CASE(

@@ -31,7 +31,8 @@ std::vector<files_frame> one_of_each() {
           frames::unpack{{frame_id(7), 7}},
           frames::probe{123},
           frames::echo{123},
-          frames::progress{"upload", 8'388'608}};
+          frames::progress{"upload", 8'388'608},
+          frames::damaged{frame_id(8)}};
 }
 
 } // namespace

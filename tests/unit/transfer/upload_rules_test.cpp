@@ -82,6 +82,18 @@ TEST_CASE("PRE-06 a client stays near all copies that keep up, so that its uploa
   CHECK(window.may_reach(setup, start + 1s) == 250 * mib); // one that is much slower holds up nobody
 }
 
+TEST_CASE("an upload is held by the members that keep up with it") {
+  const upload_window::instant start{1h};
+  upload_window window("a", start);
+  CHECK(window.holders(mib, start) == 1);
+  window.took("b", 190 * mib, start);
+  window.took("c", 100 * mib, start);
+  CHECK(window.holders(200 * mib, start) == 3);
+  CHECK(window.holders(250 * mib, start) == 2);
+  CHECK(window.holders(200 * mib, start + 3s) == 1); // both stand still
+  CHECK(window.holders(190 * mib, start + 3s) == 2); // its client does
+}
+
 TEST_CASE("an upload is given up when nothing moved for 30 s though there is something to copy") {
   const auto setup = cluster_of(3);
   const upload_window::instant start{1h};

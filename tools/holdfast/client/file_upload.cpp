@@ -1,5 +1,6 @@
 #include "tools/holdfast/client/file_upload.hpp"
 
+#include "messages/json_text.hpp"
 #include "net/http/http_status.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
@@ -21,6 +22,9 @@ namespace {
 constexpr std::size_t upload_piece_bytes = std::size_t{256} << 10;
 constexpr auto upload_patience = 120s; ///< without one more byte at the server
 constexpr auto between_upload_tries = 1s;
+constexpr auto first_copy_count = 500ms;
+constexpr auto between_copy_counts = 2s;
+constexpr auto copy_count_limit = 500ms; ///< no piece leaves meanwhile
 constexpr int whole_tries = 4;
 
 /// The server has no room for the file.
@@ -109,6 +113,18 @@ bool may_pass(const reply& answer) {
           answer.status != http_status::insufficient_storage);
 }
 
+/// "held by 2 of 3"; empty for a server that is alone, or does not tell.
+std::string copies_text(const reply& answer) {
+  document told;
+  told.Parse<rapidjson::kParseIterativeFlag>(answer.body.data(), answer.body.size());
+  if (answer.status != http_status::ok || told.HasParseError() || !told.IsObject())
+    return "";
+  const auto members = msg::number_at(told, "Members");
+  return members < 2 ? ""
+                     : "held by " + std::to_string(msg::number_at(told, "Holders")) + " of " +
+                           std::to_string(members);
+}
+
 class uploader {
 public:
   uploader(session& to, const upload_order& what)
@@ -166,6 +182,23 @@ private:
             size ? std::optional{*size - from_.at()} : std::nullopt};
   }
 
+  /// The same, and a person who watches is shown how many members keep up.
+  [[nodiscard]] body_source rest_of(const std::string& upload) {
+    auto out = rest();
+    if (!to_.config().person.show)
+      return out;
+    auto& beside = out.beside.emplace();
+    beside.what.path = upload + "/copies";
+    beside.what.limit = copy_count_limit;
+    count_due_ = std::chrono::steady_clock::now() + first_copy_count;
+    beside.is_due = [this] { return std::chrono::steady_clock::now() >= count_due_; };
+    beside.take = [this](const reply& answer) {
+      bar_.remark(copies_text(answer));
+      count_due_ = std::chrono::steady_clock::now() + between_copy_counts;
+    };
+    return out;
+  }
+
   /// The answer to the whole file. When the digest that the server stored is another one, something changed on the way.
   document finish(const reply& answer) {
     if (http_status::is_error(answer.status))
@@ -218,7 +251,7 @@ private:
         what.headers = {{"Upload-Draft-Interop-Version", upload_interop_version},
                         {"Upload-Offset", std::to_string(from_.at())},
                         {"Upload-Complete", "?1"}};
-        const reply answer = to_.send_body(std::move(what), rest());
+        const reply answer = to_.send_body(std::move(what), rest_of(upload));
         if (!http_status::is_error(answer.status))
           return finish(answer);
         why = error_text(answer);
@@ -287,6 +320,7 @@ private:
   const upload_order& what_;
   outgoing_file from_;
   progress_bar bar_;
+  std::chrono::steady_clock::time_point count_due_;
 };
 
 } // namespace

@@ -181,7 +181,7 @@ public:
     auto outgoing = to_client(what, url);
     outgoing.length = body.length;
     outgoing.asks_first = what.asks_first;
-    outgoing.body_source = [next = body.next]() -> asio::awaitable<std::string> { co_return next(); };
+    outgoing.body_source = [this, &endpoint, &body] { return next_piece(endpoint, body); };
     std::string answer;
     const answer_sink kept{nullptr, [&answer](std::string_view bytes) { answer += bytes; }};
     auto got = wait(read_stream(url, outgoing, kept));
@@ -226,6 +226,18 @@ private:
     if (!out)
       throw failure{"the connection ended without an answer"};
     return std::move(*out);
+  }
+
+  /// Both arguments outlive the call.
+  asio::awaitable<std::string> next_piece(const std::string& endpoint, const body_source& body) {
+    if (body.beside && body.beside->is_due()) {
+      const auto& what = body.beside->what;
+      const auto url = locate(endpoint, what);
+      auto outgoing = to_client(what, url);
+      auto got = co_await client_.send(url, std::move(outgoing), what.limit, body_limit);
+      body.beside->take(got.failure ? reply{} : from_client(std::move(got)));
+    }
+    co_return body.next();
   }
 
   net::client_request to_client(const request& what, const net::http_url& url) const {

@@ -47,7 +47,7 @@ std::string time_text(std::uint64_t seconds) {
 } // namespace
 
 std::string progress_line(const std::string& name, std::uint64_t done, std::optional<std::uint64_t> total,
-                          std::uint64_t rate) {
+                          std::uint64_t rate, const std::string& remark) {
   const auto in = unit_of(total.value_or(done));
   std::string out = name + "  " + amount(done, in);
   if (total)
@@ -57,6 +57,8 @@ std::string progress_line(const std::string& name, std::uint64_t done, std::opti
     return out;
   const auto a_second = unit_of(rate);
   out += "  " + amount(rate, a_second) + " " + a_second.name + "/s";
+  if (!remark.empty())
+    out += "  " + remark;
   if (total && *total >= done)
     out += "  " + time_text((*total - done + rate - 1) / rate) + " left";
   return out;
@@ -82,7 +84,7 @@ void progress_bar::at(std::uint64_t done, clock::time_point now) {
   const std::chrono::duration<double> span = now - marks_.front().when;
   const auto moved = static_cast<double>(done - marks_.front().done);
   show_(progress_line(name_, done, total_,
-                      span.count() > 0 ? static_cast<std::uint64_t>(moved / span.count()) : 0));
+                      span.count() > 0 ? static_cast<std::uint64_t>(moved / span.count()) : 0, remark_));
 }
 
 } // namespace holdfast::cli

@@ -256,8 +256,12 @@ reply session::reach(const request& what, const sender& send) {
       return reach_once(what, send);
     } catch (const no_answer& lost) {
       const bool late = std::chrono::steady_clock::now() - began > patience;
-      if (!patient_ || late || settings_.looks || settings_.time_limit.count() != 0 || round == waits.size())
+      if (!patient_ || settings_.looks ||
+          settings_.time_limit.count() != 0) // a part of what somebody else words
         throw failure{lost.what()};
+      if (late || round == waits.size())
+        throw failure{std::string{lost.what()} + ". `systemctl status holdfastd` on that host tells whether "
+                                                 "it runs; --endpoint names another member"};
       how_->pause(waits[round]);
     }
   }
@@ -308,9 +312,11 @@ void session::download(request what, const answer_sink& sink) {
     throw error_answer{answer};
 }
 
-reply session::send_body(request what, const body_source& body) {
+reply session::send_body(request what, body_source body) {
   connect();
   decorate(what);
+  if (body.beside)
+    decorate(body.beside->what);
   const std::string address = asked_ = endpoint_;
   what.asks_first = honours_keys_;
   reply answer = how_->upload(address, what, body);

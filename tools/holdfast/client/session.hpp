@@ -35,7 +35,7 @@ public:
   /// Any member may answer. Throws broken_off when the answer ends early, and error_answer.
   void download(request what, const answer_sink& sink);
   /// One try at the server that answered last; any status is handed back. Throws no_answer.
-  reply send_body(request what, const body_source& body);
+  reply send_body(request what, body_source body);
   /// True for a server that knows resumable uploads and repeated requests. Finds one that answers.
   [[nodiscard]] bool finds_holdfast();
   /// Servers that may take a request in place of the one that answered last.

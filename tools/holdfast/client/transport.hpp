@@ -71,10 +71,18 @@ struct broken_off : failure {
   using failure::failure;
 };
 
+/// A request that is made now and then between two pieces of a long body, on another connection to the same server.
+struct side_request {
+  request what;
+  std::function<bool()> is_due;
+  std::function<void(const reply&)> take; ///< status 0: no answer came
+};
+
 /// The body of a request that is too long to be held.
 struct body_source {
   std::function<std::string()> next;   ///< the next piece; an empty one ends the body
   std::optional<std::uint64_t> length; ///< of all pieces together; none: they are sent in chunks
+  std::optional<side_request> beside{};
 };
 
 /// Takes an answer that is too long to be held. Neither function is called for an error.
