@@ -120,6 +120,11 @@ void actor_node_client::offer_stream(msg::stream_offer offer) {
                  msg::stream_offer_ptr(std::make_shared<const msg::stream_offer>(std::move(offer))));
 }
 
+awaitable<msg::log_piece_ptr> actor_node_client::entries(std::uint64_t from, std::uint64_t bytes) {
+  const auto asked = co_await ask_.ask(parts_.log_writer, digest_limit, msg::stream_atom::value, from, bytes);
+  co_return asked ? *asked.value : nullptr;
+}
+
 awaitable<std::optional<msg::log_digest>> actor_node_client::digest(std::uint64_t index) {
   // The log's writer may be in the middle of a sync.
   auto asked = co_await ask_.ask(parts_.log_writer, digest_limit, msg::digests_atom::value, index);

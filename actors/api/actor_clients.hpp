@@ -57,7 +57,7 @@ public:
     /// Turns the consensus room's names into the operator's; may be empty.
     std::function<msg::consensus_status(msg::consensus_status)> present;
     std::shared_ptr<net::tls_slot> cluster_tls; ///< what fellow members meet on the API port; may be null
-    msg::log_writer_actor log_writer;
+    msg::log_source_actor log_writer;
     std::function<msg::ha_state_ptr()> ha_state; ///< never answers null
     /// See node_client::license; may be empty.
     std::function<std::optional<msg::license_facts>(const msg::object_view&)> license;
@@ -73,6 +73,7 @@ public:
   const node_facts& facts() const override { return parts_.facts; }
   boost::asio::awaitable<std::optional<msg::consensus_status>> status() override;
   boost::asio::awaitable<std::optional<msg::log_digest>> digest(std::uint64_t index) override;
+  boost::asio::awaitable<msg::log_piece_ptr> entries(std::uint64_t from, std::uint64_t bytes) override;
   boost::asio::awaitable<std::vector<msg::actor_row>> actors() override;
   boost::asio::awaitable<std::optional<msg::vip_status>> vip() override;
   boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call call) override;

@@ -10,6 +10,7 @@ import struct
 import sys
 import time
 
+from catch_up import generation
 from cluster_tools import run_tests
 from harness import BASIC, Workplace, wait_for
 from pair_tools import shown
@@ -133,19 +134,37 @@ def rights(node):
 
 
 def objects_again(node):
-    """A reader of objects that has missed nothing goes on where it was; one that has missed a change is told of it."""
-    def until_live(more=""):
-        stream, seen = WebSocket(node, f"{STREAM}?content=objects{more}"), []
+    """B-14: a reader of objects goes on where it was and is told what it has missed, as far as it may see that, while the log reaches
+    back. Otherwise, and after a change of rights, it begins anew."""
+    def until_live(more="", authorization=BASIC):
+        stream, seen = WebSocket(node, f"{STREAM}?content=objects{more}", authorization=authorization), []
         while not seen or seen[-1]["Type"] != "live":
             seen.append(stream.receive())
         stream.close()
         return seen
+
+    def after(told):
+        return f"&from={told[-1]['Index']}&cluster={first[0]['Cluster']}&epoch={first[0]['Epoch']}&node={first[0]['Node']}"
+    client = node.client()
+    client.call("POST", "profiles", {"Name": "doomed"})
     first = until_live()
-    where = f"&from={first[-1]['Index']}&epoch={first[0]['Epoch']}&node={first[0]['Node']}"
-    assert len(until_live(where)) == 1
-    write(node.client(), "missed")
-    again = until_live(where)
-    assert again[0]["Type"] == "begin" and any(one.get("Key") == "missed" for one in again)
+    assert len(until_live(after(first))) == 1
+    client.call("POST", "profiles", {"Name": "missed"})
+    client.call("PUT", "profiles/missed", {"Description": "twice"})
+    client.call("DELETE", "profiles/doomed")
+    gone, changed, live = again = until_live(after(first))
+    assert (gone["Type"], gone["Key"], gone["Object"]) == ("change", "doomed", None), gone
+    assert (changed["Key"], changed["Object"]["Description"]) == ("missed", "twice"), changed
+    assert changed["Index"] == first[-1]["Index"] < changed["Rev"] <= live["Index"], again
+    assert len(until_live(after(first), "Basic " + base64.b64encode(b"low:low word").decode())) == 1, "a user without rights"
+    for other in ("cluster=", "epoch=", "node="):
+        assert until_live(after(first).replace(other, other + "9"))[0]["Type"] == "begin", f"an index of another {other}"
+    client.call("POST", "roles", {"Name": "another"})
+    anew = until_live(after(again))
+    assert anew[0]["Type"] == "begin", anew[0]
+    cuts = generation(node)
+    wait_for(lambda: write(client, "filler", 40_000) and generation(node) >= cuts + 3, 60, "the log to be cut three times")
+    assert until_live(after(anew))[0]["Type"] == "begin"
 
 
 def in_real_time(node):

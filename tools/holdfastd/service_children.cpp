@@ -153,8 +153,7 @@ node::child_group service::standby_child() {
         caf::actor_cast<msg::sink_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
     if (auto* core = host_.scheduler().core_lane())
       config.head_door = runtime::make_door(loop_.context(), *core, config.head);
-    config.log_writer =
-        caf::actor_cast<msg::log_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.log_writer()));
+    config.log_writer = group_.log_source();
     config.files = files_.handle();
     config.vip = vip_.handle();
     config.watchers = watchers_.handle();

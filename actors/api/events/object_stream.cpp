@@ -88,20 +88,48 @@ awaitable<void> hear_client(std::shared_ptr<net::websocket> socket, std::shared_
   feed->news.cancel();
 }
 
+std::string change_text(std::uint64_t index, std::string_view prefix, std::string_view key, std::uint64_t rev,
+                        const std::string& object) {
+  return msg::json_object()
+      .text("Type", "change")
+      .number("Index", index)
+      .text("Prefix", prefix)
+      .text("Key", key)
+      .number("Rev", rev)
+      .raw("Object", object)
+      .take();
+}
+
+/// After a promotion, an enrolment or a restore the same index may name another entry.
+struct log_history {
+  std::string cluster; ///< of a node that stands alone: its ConsensusID
+  msg::epoch epoch;
+};
+
+log_history line_of(const msg::object_view& view, const std::string& own_id) {
+  const auto stored = view.get(msg::cluster_prefix, msg::fence_key);
+  const auto fence = (stored ? msg::parse_fence(stored->json) : std::nullopt).value_or(msg::fence_record{});
+  const auto global = msg::read_cluster_facts(view).global;
+  return {global ? global->cluster_id : own_id, fence.now.which};
+}
+
 class object_stream {
 public:
-  object_stream(request_context& ctx, std::shared_ptr<net::websocket> socket)
-      : ctx_(ctx), socket_(std::move(socket)), feed_(std::make_shared<object_feed>(ctx.exchange->executor())),
-        asker_(ctx.who) {}
+  object_stream(request_context& ctx, log_reading& log, std::shared_ptr<net::websocket> socket)
+      : ctx_(ctx), log_(log), socket_(std::move(socket)),
+        feed_(std::make_shared<object_feed>(ctx.exchange->executor())), asker_(ctx.who) {}
 
-  awaitable<void> run();
+  awaitable<void> run(const std::string& own_id);
 
 private:
   [[nodiscard]] bool may_list(const kind& desc, std::string_view key, std::string_view stored) const;
   [[nodiscard]] bool is_old(const msg::change& change);
   awaitable<bool> may_go_on();
   awaitable<bool> send(std::string text);
-  awaitable<bool> begin();
+  awaitable<bool> begin(const std::string& own_id);
+  awaitable<std::optional<missed_keys>> find_missed(std::uint64_t from);
+  awaitable<bool> send_missed(const missed_keys& missed, std::uint64_t from);
+  awaitable<bool> send_all(const log_history& line);
   awaitable<bool> send_objects(const kind& desc);
   /// `last`: no other change of its transaction is told after it.
   awaitable<bool> send_change(const msg::change& change, bool last);
@@ -109,6 +137,7 @@ private:
   awaitable<void> wait();
 
   request_context& ctx_;
+  log_reading& log_;
   std::shared_ptr<net::websocket> socket_;
   std::shared_ptr<object_feed> feed_;
   identity_ptr asker_;
@@ -189,8 +218,62 @@ awaitable<bool> object_stream::send_objects(const kind& desc) {
   co_return true;
 }
 
-/// Sends everything, or nothing when no object has changed since `?from=`.
-awaitable<bool> object_stream::begin() {
+awaitable<bool> object_stream::send_all(const log_history& line) {
+  auto head = msg::json_object()
+                  .text("Type", "begin")
+                  .text("Cluster", line.cluster)
+                  .number("Epoch", line.epoch.number)
+                  .text("Node", line.epoch.node)
+                  .number("Index", begun_at_)
+                  .take();
+  bool went = co_await send(std::move(head));
+  for (const auto& one : all_kinds()) {
+    if (went)
+      went = co_await send_objects(one);
+  }
+  co_return went;
+}
+
+/// Nothing: the reader has to begin anew.
+awaitable<std::optional<missed_keys>> object_stream::find_missed(std::uint64_t from) {
+  auto last = from;
+  for (const auto& one : all_kinds())
+    last = std::max(last, begun_with_->last_change(one.name).value);
+  missed_keys out(from, std::min(last, begun_at_));
+  const bool found = co_await log_.find_missed(ctx_, out);
+  // Whose job it was is not known of one that is gone.
+  const auto of_unknown_machine = [this](const auto& one) {
+    return find_kind(one.first)->of_machine && !begun_with_->get(one.first, one.second);
+  };
+  if (!found || (is_foreign_job(asker_.get(), "") && std::ranges::any_of(out.keys(), of_unknown_machine)))
+    co_return std::nullopt;
+  co_return out;
+}
+
+/// Each as it is now. A reader that loses the stream meanwhile still knows everything up to `from` alone.
+awaitable<bool> object_stream::send_missed(const missed_keys& missed, std::uint64_t from) {
+  std::size_t looked_at = 0;
+  for (const auto& [prefix, key] : missed.keys()) {
+    bool going = true;
+    if (++looked_at % objects_at_once == 0)
+      going = co_await may_go_on();
+    const auto object = begun_with_->get(prefix, key);
+    const bool is_new = !object || object->rev.value > from;
+    if (going && is_new &&
+        may_list(*find_kind(prefix), key, object ? std::string_view(object->json) : "{}")) {
+      auto text =
+          change_text(from, prefix, key, object ? object->rev.value : 0,
+                      object ? shown_to(asker_.get(), prefix, key, std::string(object->json)) : "null");
+      going = co_await send(std::move(text));
+    }
+    if (!going)
+      co_return false;
+  }
+  co_return true;
+}
+
+/// Sends everything, or what has changed since `?from=`.
+awaitable<bool> object_stream::begin(const std::string& own_id) {
   const auto read = co_await ctx_.shared->store.read(msg::consistency::local);
   if (!read.view) {
     socket_->close_with(begin_again, "the store does not answer: connect again");
@@ -201,34 +284,23 @@ awaitable<bool> object_stream::begin() {
   const auto wish = ctx_.head().query_value("from").value_or("");
   std::uint64_t from = 0;
   std::from_chars(wish.data(), wish.data() + wish.size(), from);
-  const auto& kinds = all_kinds();
-  const auto stored = begun_with_->get(msg::cluster_prefix, msg::fence_key);
-  const auto fence = (stored ? msg::parse_fence(stored->json) : std::nullopt).value_or(msg::fence_record{});
-  const auto& epoch = fence.now.which;
-  // After a promotion the same index may name an entry of another line.
-  const bool one_line =
-      fence.before.empty() || (ctx_.head().query_value("epoch") == std::to_string(epoch.number) &&
-                               ctx_.head().query_value("node") == epoch.node);
-  const bool nothing_new = one_line && from != 0 && from <= begun_at_ &&
-                           std::none_of(kinds.begin(), kinds.end(), [&](const kind& one) {
-                             return begun_with_->last_change(one.name).value > from;
-                           });
-  if (!nothing_new) {
-    auto head = msg::json_object()
-                    .text("Type", "begin")
-                    .number("Epoch", epoch.number)
-                    .text("Node", epoch.node)
-                    .number("Index", begun_at_)
-                    .take();
-    const bool went = co_await send(std::move(head));
-    if (!went)
-      co_return false;
-    for (const auto& one : kinds) {
-      const bool whole = co_await send_objects(one);
-      if (!whole)
-        co_return false;
-    }
-  }
+  const auto line = line_of(*begun_with_, own_id);
+  const auto& head = ctx_.head();
+  const bool one_line = head.query_value("cluster") == line.cluster &&
+                        head.query_value("node").value_or("") == line.epoch.node &&
+                        head.query_value("epoch") == std::to_string(line.epoch.number);
+  std::optional<missed_keys> missed;
+  if (one_line && from != 0 && from <= begun_at_)
+    missed = co_await find_missed(from);
+  bool went = false;
+  if (missed)
+    went = co_await send_missed(*missed, from);
+  else
+    went = co_await send_all(line);
+  if (went)
+    went = co_await may_go_on();
+  if (!went)
+    co_return false;
   auto live = msg::json_object().text("Type", "live").number("Index", begun_at_).take();
   co_return co_await send(std::move(live));
 }
@@ -242,21 +314,17 @@ awaitable<bool> object_stream::send_change(const msg::change& change, bool last)
     index_ = std::max(index_, change.object->rev.value - (last ? 0 : 1));
   if (!may_list(*desc, change.key, change.object->json))
     co_return true;
-  auto text = msg::json_object()
-                  .text("Type", "change")
-                  .number("Index", index_)
-                  .text("Prefix", change.prefix)
-                  .text("Key", change.key)
-                  .number("Rev", change.object->rev.value)
-                  .raw("Object", removed ? std::string("null")
-                                         : shown_to(asker_.get(), change.prefix, change.key,
-                                                    std::string(change.object->json)))
-                  .take();
+  auto text = change_text(
+      index_, change.prefix, change.key, change.object->rev.value,
+      removed ? "null" : shown_to(asker_.get(), change.prefix, change.key, std::string(change.object->json)));
   co_return co_await send(std::move(text));
 }
 
 awaitable<bool> object_stream::send_changes() {
   while (!feed_->waiting.empty()) {
+    const bool still = co_await may_go_on(); // first: this batch may be the one that takes a right away
+    if (!still)
+      co_return false;
     const auto batch = feed_->pop();
     const auto last = std::find_if(batch->rbegin(), batch->rend(),
                                    [](const msg::change& one) { return find_kind(one.prefix) != nullptr; });
@@ -266,9 +334,6 @@ awaitable<bool> object_stream::send_changes() {
       if (!went)
         co_return false;
     }
-    const bool still = co_await may_go_on();
-    if (!still)
-      co_return false;
   }
   co_return true;
 }
@@ -287,7 +352,7 @@ awaitable<bool> object_stream::may_go_on() {
     same = false;
   }
   if (!same)
-    socket_->close_with(begin_again, "rights may have changed: connect again");
+    socket_->close_with(begin_again, "rights may have changed: connect again, without from");
   co_return same && !feed_->gone;
 }
 
@@ -299,7 +364,7 @@ awaitable<void> object_stream::wait() {
   co_await feed_->news.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
 }
 
-awaitable<void> object_stream::run() {
+awaitable<void> object_stream::run(const std::string& own_id) {
   const auto on_change = [feed = feed_](const msg::changes_ptr& batch) {
     feed->missed = !feed->push(batch) || feed->missed;
     feed->news.cancel();
@@ -310,7 +375,7 @@ awaitable<void> object_stream::run() {
   };
   const auto following = ctx_.shared->changes.subscribe(on_change, on_end); // before the view: no gap
   boost::asio::co_spawn(ctx_.exchange->executor(), hear_client(socket_, feed_), boost::asio::detached);
-  bool open = co_await begin();
+  bool open = co_await begin(own_id);
   while (open) {
     const bool silent = feed_->waiting.empty();
     open = co_await send_changes();
@@ -328,12 +393,12 @@ awaitable<void> object_stream::run() {
 
 } // namespace
 
-awaitable<void> serve_object_stream(request_context& ctx) {
+awaitable<void> serve_object_stream(request_context& ctx, log_reading& log, std::string own_id) {
   const auto socket = co_await ctx.exchange->upgrade();
   if (!socket)
     co_return;
-  object_stream stream(ctx, socket);
-  co_await stream.run();
+  object_stream stream(ctx, log, socket);
+  co_await stream.run(own_id);
 }
 
 } // namespace holdfast::api

@@ -43,6 +43,11 @@ public:
   virtual boost::asio::awaitable<std::optional<msg::consensus_status>> status() = 0;
   /// The log's digest at an index (0: the newest one on disk). Nothing when the log's writer does not answer.
   virtual boost::asio::awaitable<std::optional<msg::log_digest>> digest(std::uint64_t index) = 0;
+  /// Synced entries from this index on, about so many bytes. Null when the log's writer does not answer.
+  virtual boost::asio::awaitable<msg::log_piece_ptr> entries(std::uint64_t /*from*/,
+                                                             std::uint64_t /*bytes*/) {
+    co_return nullptr;
+  }
   /// Empty when the supervisor does not answer.
   virtual boost::asio::awaitable<std::vector<msg::actor_row>> actors() = 0;
   /// The virtual address as this node sees it. Nothing when its actor does not answer.

@@ -188,7 +188,7 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
   socket->close("the stream ended: connect again");
 }
 
-awaitable<void> get_stream(request_context& ctx, system_services& with) {
+awaitable<void> get_stream(request_context& ctx, system_services& with, log_reading& log) {
   const auto content = ctx.head().query_value("content").value_or("log");
   if (content == "log")
     co_return co_await serve_log(ctx, with);
@@ -201,7 +201,8 @@ awaitable<void> get_stream(request_context& ctx, system_services& with) {
                      http_status::not_acceptable});
   refuse_plain_request(ctx);
   ctx.admission = [&ctx, &with] { return log_in(ctx, with); };
-  co_await serve_object_stream(ctx);
+  auto own_id = with.node.ha_state()->consensus_id;
+  co_await serve_object_stream(ctx, log, std::move(own_id));
 }
 
 } // namespace
@@ -211,8 +212,11 @@ void add_standby_routes(router& into, system_services& with) {
   into.add(http_method::get, "system/standby", admit::anybody(), bind_handler(get_standby, with));
   into.add(http_method::post, "system/standby/fence", admit::anybody(), bind_handler(post_fence, with));
   into.add(http_method::post, "system/standby/contact", admit::anybody(), bind_handler(post_contact, with));
+  const auto log = std::make_shared<log_reading>(
+      [&with](std::uint64_t from, std::uint64_t bytes) { return with.node.entries(from, bytes); });
   into.add(route{http_method::get, "system/standby/stream", admit::anybody(),
-                 raw_handler{[&with](request_context& ctx) { return get_stream(ctx, with); }}, true});
+                 raw_handler{[&with, log](request_context& ctx) { return get_stream(ctx, with, *log); }},
+                 true});
 }
 
 } // namespace holdfast::api

@@ -13,7 +13,12 @@ msg::log_piece_ptr log_writer_impl::stream_entries(std::uint64_t from, std::uint
   if (!disk_ || dead_)
     return out;
   auto& log = disk_->log();
-  const auto synced = log.synced().index.value;
+  auto synced = log.synced().index.value;
+  for (const auto& request :
+       waiting_) { // the entries that replace these may be committed and applied already
+    if (request->truncate_from)
+      synced = std::min(synced, request->truncate_from->value - 1);
+  }
   out->gone = from < log.first_index().value;
   if (out->gone || from > synced)
     return out;

@@ -40,6 +40,17 @@ TEST_CASE("PRE-03 entries are handed out as they were written, with the chain va
   CHECK_FALSE(disk.piece(5)->gone);
 }
 
+TEST_CASE("entries are not handed out while an order to replace them waits") {
+  handed_out disk;
+  for (const std::uint64_t index : {2, 3, 4})
+    disk.append(index, raft::kind_noop, msg::byte_buffer(10));
+  auto replace = std::make_shared<raft::persist_request>();
+  replace->sequence = 100;
+  replace->truncate_from = raft::index_t{3};
+  caf::anon_send(disk.writer, msg::persist_atom::value, msg::persist_ptr(replace));
+  CHECK(disk.piece(2)->entries.size() == 1); // asked before the writer's own order to flush
+}
+
 TEST_CASE("SYN-16 whoever watches the syncs is told what each one added, with the chain value of the disk") {
   handed_out disk;
   std::vector<msg::log_piece_ptr> told;
