@@ -142,6 +142,8 @@ private:
         holds = co_await cluster_.all_in_sync();
       else if (one.condition == condition_kind::files)
         holds = co_await all_have_files(cluster_);
+      else if (one.condition == condition_kind::no_parts)
+        holds = have_no_parts(cluster_, std::chrono::nanoseconds{now_ns() - began});
       else if (one.condition == condition_kind::address)
         holds = co_await address_answers();
       else if (auto* active = co_await cluster_.find_active(0ms))

@@ -109,4 +109,13 @@ std::vector<std::string> check_leftovers(const std::vector<member_files>& member
   return out.take();
 }
 
+std::vector<std::string> check_whole_files(const std::vector<member_files>& members) {
+  findings out;
+  for (const auto& one : members) {
+    for (const auto& file : one.torn)
+      out.add("a power cut left " + name_of(one) + " " + file);
+  }
+  return out.take();
+}
+
 } // namespace holdfast::chaos

@@ -32,6 +32,7 @@ struct member_files {
   file_digests served; ///< of the bytes that it gave, for every path that clients used
   file_digests tree;   ///< of the files in its folder
   std::vector<std::string> leftovers;
+  std::vector<std::string> torn{}; ///< member::torn_files
 };
 
 // Each returns one line a violation, at most 20.
@@ -45,5 +46,7 @@ struct member_files {
 /// Checks that all members have the same files on their disks.
 [[nodiscard]] std::vector<std::string> check_equal_trees(const std::vector<member_files>& members);
 [[nodiscard]] std::vector<std::string> check_leftovers(const std::vector<member_files>& members);
+/// Checks that no power cut left a content's name on anything but all its bytes.
+[[nodiscard]] std::vector<std::string> check_whole_files(const std::vector<member_files>& members);
 
 } // namespace holdfast::chaos

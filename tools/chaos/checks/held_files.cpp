@@ -96,6 +96,18 @@ asio::awaitable<bool> all_have_files(cluster& on) {
   co_return true;
 }
 
+bool have_no_parts(cluster& on, std::chrono::nanoseconds older_than) {
+  const auto before = fs::file_time_type::clock::now() - older_than;
+  for (const auto* one : on.enrolled()) {
+    std::error_code none;
+    for (const auto& entry : fs::directory_iterator(one->root / "tftpboot" / ".holdfast" / "in", none)) {
+      if (entry.last_write_time(none) < before && !none)
+        return false;
+    }
+  }
+  return true;
+}
+
 asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::vector<file_operation>& made,
                                                       milliseconds patience) {
   std::set<std::string> paths;
@@ -110,7 +122,8 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
     for (auto* one : on.enrolled()) {
       const auto root = one->root / "tftpboot";
       at_rest = at_rest && !has_young_files(root / ".holdfast");
-      out.push_back({one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast")});
+      out.push_back(
+          {one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast"), one->torn_files});
     }
     if ((at_rest && check_equal_trees(out).empty()) || now_ns() > end) {
       co_await sleep_for(1s); // for what is written to the log last

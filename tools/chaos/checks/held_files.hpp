@@ -11,6 +11,9 @@ namespace holdfast::chaos {
 /// True when every member says that it has all files.
 [[nodiscard]] asio::awaitable<bool> all_have_files(cluster& on);
 
+/// True when no member has anything of a transfer that was written to for the last time so long ago.
+[[nodiscard]] bool have_no_parts(cluster& on, std::chrono::nanoseconds older_than);
+
 /// Lets every member look over its files, and gives them up to `patience` to mend what is wrong and to become equal.
 /// Then returns what each one has.
 [[nodiscard]] asio::awaitable<std::vector<member_files>>

@@ -176,6 +176,7 @@ void judge_uploads(const run_record& run, const std::vector<member_state>& membe
                        check_right_bytes(run.files)));
   out.push_back(finish("equal-trees", std::to_string(names) + " files" + on, check_equal_trees(held)));
   out.push_back(finish("no-leftovers", "of uploads and links" + on, check_leftovers(held)));
+  out.push_back(finish("whole-files", "on the disks as power cuts left them", check_whole_files(held)));
 }
 
 void judge_address(const run_record& run, std::vector<check_result>& out) {

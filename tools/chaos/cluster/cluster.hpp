@@ -39,12 +39,14 @@ struct member {
   bool observer = false;
   bool answered = false; ///< since it was started
   bool weak = false; ///< under a fault other than a signal, the freezer or its links, and not yet well again
-  bool paused = false;   ///< stopped or frozen
-  bool frozen = false;   ///< with its guard
-  bool leaving = false;  ///< was told to end in order
-  bool enrolled = false; ///< as far as the runner knows
-  bool retired = false;  ///< removed: never started again
-  std::string id;        ///< ConsensusID
+  bool paused = false;                 ///< stopped or frozen
+  bool frozen = false;                 ///< with its guard
+  bool leaving = false;                ///< was told to end in order
+  bool enrolled = false;               ///< as far as the runner knows
+  bool retired = false;                ///< removed: never started again
+  std::string id;                      ///< ConsensusID
+  bool file_rotted = false;            ///< by the scenario
+  std::vector<std::string> torn_files; ///< that a power cut left under the name of another content
 };
 
 /// The daemon and whatever was stopped of its guard go on.

@@ -1,10 +1,12 @@
 #include "tools/chaos/faults/file_faults.hpp"
 
+#include "net/digest.hpp"
 #include "net/unique_fd.hpp"
 
 #include <fcntl.h>
 
 #include <fstream>
+#include <iterator>
 
 namespace holdfast::chaos {
 
@@ -55,6 +57,22 @@ std::string fill_for_files(const fs::path& root) {
 
 } // namespace
 
+void note_torn_files(member& one) {
+  if (one.file_rotted)
+    return;
+  std::error_code none;
+  for (const auto& entry :
+       fs::recursive_directory_iterator(one.root / "tftpboot" / ".holdfast" / "blobs", none)) {
+    if (!entry.is_regular_file())
+      continue;
+    std::ifstream in(entry.path(), std::ios::binary);
+    const std::string bytes{std::istreambuf_iterator<char>(in), {}};
+    if (net::sha256_hex(bytes) != entry.path().filename())
+      one.torn_files.push_back(entry.path().filename().string() + " with " + std::to_string(bytes.size()) +
+                               " bytes");
+  }
+}
+
 bool concerns_files(const action& what) {
   return what.what == action_kind::fill_files || what.what == action_kind::lose_files ||
          (what.what == action_kind::rot && what.word == "file");
@@ -66,8 +84,10 @@ std::string act_on_files(const action& what, member& one) {
   if (one.process.running())
     return "it runs; its files are harmed when it is stopped";
   const auto root = one.root / "tftpboot";
-  if (what.what == action_kind::rot)
+  if (what.what == action_kind::rot) {
+    one.file_rotted = true;
     return rot_file(root / ".holdfast" / "blobs");
+  }
   for (const char* folder : {".holdfast", "files", "isos"})
     fs::remove_all(root / folder);
   return "";

@@ -360,6 +360,8 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
     break;
   case power_cut:
     cluster_.cut_power(whom);
+    for (auto* one : whom)
+      note_torn_files(*one);
     break;
   case rotate:
     why = co_await rotate_roots(cluster_, what.word == "now", patience_of(what));

@@ -152,6 +152,7 @@ enum class condition_kind : std::uint8_t {
   address,
   snapshot,
   files,
+  no_parts,
   in_sync
 };
 

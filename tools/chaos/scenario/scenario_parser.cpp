@@ -332,7 +332,7 @@ private:
       words.take_exactly("of");
       fresh.word = words.take_one_of(
           "linearizable|no-lost-write|one-writer|one-leader|one-holder|no-holder|no-lost-file|"
-          "right-bytes|equal-trees|any");
+          "right-bytes|equal-trees|whole-files|any");
     } else {
       fresh.kind = expectation_kind::no_failed;
     }

@@ -99,6 +99,7 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
                                                            {"address", condition_kind::address},
                                                            {"snapshot", condition_kind::snapshot},
                                                            {"files", condition_kind::files},
+                                                           {"no-parts", condition_kind::no_parts},
                                                            {"in-sync", condition_kind::in_sync}});
 
 constexpr auto faults = std::to_array<std::string_view>(
@@ -131,7 +132,7 @@ action_kind find_swarm_action(std::string_view fault) {
 }
 
 std::string_view condition_words() {
-  return "active|new-active|serving|writes|address|snapshot|files|in-sync";
+  return "active|new-active|serving|writes|address|snapshot|files|no-parts|in-sync";
 }
 
 condition_kind find_condition(std::string_view word) {
