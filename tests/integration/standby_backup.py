@@ -29,7 +29,7 @@ FILE = b"x" * 100_000
 CLOSED_TO_BACKUPS = ("GET profiles/streamed", "POST profiles", f"GET users/{USER}", f"GET users/{USER}/token", "GET prefs",
                      "GET system/consensus/introduction", "POST system/passive", "POST system/active",
                      "POST system/consensus/enroll", "POST system/consensus/rotate")
-Moment = collections.namedtuple("Moment", "index time profiles")
+Moment = collections.namedtuple("Moment", "index time profiles state_hash")
 
 
 class Backup:
@@ -38,6 +38,7 @@ class Backup:
     def __init__(self, place, holdfast, source):
         self.place, self.source = place, source
         self.cli, self.folder = Cli(holdfast, place.path / "home"), place.path / "backup"
+        self.reached = None
 
     def run(self, *words):
         code, out, error = self.cli.run(self.source, *map(str, words))
@@ -53,7 +54,9 @@ class Backup:
         return int(re.search(r"sound: .* (\d+) state hashes equal", self.run("backup", "verify", self.folder))[1])
 
     def restore(self, target, **where):
-        self.run("restore", self.folder, "--to", target, "--base-root", self.place.path / "restored")
+        """Keeps the index that it reached, and the hash of the state there."""
+        said = self.run("restore", self.folder, "--to", target, "--base-root", self.place.path / "restored")
+        self.reached = int(re.search(r"index (\d+),", said)[1]), re.search(r"state hash (\w{32})", said)[1]
         return self.place.node("restored", **where).start()
 
     def files(self):
@@ -92,8 +95,9 @@ def live_through(backup, chance, changes):
         if number % 20 == 0:
             backup.fetch()
         change_something(client, chance, profiles)
-        index, profiles = client.call("GET", "system/consensus/verify")["StateIndex"], client.call("GET", "profiles")
-        moments.append(Moment(index, datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds"), profiles))
+        state, profiles = client.call("GET", "system/consensus/verify"), client.call("GET", "profiles")
+        now = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+        moments.append(Moment(state["StateIndex"], now, profiles, state["StateHash"]))
         time.sleep(0.002)  # the log's times are milliseconds: the next change has a later one
     backup.fetch()
     return moments
@@ -106,6 +110,15 @@ def expect_restored(backup, target, profiles):
     expect(status == 200 and data == FILE, f"restored to {target}, the file: {status} {data[:300]!r}")
     node.kill()
     shutil.rmtree(node.root)
+
+
+def expect_moment(backup, target, moment):
+    """A time also reaches the marks that follow its last write: they change the first half of the hash, which is of the entries."""
+    expect_restored(backup, target, moment.profiles)
+    index, state_hash = backup.reached
+    begin = 0 if index == moment.index else 16
+    expect(state_hash[begin:] == moment.state_hash[begin:] and (index == moment.index or target != moment.index),
+           f"B-11: restored to {target}: {state_hash} at {index}; the live node had {moment.state_hash} at {moment.index}")
 
 
 def find_flipped_bits(backup, chance, count):
@@ -131,9 +144,9 @@ def restore_moments(place, holdfast, chance, changes, restores, bits):
     find_flipped_bits(backup, chance, bits)
     expect_restored(backup, "latest", moments[-1].profiles)
     for moment in chance.sample(moments, restores):
-        expect_restored(backup, moment.index, moment.profiles)
+        expect_moment(backup, moment.index, moment)
     for moment in chance.sample(moments, restores):
-        expect_restored(backup, moment.time, moment.profiles)
+        expect_moment(backup, moment.time, moment)
     return backup
 
 

@@ -11,43 +11,52 @@ from cluster_tools import Cli, expect, quietly, wait_member
 from harness import Workplace, wait_for
 from pair_tools import LIMIT, Writers, follows, names_on, options, switch, wait_whole
 
-LONGEST_REFUSAL = 5  # seconds: one election, with room for a busy machine
+LONGEST_REFUSAL = 5  # seconds, on a busy machine. The soak allows one election.
+LEADS = "event=role now=leader "
 
 
 def enroll(cli, via, node):
     return cli.enroll(via, node, "ConsensusAddr", f"{node.address}:{node.consensus_port}")
 
 
+def become_a_cluster(place, holdfast, count=1, pause=0.01):
+    """Under so many writers. Returns the longest time in which nothing was written, in seconds."""
+    cli = Cli(holdfast, place.path / "home")
+    first = place.node("first", extra=options(extra=["--drp-id", "first"])).start()
+    second = place.node("second", extra=options(first, ["--drp-id", "second"])).start(wait=False)
+    distant = place.node("distant", extra=options(first, ["--drp-id", "distant"])).start(wait=False)
+    third = place.node("third", extra=["--drp-id", "third"]).start()
+    for node in (second, distant):
+        wait_whole(first, node)
+
+    with Writers([first], count=count, pause=pause) as writers:
+        writers.wait_more()
+        before = sum(node.log_text().count(LEADS) for node in (first, second, third))
+        expect(enroll(cli, first, first)["HaID"] == "pair", "SEL-05: the pair's name is the cluster's")
+        wait_for(lambda: follows(distant, first), LIMIT, "SYN-17: a standby follows the active of a cluster")
+        enroll(cli, first, second)
+        wait_member(None, second)
+        expect(not writers.alone, f"SYN-18: writes with fewer copies than before: {writers.alone[:3]}")
+        expect(not list((second.root / "backup").glob("*/wal*")), "SYN-18: the standby's log was copied, not kept")
+        enroll(cli, first, third)
+        wait_member(None, third)
+        writers.wait_more()
+
+    elections = sum(node.log_text().count(LEADS) for node in (first, second, third)) - before
+    expect(elections <= 1, f"SYN-18: {elections} elections")
+    for node in (second, third, distant):
+        wait_for(lambda node=node: quietly(lambda: set(writers.written) <= names_on(node)), LIMIT,
+                 f"SYN-18: every acknowledged write to be on {node.root.name}")
+    status, answer = switch(distant, "active")
+    expect(status == 409, f"SYN-17: a standby is promoted beside a living cluster: {status} {answer}")
+    return writers.longest_gap()
+
+
 def main():
     with Workplace(sys.argv[1]) as place:
-        cli = Cli(sys.argv[2], place.path / "home")
-        first = place.node("first", extra=options(extra=["--drp-id", "first"])).start()
-        second = place.node("second", extra=options(first, ["--drp-id", "second"])).start(wait=False)
-        distant = place.node("distant", extra=options(first, ["--drp-id", "distant"])).start(wait=False)
-        third = place.node("third", extra=["--drp-id", "third"]).start()
-        for node in (second, distant):
-            wait_whole(first, node)
-
-        with Writers([first], count=1, pause=0.01) as writers:
-            writers.wait_more()
-            expect(enroll(cli, first, first)["HaID"] == "pair", "SEL-05: the pair's name is the cluster's")
-            wait_for(lambda: follows(distant, first), LIMIT, "SYN-17: a standby follows the active of a cluster")
-            enroll(cli, first, second)
-            wait_member(None, second)
-            expect(not writers.alone, f"SYN-18: writes with fewer copies than before: {writers.alone[:3]}")
-            expect(not list((second.root / "backup").glob("*/wal*")), "SYN-18: the standby's log was copied, not kept")
-            enroll(cli, first, third)
-            wait_member(None, third)
-            writers.wait_more()
-
-        gap = writers.longest_gap()
-        expect(gap < LONGEST_REFUSAL, f"SYN-18: nothing was written for {gap:.1f} s")
-        for node in (second, third, distant):
-            wait_for(lambda node=node: quietly(lambda: set(writers.written) <= names_on(node)), LIMIT,
-                     f"SYN-18: every acknowledged write to be on {node.root.name}")
-        status, answer = switch(distant, "active")
-        expect(status == 409, f"SYN-17: a standby is promoted beside a living cluster: {status} {answer}")
-        print(f"a pair became a cluster: {len(writers.written)} writes, longest gap {gap:.2f} s")
+        gap = become_a_cluster(place, sys.argv[2])
+    print(f"a pair became a cluster: longest gap {gap:.2f} s")
+    expect(gap < LONGEST_REFUSAL, f"SYN-18: nothing was written for {gap:.1f} s")
 
 
 if __name__ == "__main__":

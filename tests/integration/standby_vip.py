@@ -3,14 +3,19 @@
 
     standby_vip.py DAEMON
 
-Needs root: the two nodes and their client have namespaces of their own. Covers PRE-02, SYN-01, SYN-02, SYN-03, VIP-07 and D-04.
+Needs root: the two nodes and their client have namespaces of their own. Covers PRE-02, SYN-01, SYN-02, SYN-03, VIP-07,
+CFG-12 and D-04.
 """
+import pathlib
 import sys
+import tempfile
 import time
+import types
 
 from cluster_tools import expect, quietly
 from harness import Client, Workplace, wait_for
-from pair_tools import LIMIT, PLANNED, TOKEN, become, has, shown, wait_whole
+from pair_tools import LIMIT, PLANNED, TOKEN, Writers, become, has, names_on, shown, wait_whole
+from vip_faults import SCRIPT
 from vip_rig import Rig, VipNode, Watch, sh
 
 FILE = b"x" * 100_000
@@ -32,7 +37,7 @@ def serves(rig, node, name):
     return rig.holders() == [node.k] and at_address(rig, "POST", "/api/v3/profiles", {"Name": name}) in (201, 409)
 
 
-def set_up(rig, place):
+def set_up(rig, place, more=()):
     """SYN-01 to -03: the first as usual, then with the variables; the other one with the same and `passive`."""
     first, second = (VipNode(rig, k, place.daemon, place.path / f"n{k}") for k in (1, 2))
     place.nodes.extend((first, second))
@@ -40,9 +45,9 @@ def set_up(rig, place):
     first.client().call("POST", "profiles", {"Name": "from before"})
     first.client().call("POST", "files/before.img", FILE, {"Content-Type": "application/octet-stream"})
     expect(first.terminate() == 0, "a clean end")
-    first.start(wrapper=drop_in(rig, False), wait=False)
+    first.start(wrapper=[*drop_in(rig, False), *more], wait=False)
     wait_for(lambda: quietly(lambda: serves(rig, first, "first")), LIMIT, "SYN-02: the first node to serve on the address")
-    second.start(wrapper=drop_in(rig, True), wait=False)
+    second.start(wrapper=[*drop_in(rig, True), *more], wait=False)
     wait_whole(first, second)  # it finds the active at the address
     expect(rig.holders() == [1], "a standby does not take the address")
     wait_for(lambda: has(second, "from%20before"), 20, "SYN-05: the data of the first node")
@@ -50,11 +55,6 @@ def set_up(rig, place):
     wait_for(lambda: copy.exists() and copy.read_bytes() == FILE, 20, "SYN-05: the file of the first node")
     expect([node.state_file()["Passive"] for node in (first, second)] == [False, True], "SYN-04: who is passive")
     return first, second
-
-
-def after_a_kill(active, other):
-    active.kill()
-    become(other, "active")
 
 
 def beside_a_holder(rig, active, other):
@@ -70,25 +70,63 @@ def beside_a_holder(rig, active, other):
     wait_for(lambda: quietly(lambda: serves(rig, other, "free")), 20, "the promoted node to take the address once it is free")
 
 
-def main():
-    with Rig(2) as rig, Workplace(sys.argv[1]) as place:
-        active, other = set_up(rig, place)
-        watch = Watch(rig, place.path / "holders")
-        for way in (*PLANNED, after_a_kill):
+def planned_under_load(rig, watch, active, other):
+    """VIP-07: clients that know the address alone write through a switch by each way, and lose nothing. Returns the roles then."""
+    by_address = types.SimpleNamespace(client=lambda timeout: Client(rig.vip, 8092, timeout=0.5))
+    with Writers([by_address]) as writers:
+        for way in PLANNED:
+            writers.wait_more()
             began = time.monotonic()
             way(active, other)
             wait_for(lambda: quietly(lambda: serves(rig, other, way.__name__)), 20, f"VIP-07: the address to move {way.__name__}")
             gap = watch.unheld(began)
             print(f"{way.__name__}: {gap:.2f} s without the address", flush=True)
-            expect(way is after_a_kill or gap < MOST_GAP, f"{way.__name__}: nobody held the address for {gap:.2f} s")
-            if way is after_a_kill:
-                active.start(wrapper=drop_in(rig, False), wait=False)
+            expect(gap < MOST_GAP, f"{way.__name__}: nobody held the address for {gap:.2f} s")
             wait_whole(other, active)
             active, other = other, active
+        writers.wait_more()
+    expect(set(writers.written) <= names_on(active), "a write to the address was acknowledged and is lost")
+    return active, other
+
+
+def after_a_kill(rig, active, other):
+    active.kill()
+    become(other, "active")
+    wait_for(lambda: quietly(lambda: serves(rig, other, "killed")), 20, "VIP-07: the address to move after a kill")
+    active.start(wrapper=drop_in(rig, False), wait=False)
+    wait_whole(other, active)
+    return other, active
+
+
+def by_script(rig, place):
+    """CFG-12: RS_HA_INTERFACE_SCRIPT moves the address of a pair."""
+    with tempfile.TemporaryDirectory(dir="/run", prefix="holdfast-test-") as folder:  # others could write to the workplace
+        script = pathlib.Path(folder, "move-address")
+        script.parent.chmod(0o755)
+        script.write_text(SCRIPT.format(folder=place.path))
+        script.chmod(0o755)
+        active, other = set_up(rig, place, [f"RS_HA_INTERFACE_SCRIPT={script}"])
+        PLANNED[0](active, other)
+        wait_for(lambda: quietly(lambda: serves(rig, other, "moved")), 20, "CFG-12: the script to move the address")
+        made = (place.path / "calls").read_text().splitlines()
+        wanted = [f"{node.k} 3 {word} c0 {rig.cidr}" for node, word in ((active, "add"), (active, "remove"), (other, "add"))]
+        later = iter(made)
+        expect(all(one in later for one in wanted), f"CFG-12: the script was called so: {made}")
+        for node in (active, other):
+            node.terminate()
+
+
+def main():
+    with Rig(2) as rig, Workplace(sys.argv[1]) as place:
+        active, other = set_up(rig, place)
+        watch = Watch(rig, place.path / "holders")
+        active, other = after_a_kill(rig, *planned_under_load(rig, watch, active, other))
         beside_a_holder(rig, active, other)
         watch.stop()
         overlap, moments = watch.overlap()
         expect(overlap == 0, f"both nodes held the address for {overlap:.3f} s: {moments}")
+    with Rig(2) as rig, Workplace(sys.argv[1]) as place:
+        by_script(rig, place)
 
 
 if __name__ == "__main__":

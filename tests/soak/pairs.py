@@ -22,6 +22,7 @@ from pair_links import LinkedPair  # noqa: E402
 from pair_tools import (LIMIT, become, follows, has, names_on, pair, switch_under_load, wait_equal_logs, wait_whole,  # noqa: E402
                         write, written)
 from standby_backup import restore_moments  # noqa: E402
+from standby_cluster import become_a_cluster  # noqa: E402
 from standby_fork import cut_and_heal  # noqa: E402
 from standby_pair import shows_lag  # noqa: E402
 from standby_roles import stays_passive  # noqa: E402
@@ -36,7 +37,7 @@ MOMENTS = 100
 LARGE = 1 << 30
 # The most that a figure of that name may be.
 BOUNDS = {"gap_s": 1.0, "pause_s": 2.2, "two_actives_s": 2.0, "promotion_s": 1.5, "upload_p99_ms": 20, "upload_ratio": 3,
-          "consumers_ratio": 1.2, "distant_ratio": 1.2}
+          "consumers_ratio": 1.2, "distant_ratio": 1.2, "refusal_s": 0.5}
 
 
 def timed(client, name):
@@ -164,6 +165,11 @@ def moments(place, binary):
     return {"restores": 2 * MOMENTS, "state_hashes": hashes}
 
 
+def to_cluster(place, binary):
+    """SYN-18: a pair becomes a cluster of three under load. Nobody is refused for longer than the shortest time-out of an election."""
+    return {"refusal_s": become_a_cluster(place, binary, count=3, pause=0.002)}
+
+
 def distant(place, _):
     """SYN-15: a copy 100 ms away, behind 10 Mbit/s, holds up nobody, shows its lag, and catches up."""
     linked = LinkedPair(place, second_extra=["--ha-observer"], delay=0.05, rate=10_000_000 // 8)
@@ -186,7 +192,7 @@ def distant(place, _):
     return {"alone_p50_ms": alone, "p50_ms": beside, "distant_ratio": beside / alone, "catch_up_s": time.monotonic() - began}
 
 
-CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, gone_standby, moments, distant, nobody_active)
+CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, gone_standby, moments, to_cluster, distant, nobody_active)
 
 
 def main(daemon, binary, *names):

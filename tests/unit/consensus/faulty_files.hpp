@@ -1,4 +1,4 @@
-// The real file system with faults on demand: syncs that fail, writes that meet a full disk.
+// The real file system with faults on demand: syncs that fail, writes that meet a full disk, a process that is killed.
 #pragma once
 
 #include <wal/file_system.hpp>
@@ -16,24 +16,32 @@ public:
   std::atomic<bool> full{false};
   std::atomic<int> syncs{0};
   std::string full_for; ///< not empty: files whose path ends like this meet a full disk
+  std::atomic<int> lives_for{
+      -1}; ///< so many more changes; later ones fail and leave no trace, as after a kill. -1: for ever
 
   wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) override {
+    if (mode == wal::open_mode::create && is_killed())
+      return killed();
     auto inner = real().open(path, mode);
     if (!inner)
       return inner.failure();
     return std::unique_ptr<wal::file>(std::make_unique<faulty_file>(*this, std::move(*inner), path));
   }
   wal::status rename(const std::string& from, const std::string& to) override {
-    return real().rename(from, to);
+    return is_killed() ? killed() : real().rename(from, to);
   }
-  wal::status unlink(const std::string& path) override { return real().unlink(path); }
+  wal::status unlink(const std::string& path) override {
+    return is_killed() ? killed() : real().unlink(path);
+  }
   wal::status sync_directory(const std::string& directory) override {
     return real().sync_directory(directory);
   }
   wal::result<std::vector<std::string>> list(const std::string& directory) override {
     return real().list(directory);
   }
-  wal::status make_directory(const std::string& path) override { return real().make_directory(path); }
+  wal::status make_directory(const std::string& path) override {
+    return is_killed() ? killed() : real().make_directory(path);
+  }
 
 private:
   class faulty_file final : public wal::file {
@@ -44,6 +52,8 @@ private:
       return inner_->read_at(offset, out);
     }
     wal::status write_at(std::uint64_t offset, wal::byte_view data) override {
+      if (owner_.is_killed())
+        return killed();
       if (owner_.full || (!owner_.full_for.empty() && path_.ends_with(owner_.full_for))) {
         auto size = inner_->size();
         if (size && offset + data.size() > *size)
@@ -51,7 +61,9 @@ private:
       }
       return inner_->write_at(offset, data);
     }
-    wal::status truncate(std::uint64_t size) override { return inner_->truncate(size); }
+    wal::status truncate(std::uint64_t size) override {
+      return owner_.is_killed() ? killed() : inner_->truncate(size);
+    }
     wal::status write_out(std::uint64_t offset, std::uint64_t length) override {
       return inner_->write_out(offset, length);
     }
@@ -69,6 +81,14 @@ private:
     std::string path_;
   };
 
+  bool is_killed() {
+    if (lives_for > 0) {
+      --lives_for;
+      return false;
+    }
+    return lives_for == 0;
+  }
+  static wal::error killed() { return {wal::error_kind::io, EIO, "killed"}; }
   static wal::file_system& real() { return wal::posix_file_system(); }
 };
 

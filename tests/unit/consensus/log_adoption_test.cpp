@@ -1,6 +1,8 @@
 // A standby that is promoted makes its log its own, and one that joins a cluster keeps it. Requirements: SYN-10, SYN-18.
 #include "actors/replay/log/log_adoption.hpp"
 
+#include "faulty_files.hpp"
+
 #include <doctest/doctest.h>
 #include <raft/codec.hpp>
 
@@ -74,6 +76,26 @@ TEST_CASE("SYN-10 the promoted node is the only voter, in a term of its own; a r
     REQUIRE(std::holds_alternative<raft::config>(members));
     CHECK(std::get<raft::config>(members).sole_voter(standby_id));
   }
+}
+
+TEST_CASE("SYN-10 killed before any write of the adoption, the next start ends it with one entry") {
+  int writes = 0;
+  for (bool done = false; !done; ++writes) {
+    CAPTURE(writes);
+    const standby_disk disk;
+    disk.follow();
+    testing::faulty_files dying;
+    dying.lives_for = writes;
+    done = replay::adopt_log(dying, disk.where, {}, {}, standby_id).empty() && dying.lives_for > 0;
+    REQUIRE(disk.adopt() == "");
+    const auto opened = disk.open();
+    CHECK(opened.disk->log().last_index().value == 3);
+    CHECK(opened.disk->log().last_term().value >= 6);
+    CHECK(opened.found->state.term.value == opened.disk->log().last_term().value);
+    const auto members = raft::decode_config(*opened.found->log.back().payload, {});
+    CHECK(std::get<raft::config>(members).sole_voter(standby_id));
+  }
+  CHECK(writes > 3);
 }
 
 TEST_CASE("SYN-18 the log of a standby goes on as that of a member, without a vote of before") {

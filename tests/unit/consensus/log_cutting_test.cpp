@@ -1,6 +1,8 @@
 // What an overtaken active does to its log: it gives up what it wrote alone, and keeps a whole copy of it.
 #include "actors/replay/log/log_cutting.hpp"
 
+#include "faulty_files.hpp"
+
 #include <doctest/doctest.h>
 
 #include <stdlib.h>
@@ -93,4 +95,27 @@ TEST_CASE("where the newest base covers more than the fork, the log becomes empt
   REQUIRE(node.cut_after(4).empty());
   CHECK(node.open(node.where.wal)->log().last_index().value == 0); // and it founds no cluster of its own
   CHECK(node.end_of(node.top / "aside") == 9);
+}
+
+TEST_CASE(
+    "C-11 killed before any write of the copy or the cut, the next start ends both, and the copy is whole") {
+  for (const bool behind_base : {false, true}) {
+    int writes = 0;
+    for (bool done = false; !done; ++writes) {
+      CAPTURE(behind_base);
+      CAPTURE(writes);
+      const forked_log node;
+      node.write_up_to(6, behind_base);
+      if (behind_base)
+        node.write_base();
+      node.write_up_to(9);
+      testing::faulty_files dying;
+      dying.lives_for = writes;
+      done = replay::cut_log(dying, node.where, {}, 4, node.top / "aside").empty() && dying.lives_for > 0;
+      REQUIRE(node.cut_after(4) == "");
+      CHECK(node.open(node.where.wal)->log().last_index().value == (behind_base ? 0 : 4));
+      CHECK(node.end_of(node.top / "aside") == 9);
+    }
+    CHECK(writes > 5);
+  }
 }

@@ -192,6 +192,8 @@ void restore_backup(const restore_wish& wish, std::ostream& out) {
     }
     out << fmt::format("index {}, {}: {} objects, {} files\n", log.index, moment_text(log.time_ms),
                        log.state->state().objects, content.size());
+    const auto hash = log.state->digest();
+    out << fmt::format("state hash {:016x}{:016x}\n", hash.commands, hash.contents);
     for (const auto& name : missing)
       out << "the content of " << name << " is not in the backup\n";
     if (wish.dry_run) {
