@@ -84,11 +84,13 @@ def test_safe_then_killed(workplace, rounds):
 
 
 def answers_or_no_quorum(cluster, files):
-    """A member that is active serves everything; without one nobody claims to. Whether there was one."""
+    """A member that is active serves everything; without one nobody claims to. Whether there was one. An active member learns
+    only after a moment that it has lost its majority, so it must have a write acknowledged to count."""
     until = time.monotonic() + ELECTION
     while time.monotonic() < until:
         for node in cluster.alive():
-            if quietly(lambda n=node: n.client(timeout=2).call("GET", "system/consensus/active")) == own_id(node):
+            if quietly(lambda n=node: n.client(timeout=2).call("GET", "system/consensus/active")) == own_id(node) and quietly(
+                    lambda n=node: n.client(timeout=20).call("PUT", "profiles/global", {"Description": str(time.time())})):
                 files.check(node)
                 return True
         time.sleep(0.05)
