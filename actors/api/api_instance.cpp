@@ -212,9 +212,8 @@ awaitable<msg::api_report> api_instance::report() {
 }
 
 void api_instance::on_changes(const msg::changes_ptr& batch) {
-  if (!batch ||
-      batch
-          ->empty()) { // a snapshot was installed, or the log replayed: nobody tells these changes one by one
+  // A snapshot was installed, or the log replayed: nobody tells these changes one by one.
+  if (!batch || batch->empty()) {
     auth_.forget();
     look_at_password_again();
     changes_.missed();

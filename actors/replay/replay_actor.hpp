@@ -149,9 +149,9 @@ private:
   std::unordered_map<std::uint64_t, write_promise> proposed_;  ///< by context
   std::unordered_map<std::uint64_t, write_promise> committed_; ///< by index
   runtime::spare_nodes<decltype(proposed_)> spare_;
-  std::optional<std::uint64_t>
-      shown_early_;                  ///< index of the oldest view that was shown before old news was applied
-  std::vector<msg::change> changes_; ///< of the batch in hand
+  /// Index of the oldest view that was shown before old news was applied.
+  std::optional<std::uint64_t> shown_early_;
+  std::vector<msg::change> changes_;                                 ///< of the batch in hand
   std::vector<std::pair<write_promise, msg::write_result>> answers_; ///< of the same
 
   std::shared_ptr<large_entry> large_; ///< belongs to its thread until large_done_atom

@@ -30,9 +30,8 @@ boost::asio::awaitable<bool> log_reading::find_missed(request_context& ctx, miss
       piece = co_await entries_(into.next(), log_read_bytes);
     if (piece && !into.add(*piece))
       co_return false;
-    if (!piece ||
-        piece->entries
-            .empty()) { // an entry is applied once a majority has it, which this disk need not be part of
+    // An entry is applied once a majority has it, which this disk need not be part of.
+    if (!piece || piece->entries.empty()) {
       pause.expires_after(between_log_reads);
       co_await pause.async_wait(boost::asio::use_awaitable);
     }

@@ -14,8 +14,8 @@ msg::log_piece_ptr log_writer_impl::stream_entries(std::uint64_t from, std::uint
     return out;
   auto& log = disk_->log();
   auto synced = log.synced().index.value;
-  for (const auto& request :
-       waiting_) { // the entries that replace these may be committed and applied already
+  // Entries that wait to be replaced are not handed out: those in their place may be applied already.
+  for (const auto& request : waiting_) {
     if (request->truncate_from)
       synced = std::min(synced, request->truncate_from->value - 1);
   }
