@@ -69,27 +69,36 @@ def test_cuts(cluster, load):
     expect_equal(cluster, "after a hand-over, a death and three cuts")
 
 
-def test_replayed_password(cluster, load):
-    """A password that a member took while it had only its snapshot is refused once it has replayed the change."""
-    def status(node):
-        return node.client(timeout=10, authorization=basic("leaver", "the first word")).request(
+def test_replayed_password(workplace):
+    """A password that a member took before it knew the rest of its log to be committed is refused once it has replayed the
+    change. A member notes what is committed once a second; its metadata of before stand for a kill within that second."""
+    def status():
+        return early.client(timeout=10, authorization=basic("leaver", "the first word")).request(
             "GET", "/api/v3/profiles?consistency=local")[0]
+    cluster = Cluster(workplace, 3).form()
+    early = next(node for node in cluster.nodes if node is not cluster.active())
     client = cluster.active().client(timeout=20)
     client.call("POST", "users", {"Name": "leaver"})
     client.call("PUT", "users/leaver/password", {"Password": "the first word"})
-    load.until_cut()
-    client.call("PUT", "users/leaver/password", {"Password": "the second word"})
+    wait_for(lambda: status() == 200, 20, "the first password to arrive", step=0.1)
+    early.terminate()
+    noted = {path: path.read_bytes() for path in (early.root / "raft").glob("meta.*")}
+    early.start()
+    wait_member(cluster, early)
+    cluster.active().client(timeout=20).call("PUT", "users/leaver/password", {"Password": "the second word"})
     expect_equal(cluster, "with both passwords")
-    early, *others = cluster.nodes
     for node in cluster.nodes:
         node.kill()
+    for path, content in noted.items():
+        path.write_bytes(content)
     early.start(wait=False)
-    wait_for(lambda: quietly(lambda: status(early)) == 200, 20, "the member to answer from its snapshot")
-    for node in others:
-        node.start(wait=False)
+    wait_for(lambda: quietly(status) == 200, 20, "the member to answer from what it knows to be committed")
+    for node in cluster.nodes:
+        if node is not early:
+            node.start(wait=False)
     for node in cluster.nodes:
         wait_member(cluster, node)
-    wait_for(lambda: status(early) == 403, 10, "the old password to be refused", step=0.1)
+    wait_for(lambda: status() == 403, 10, "the old password to be refused", step=0.1)
 
 
 def test_late_joiner(cluster, load):
@@ -306,9 +315,10 @@ def test_newcomer_holds_nobody_up(workplace):
 
 
 def main():
-    with Workplace(sys.argv[1]) as workplace:
-        test_newcomer_holds_nobody_up(workplace)
-        print("test_newcomer_holds_nobody_up", flush=True)
+    for test in (test_replayed_password, test_newcomer_holds_nobody_up):
+        with Workplace(sys.argv[1]) as workplace:
+            test(workplace)
+            print(test.__name__, flush=True)
     for killed in (False, True):
         with Workplace(sys.argv[1]) as workplace:
             test_removed_while_learning(workplace, killed)
@@ -316,7 +326,7 @@ def main():
     with Workplace(sys.argv[1]) as workplace:
         cluster = Cluster(workplace, 3, extra=["--log-limit", "128KiB"]).form()
         load = Load(cluster, 8000)
-        run_tests((test_cuts, test_replayed_password, test_late_joiner, test_long_absence), cluster, load)
+        run_tests((test_cuts, test_late_joiner, test_long_absence), cluster, load)
         fill(cluster, 40, 150_000)
         big = Load(cluster, 400_000)
         big.until_cut(times=2)
