@@ -1,6 +1,6 @@
 // Threads for all that files cost the disk and the processor: reading, writing, hashing. The event loop does none of it.
 // Two threads do bulk work; one is kept for what somebody waits for, so that a look-up never stands behind a copy. Two
-// more wait for the disk at the end of copies, so that the next ones are written and hashed meanwhile.
+// more wait for the disk behind copies and at their end, so that the next bytes are written and hashed meanwhile.
 #pragma once
 
 #include <boost/asio/associated_executor.hpp>
@@ -11,6 +11,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <type_traits>
@@ -55,6 +56,9 @@ public:
         begin, boost::asio::use_awaitable, std::move(work));
     co_return std::move(**out);
   }
+
+  /// The same for work that nobody waits for. It must not throw.
+  void begin(work_lane lane, std::function<void()> work) { boost::asio::post(pool(lane), std::move(work)); }
 
   /// Held by the life of the room that uses the disk; the next life waits until it is released. Loop thread only.
   std::weak_ptr<void> user;

@@ -1,7 +1,7 @@
 # transfer: files, ISOs, plugin providers and long job logs on every member. Built in actors/.
 transfer_sources = files(
   'file_table.cpp', 'file_worker.cpp', 'transfer.cpp', 'transfer_actor.cpp', 'transfer_look.cpp', 'transfer_names.cpp', 'transfer_part.cpp',
-  'blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/blob_checks.cpp', 'blobs/blob_files.cpp', 'blobs/blob_scrub.cpp', 'blobs/body_rules.cpp', 'blobs/part_file.cpp', 'blobs/part_list.cpp',
+  'blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/blob_checks.cpp', 'blobs/blob_files.cpp', 'blobs/blob_scrub.cpp', 'blobs/body_rules.cpp', 'blobs/part_file.cpp', 'blobs/part_list.cpp', 'blobs/write_behind.cpp',
   'blobs/young_bodies.cpp',
   'links/blob_source.cpp', 'links/files_frame.cpp', 'links/followed_upload.cpp', 'links/link_pace.cpp', 'links/network_window.cpp', 'links/pull_plan.cpp', 'links/pulled_blob.cpp', 'links/puller.cpp', 'links/read_through.cpp',
   'member_events.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp', 'links/upload_landing.cpp',

@@ -98,11 +98,16 @@ awaitable<void> transfer::open_disk() {
     co_return; // an earlier life of this room still has work under way
   const auto use = std::make_shared<int>();
   config_.worker->user = use;
-  auto open = [root = config_.file_root, limit = config_.files_limit, pace = config_.pace] {
+  auto open = [root = config_.file_root, limit = config_.files_limit, pace = config_.pace,
+               worker = &*config_.worker] {
     opened_disk out;
     try {
       out.disk = open_file_disk(root);
-      out.blobs = open_blob_area(*out.disk, {limit, msg::wall_ms, pace});
+      // Only work that runs on the worker calls this, so the worker is there.
+      auto aside = [worker](std::function<void()> work) {
+        worker->begin(work_lane::syncing, std::move(work));
+      };
+      out.blobs = open_blob_area(*out.disk, {limit, msg::wall_ms, pace, std::move(aside)});
     } catch (const std::exception& failed) {
       out.trouble = failed.what();
     }

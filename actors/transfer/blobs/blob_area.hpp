@@ -13,6 +13,7 @@
 #pragma once
 
 #include "actors/transfer/blobs/blob_store.hpp"
+#include "actors/transfer/blobs/write_behind.hpp"
 #include "runtime/bulk_pace.hpp"
 
 #include <functional>
@@ -29,6 +30,8 @@ struct blob_area_options {
   /// Content that is hashed or copied whole in one call goes no faster. Null: as fast as the disk. Pieces that are read
   /// and written one by one are the caller's business (transfer_part::take_turn).
   std::shared_ptr<runtime::bulk_pace> pace = nullptr;
+  /// Waits for the disk behind the bodies that are being received. Null: their writers do.
+  run_aside aside = nullptr;
 };
 
 /// Free space below which nothing more is taken in: 5 % of the disk, at least 64 MiB, at most 4 GiB.

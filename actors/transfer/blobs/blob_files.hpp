@@ -74,13 +74,14 @@ public:
   void discard(const std::string& path);
 
   [[nodiscard]] std::int64_t now() const { return options_.clock_ms(); }
+  [[nodiscard]] const run_aside& aside() const { return options_.aside; }
   [[nodiscard]] file_disk& disk() { return disk_; }
 
 private:
   struct entry {
     std::uint64_t size = 0;
     std::uint64_t inode = 0;
-    std::int64_t checked_ms = 0; ///< when it was last hashed and right; 0: not since the start
+    std::int64_t checked_ms = 0;   ///< when it was last hashed and right; 0: not since the start
     std::int64_t pinned_until = 0; ///< ms since the Unix epoch
     bool young = false;
     bool synced = false;  ///< its final name too
@@ -107,9 +108,9 @@ private:
   /// What the readers of open() share. They end on the event loop, which must not wait for the lock: marks that have
   /// expired go when the table has doubled.
   std::unordered_map<msg::blob_id, std::weak_ptr<void>> readers_;
-  std::size_t readers_kept_ = 0;                        ///< when that was last done
-  std::uint64_t bytes_ = 0;                             ///< of all blobs
-  bool keeps_marks_ = false;                            ///< the file system keeps mtimes to the microsecond
+  std::size_t readers_kept_ = 0; ///< when that was last done
+  std::uint64_t bytes_ = 0;      ///< of all blobs
+  bool keeps_marks_ = false;     ///< the file system keeps mtimes to the microsecond
 };
 
 } // namespace holdfast::transfer

@@ -19,6 +19,9 @@ struct part_facts {
   std::string id;        ///< of the upload; of a copy from a member: the digest. Letters, digits, "-" and "_"
   msg::upload_wish wish; ///< `offset`: synced so far
   std::int64_t touched_ms = 0; ///< time of its last byte
+  /// This member catches up. Such content leaves the page cache once it is synced, or it would drive out what is being served.
+  /// Not kept over a restart.
+  bool one_of_many = false;
 };
 
 /// Receives one body. Destroying it keeps what was synced.
@@ -31,7 +34,7 @@ public:
   /// Hashes a piece of what came before a restart; true once nothing is left. The others do what is left at once, which
   /// may take minutes.
   virtual wal::result<bool> prepare() { return true; }
-  /// Appends and hashes. Writes out every 8 MiB by itself and waits for that one step later.
+  /// Appends and hashes. What came is written out and synced behind it (write_behind.hpp).
   virtual wal::status write(std::string_view bytes) = 0;
   virtual wal::status sync() = 0;
   /// Whole: on return it is a blob, synced and pinned. `corrupt`: another digest than part_facts expect; the part is

@@ -6,7 +6,8 @@
 // error `io` the file it names is not to be trusted, but the process goes on. `not_found` also says that a file stands
 // where a directory of the path should be, `invalid` that a symbolic link does. write_out() begins to write that range
 // and waits for the one that the call before began, so the disk is never idle.
-// Blocking: file workers alone. Thread-safe, but for one open file.
+// Blocking: file workers alone. Thread-safe. Of one open file write_out() and sync() may run beside the other calls, but not
+// beside each other.
 #pragma once
 
 #include <wal/file_system.hpp>
@@ -59,6 +60,8 @@ public:
   /// Cuts a file down to `size` if nobody else has it open or linked; false: somebody does, and nothing was done.
   virtual wal::result<bool> cut_unused(const std::string& path, std::uint64_t size) = 0;
   virtual wal::result<disk_room> room() = 0;
+  /// Advice: these bytes of that file will not be read soon, and their memory is better used for what comes next.
+  virtual void drop_cached(const std::string& /*path*/, std::uint64_t /*offset*/, std::uint64_t /*length*/) {}
 };
 
 /// The real one below `root`, which must exist. Throws std::runtime_error when it cannot be opened.

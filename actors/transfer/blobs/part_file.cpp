@@ -8,10 +8,13 @@ namespace holdfast::transfer {
 
 namespace {
 
-/// What others sync meanwhile waits behind it, the log above all: 1 MiB on three members of one disk takes 10 ms.
-constexpr std::uint64_t write_out_step = std::uint64_t{1} << 20;
-/// Each sync costs the disk a flush. What came after the last one is sent again after a loss of power.
-constexpr std::uint64_t part_sync_step = std::uint64_t{32} << 20;
+/// Bytes between two looks at the free room.
+constexpr std::uint64_t admitted_step = std::uint64_t{1} << 20;
+/// Of a longer body only so much stays in the page cache, for the members that copy it: an image of many gigabytes would drive
+/// out what is being served, and memory that was just freed is cheaper to fill than fresh one.
+constexpr std::uint64_t cached_tail = std::uint64_t{64} << 20;
+/// The kernel keeps each large page that a range covers in part.
+constexpr std::uint64_t dropped_overlap = 3 * admitted_step;
 /// Hashed under the part's lock, for which others wait.
 constexpr std::uint64_t hashed_at_once = std::uint64_t{1} << 20;
 
@@ -42,36 +45,40 @@ wal::status part_files::write(part_file& part, std::string_view bytes) {
   part.length = part.hashed = length;
   part.reserved = part.reserved > bytes.size() ? part.reserved - bytes.size() : 0;
   part.facts.touched_ms = blobs_->now();
-  if (length - part.written_out < write_out_step)
+  const auto synced = part.behind->grew(length);
+  if (!synced) {
+    remove(part); // nobody knows what is on the disk
+    return synced.failure();
+  }
+  if (const auto noted = note_synced(part, *synced); !noted)
+    return noted;
+  if (length / admitted_step == at / admitted_step)
     return {};
-  if (const auto out = part.file->write_out(part.written_out, length - part.written_out); !out) {
-    remove(part); // the kernel may tell of a lost page only once
-    return out;
+  if (length > cached_tail) {
+    const auto end = length - cached_tail;
+    const auto some = std::min(end, bytes.size() + dropped_overlap);
+    blobs_->disk().drop_cached(part_path(part.facts.id), end - some, some);
   }
-  part.written_out = length;
   // What was announced is not kept free whole: see admit().
-  const auto next = announced ? std::min(*announced - length, write_out_step) : write_out_step;
-  if (next > 0) {
-    if (const auto room = blobs_->admit(next); !room)
-      return room;
-  }
-  return length - part.synced < part_sync_step ? wal::status() : sync(part);
+  const auto next = announced ? std::min(*announced - length, admitted_step) : admitted_step;
+  return next > 0 ? blobs_->admit(next) : wal::status();
 }
 
 wal::status part_files::sync(part_file& part) {
   if (part.length == part.synced)
     return {};
-  if (const auto synced = part.file->sync(); !synced) {
+  if (const auto synced = part.behind->sync(); !synced) {
     remove(part); // nobody knows what is on the disk
     return synced;
   }
-  part.synced = part.written_out = part.length;
-  part.facts.wish.offset = part.synced;
-  return write_facts(part);
+  return note_synced(part, part.length);
 }
 
-/// Written after the bytes it tells of were synced, and not synced itself: an older one, or none, is as good.
-wal::status part_files::write_facts(const part_file& part) {
+/// The facts are written after the bytes they tell of were synced, and not synced themselves: older ones, or none, are as good.
+wal::status part_files::note_synced(part_file& part, std::uint64_t synced) {
+  if (synced == part.synced)
+    return {};
+  part.facts.wish.offset = part.synced = synced;
   auto& disk = blobs_->disk();
   const auto path = facts_path(part.facts.id);
   const auto next = path + ".new";
@@ -100,12 +107,14 @@ wal::result<msg::blob> part_files::finish(part_file& part) {
   if (ready && *on_disk != length)
     ready = part.file->truncate(length);
   if (ready)
-    ready = part.file->sync();
+    ready = part.behind->sync();
   if (!ready) {
     remove(part);
     return ready.failure();
   }
-  part.file.reset();
+  part.close();
+  if (part.facts.one_of_many)
+    blobs_->disk().drop_cached(part_path(part.facts.id), 0, length);
   auto kept = blobs_->keep(part_path(part.facts.id), what);
   remove(part);
   return kept;
@@ -115,7 +124,9 @@ void part_files::remove(part_file& part) {
   if (part.gone)
     return;
   part.gone = true;
-  part.file.reset();
+  part.close();
+  if (part.behind) // a file that is still open cannot be deleted in steps
+    part.behind->wait();
   part.reserved = 0;
   const auto& id = part.facts.id;
   const auto away = area_path("tmp/dropped-" + id);
@@ -156,6 +167,9 @@ wal::status part_files::begin(part_file& part, const part_facts& facts) {
   if (!file)
     return file.failure();
   part.file = std::move(*file);
+  if (!part.behind)
+    part.behind = std::make_shared<write_behind>(part.synced, blobs_->aside());
+  part.behind->use(part.file);
   part.made = true;
   part.reserved = wish.length ? need : 0;
   if (is_new || !part.digest) {
@@ -206,7 +220,7 @@ public:
     const std::lock_guard lock(part_->one);
     if (!is_current())
       return;
-    part_->file.reset();
+    part_->close();
     part_->reserved = 0;
   }
   stored_part_writer(const stored_part_writer&) = delete;
@@ -283,7 +297,7 @@ wal::result<std::unique_ptr<part_writer>> part_files::receive(part_facts facts) 
     if (part->gone)
       continue; // it ended between the two locks
     if (const auto begun = begin(*part, facts); !begun) {
-      part->file.reset();
+      part->close();
       if (part->length == 0 || begun.failure().kind == wal::error_kind::corrupt ||
           begun.failure().kind == wal::error_kind::not_found)
         remove(*part);

@@ -22,16 +22,22 @@ namespace holdfast::transfer {
 struct part_file {
   std::mutex one;
   part_facts facts;
-  std::unique_ptr<wal::file> file;           ///< null while nobody writes
+  std::shared_ptr<wal::file> file;           ///< null while nobody writes
   std::optional<net::running_sha256> digest; ///< of the first `hashed` bytes; none: not read since the start
   std::uint64_t hashed = 0;
-  std::atomic<std::uint64_t> length{0}; ///< bytes that came
-  std::uint64_t synced = 0;
-  std::uint64_t written_out = 0;
+  std::atomic<std::uint64_t> length{0};   ///< bytes that came
+  std::uint64_t synced = 0;               ///< as its facts on the disk say
+  std::shared_ptr<write_behind> behind;   ///< null until somebody writes; outlives the writers
   std::atomic<std::uint64_t> reserved{0}; ///< bytes that are still to come; 0 while nobody writes
   std::uint64_t writer = 0;               ///< grows with each one: the newest alone may write
   bool made = false;                      ///< its file is ours
   bool gone = false;
+
+  void close() {
+    file.reset();
+    if (behind)
+      behind->use(nullptr);
+  }
 };
 using part_ptr = std::shared_ptr<part_file>;
 
@@ -63,7 +69,7 @@ private:
   part_ptr find(const std::string& id);
   part_ptr find_or_add(const part_facts& facts);
   wal::status begin(part_file& part, const part_facts& facts);
-  wal::status write_facts(const part_file& part);
+  wal::status note_synced(part_file& part, std::uint64_t synced);
   [[nodiscard]] std::uint64_t reserved_by_others(const part_file& part);
 
   std::shared_ptr<blob_files> blobs_;

@@ -93,7 +93,7 @@ wal::status part_files::load() {
     if (!facts || facts->id != id || !body || body->size < facts->wish.offset)
       continue;
     auto part = std::make_shared<part_file>();
-    part->length = part->synced = part->written_out = facts->wish.offset;
+    part->length = part->synced = facts->wish.offset;
     part->facts = std::move(*facts);
     part->made = true;
     const std::lock_guard lock(mutex_);

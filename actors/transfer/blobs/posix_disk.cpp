@@ -319,6 +319,13 @@ public:
     return disk_room{std::uint64_t{st.f_bavail} * st.f_frsize, std::uint64_t{st.f_blocks} * st.f_frsize};
   }
 
+  void drop_cached(const std::string& path, std::uint64_t offset, std::uint64_t length) override {
+    const net::unique_fd fd(open_beneath(root_.get(), path, O_RDONLY | O_NONBLOCK));
+    if (fd.valid())
+      (void)::posix_fadvise(fd.get(), static_cast<off_t>(offset), static_cast<off_t>(length),
+                            POSIX_FADV_DONTNEED);
+  }
+
 private:
   wal::result<disk_place> place_of(const std::string& path) const {
     auto name = last_name_of(path);

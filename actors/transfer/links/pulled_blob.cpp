@@ -23,6 +23,7 @@ constexpr std::chrono::milliseconds answer_patience{10'000};
 constexpr std::chrono::milliseconds upload_patience{65'000};
 constexpr std::uint64_t progress_step = std::uint64_t{128} << 10; ///< less than upload_window::least
 constexpr auto progress_interval = std::chrono::milliseconds(50);
+constexpr std::uint64_t far_behind_bytes = std::uint64_t{64} << 20;
 constexpr std::uint16_t default_api_port = 8092;
 constexpr unsigned partial_content = 206;
 
@@ -114,8 +115,9 @@ awaitable<bool> puller::is_there(copy_ptr one) {
 
 /// Goes on with what an earlier copy left. Answers with why not.
 awaitable<std::string> puller::open_part(copy_ptr one) {
-  auto open = [blobs = &blobs_, id = one->part, wish = one->wish] {
-    return blobs->receive(part_facts{id, wish, msg::wall_ms()});
+  const bool catches_up = one->what && facts_.status.own.missing_bytes >= far_behind_bytes;
+  auto open = [blobs = &blobs_, id = one->part, wish = one->wish, catches_up] {
+    return blobs->receive(part_facts{id, wish, msg::wall_ms(), catches_up});
   };
   auto got = co_await worker_.run(work_lane::bulk, std::move(open));
   one->shared = !got && got.failure().system_error == EEXIST;

@@ -217,7 +217,7 @@ awaitable<void> upload_book::end(upload_ptr one) {
     };
     one->busy.set(true); // others who end it wait as well
     const std::shared_ptr<void> over(nullptr, [one](void*) { one->busy.set(false); });
-    co_await worker_.run(one->wish.resumable ? work_lane::urgent : work_lane::bulk, std::move(close));
+    co_await worker_.run(one->wish.resumable ? work_lane::syncing : work_lane::bulk, std::move(close));
     if (!one->wish.resumable)
       links_.send(frames::drop{one->wish.id});
   }

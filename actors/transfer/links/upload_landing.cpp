@@ -239,7 +239,7 @@ awaitable<msg::file_refusal> upload_book::pause(upload_ptr one) {
     co_return msg::file_refusal{};
   const in_use mark(one->busy);
   auto work = [writer = one->writer] { return writer->sync(); };
-  const auto synced = co_await worker_.run(work_lane::urgent, std::move(work));
+  const auto synced = co_await worker_.run(work_lane::syncing, std::move(work));
   co_return synced ? msg::file_refusal{} : refusal_of(synced.failure(), *one);
 }
 
@@ -248,7 +248,7 @@ awaitable<msg::file_refusal> upload_book::close_part(upload_ptr one) {
   if (!facts_.setup->alone)
     offer(*one);
   auto work = [writer = std::exchange(one->writer, nullptr)] { return writer->finish(); };
-  const auto made = co_await worker_.run(work_lane::urgent, std::move(work));
+  const auto made = co_await worker_.run(work_lane::syncing, std::move(work));
   if (!made) {
     links_.send(frames::drop{one->wish.id});
     co_return refusal_of(made.failure(), *one);

@@ -22,6 +22,8 @@ class crash_disk final : public file_disk {
 public:
   std::uint64_t total = std::uint64_t{1} << 40;
   std::uint64_t free = std::uint64_t{1} << 40;
+  /// By path: where the range ends that drop_cached() was told last.
+  std::map<std::string, std::uint64_t> dropped;
 
   /// The power goes at this call: it and every later one that would change something fail.
   void cut_power_at(std::uint64_t call) { power_cut_at_ = call; }
@@ -105,6 +107,10 @@ public:
       pending_.push_back({"", path, target});
     }
     return std::unique_ptr<wal::file>(std::make_unique<open_file>(*this, target));
+  }
+  void drop_cached(const std::string& path, std::uint64_t offset, std::uint64_t length) override {
+    const std::lock_guard lock(mutex_);
+    dropped[path] = offset + length;
   }
   wal::status rename(const std::string& from, const std::string& to) override {
     const std::lock_guard lock(mutex_);
