@@ -9,6 +9,7 @@ import sys
 import time
 
 from cluster_tools import Cli, expect
+from costly import basic
 from harness import wait_for
 from pair_links import LinkedPair
 from pair_tools import (LIMIT, Events, Writers, become, findings, metric, pair, run_apart, wait_equal_logs, wait_role,
@@ -87,6 +88,24 @@ def test_overtaken_active(place, holdfast):
     expect(note_of(second, "lost") == "older" and note_of(second, "disputed") == "newer", "C-11: what --apply did")
 
 
+def test_password_of_the_older_line(place, _):
+    """C-11: an account that only the overtaken active knew opens nothing there once its log is cut, though it was in use."""
+    def status():
+        return first.client(timeout=10, authorization=basic("passer", "a word of the older line")).request(
+            "GET", "/api/v3/profiles?consistency=local")[0]
+    linked = LinkedPair(place)
+    first, second = linked.start()
+    linked.cut()
+    become(second, "active", force=True)
+    client = first.client(timeout=20)
+    client.call("POST", "users", {"Name": "passer"})
+    client.call("PUT", "users/passer/password", {"Password": "a word of the older line"})
+    expect(status() == 200, "the older active takes the password")
+    linked.heal()
+    wait_whole(second, first)
+    expect(status() == 403, "a password that is in no log any more is taken")
+
+
 def fork(older, newer, name):
     """Both have written alone, and nobody has heard of the other yet. The older one is off."""
     newer.kill()
@@ -117,4 +136,4 @@ def test_crash_points(place, _):
 
 
 if __name__ == "__main__":
-    run_apart((test_overtaken_active, test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart((test_overtaken_active, test_password_of_the_older_line, test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -167,6 +167,22 @@ def objects_again(node):
     assert until_live(after(anew))[0]["Type"] == "begin"
 
 
+def slow_reader_loses_rights(node):
+    """PRE-03: changes wait for a reader that is behind. He gets none of those that were written after his right was taken."""
+    client = node.client(timeout=20)
+    client.call("POST", "roles", {"Name": "looker", "Claims": [{"Scope": "profiles", "Action": "list,get", "Specific": "*"}]})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": ["looker"]})
+    stream = WebSocket(node, STREAM + "?content=objects", authorization="Basic " + base64.b64encode(b"low:low word").decode())
+    while stream.receive()["Type"] != "live":
+        pass
+    for count in range(200):  # more than the sockets hold, less than may wait
+        client.call("POST", "profiles", {"Name": f"ballast-{count}", "Description": "b" * 60_000})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": []})
+    client.call("POST", "profiles", {"Name": "secret"})
+    seen = [told.get("Key") for told in iter(stream.receive, None)]
+    assert "ballast-0" in seen and "secret" not in seen, seen
+
+
 def in_real_time(node):
     consumer = Consumer(node)
     welcome, _ = consumer.until(WELCOME)
@@ -237,7 +253,7 @@ def many_slow(node):
 def main(daemon):
     with Workplace(daemon) as workplace:
         node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
-        run_tests((rights, objects_again, in_real_time, many_slow, gone_for_long), node)
+        run_tests((rights, objects_again, in_real_time, many_slow, gone_for_long, slow_reader_loses_rights), node)
 
 
 if __name__ == "__main__":
