@@ -42,8 +42,9 @@ def members(bench, name, count=3, hosts=None, started=True):
         shutil.rmtree(ours.place.path)
 
 
-def own_files(node):
-    return next(row for row in node.client(timeout=60).call("GET", "system/consensus/files")["Members"] if row["Self"])
+def own_files(node, client=None):
+    rows = (client or node.client(timeout=60)).call("GET", "system/consensus/files")["Members"]
+    return next(row for row in rows if row["Self"])
 
 
 def in_tree(node, name):

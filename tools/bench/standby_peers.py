@@ -128,11 +128,12 @@ class Server:
 
 
 class PostgresPair:
-    """synchronous_commit=on and one synchronous standby."""
+    """synchronous_commit=on and one synchronous standby. With `tls` its clients and the standby use TLS, as they prefer to."""
 
     name = "postgresql"
 
-    def __init__(self):
+    def __init__(self, tls=False):
+        self.tls = tls
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-pg-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))
         if AS_POSTGRES:
             shutil.chown(self.folder, "postgres")
@@ -141,7 +142,14 @@ class PostgresPair:
     def start(self):
         first = self.nodes[0]
         first.run("initdb", "-D", str(first.folder), "-U", "postgres", "-A", "trust", "--no-sync")
+        if self.tls:
+            subprocess.run([*AS_POSTGRES, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                            "-subj", "/CN=bench", "-keyout", "server.key", "-out", "server.crt"],
+                           cwd=first.folder, check=True, capture_output=True)
+            with open(first.folder / "postgresql.conf", "a") as settings:
+                settings.write("ssl = on\n")
         first.start()
+        assert first.query("SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()") == ("t" if self.tls else "f")
         first.query(TABLE)
         return self
 

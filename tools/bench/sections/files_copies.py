@@ -47,8 +47,10 @@ class Tree:
 
     def wait_at(self, node):
         """Until it holds all content, which is synced then, and shows it in its tree."""
+        client = node.client(timeout=60)  # kept: a handshake for each look would compete with the copy
+
         def whole():
-            row = own_files(node)
+            row = own_files(node, client)
             held = row["Names"] == len(self.names) and not row["Missing"]
             return held and all(in_tree(node, name).exists() for name in self.names)
         wait_for(whole, PATIENCE, "the other host to have all files", step=0.1)

@@ -9,6 +9,7 @@ from standby_peers import POSTGRES, HoldfastPair, PostgresPair
 KEYS, VALUE = 1000, 64
 LARGE = 8192
 PAUSE_LIMIT = 6.0
+WITH_TLS = "postgresql with TLS"
 
 
 def standby(bench):
@@ -61,17 +62,31 @@ def pair(bench, name, objects=KEYS, size=VALUE, copied=True):
         theirs.stop()
 
 
+@contextlib.contextmanager
+def postgres_with_tls(objects=KEYS, size=VALUE):
+    """Holdfast cannot do without TLS. These rows show what that costs the peer; the goals are set against it without."""
+    system = PostgresPair(tls=True)
+    try:
+        system.start().fill(objects, size)
+        yield system
+    finally:
+        system.stop()
+
+
 def commits(bench):
     """Neither side's clock runs while its clients connect."""
-    with pair(bench, "commits") as (ours, theirs):
+    with pair(bench, "commits") as (ours, theirs), postgres_with_tls() as secure:
+        secure.copy()
         for name, clients, field, unit, goal in [("commit, 1 client, p50", 1, "p50_us", "us", ("ratio", "<=", 1.0)),
                                                  ("commits, 64 clients", 64, "rate", "/s", ("ratio", ">=", 1.5))]:
-            mine, other = [], []
+            mine, other, with_tls = [], [], []
             for _ in range(bench.options.rounds):
                 mine.append(generate(ours, connections=clients, seconds=bench.options.seconds, keys=KEYS, value=VALUE,
                                      authorization=ours.leader().authorization)[field])
                 other.append(theirs.load(clients, bench.options.seconds, KEYS, VALUE)[field])
+                with_tls.append(secure.load(clients, bench.options.seconds, KEYS, VALUE)[field])
             bench.table.add(name, unit, mine, other, goal, peer=theirs.name)
+            bench.table.add(name, unit, mine, with_tls, peer=WITH_TLS)
 
 
 def compare(bench, name, trial, trials, goal):
@@ -112,6 +127,8 @@ def first_copy(bench):
     with pair(bench, "copy", megabytes * (1 << 20) // LARGE, LARGE, copied=False) as both:
         taken = [system.copy() for system in both]
     bench.table.add(f"first copy of {megabytes} MB", "s", taken[:1], taken[1:], ("ratio", "<=", 1.0), peer=PostgresPair.name)
+    with postgres_with_tls(megabytes * (1 << 20) // LARGE, LARGE) as secure:
+        bench.table.add(f"first copy of {megabytes} MB", "s", taken[:1], [secure.copy()], peer=WITH_TLS)
 
 
 def pause_of_writers(system):
