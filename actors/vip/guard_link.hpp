@@ -20,9 +20,9 @@ namespace holdfast::vip {
 class guard_link : public std::enable_shared_from_this<guard_link> {
 public:
   struct listener {
-    std::function<void(to_daemon::message)> on_message;
+    std::function<void(pid_t worker, to_daemon::message)> on_message;
     /// A worker that was ready before goes on: this listener is new, or the worker was silent for a while.
-    std::function<void(to_daemon::ready)> on_adopted;
+    std::function<void(pid_t worker, to_daemon::ready)> on_adopted;
     /// The worker is gone or silent, and has renewed nothing since `since`. The next one says `ready`.
     std::function<void(std::string why, mono_ns since)> on_lost;
     /// There is a new worker. It takes off what an earlier one left, and then says `ready`.

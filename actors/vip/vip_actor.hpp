@@ -34,10 +34,11 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::vip::guard_message_ptr)
 namespace holdfast::vip {
 
 /// The public interface and what the guard and the ticket's socket say.
-using vip_self = msg::vip_actor::extend<caf::reacts_to<guard_atom, guard_message_ptr>,
-                                        caf::reacts_to<lost_atom, std::string, mono_ns>,
-                                        caf::reacts_to<adopted_atom, std::string>, caf::reacts_to<made_atom>,
-                                        caf::reacts_to<msg::ticket_atom, std::string>>;
+using vip_self =
+    msg::vip_actor::extend<caf::reacts_to<guard_atom, pid_t, guard_message_ptr>,
+                           caf::reacts_to<lost_atom, std::string, mono_ns>,
+                           caf::reacts_to<adopted_atom, pid_t, std::string>, caf::reacts_to<made_atom>,
+                           caf::reacts_to<msg::ticket_atom, std::string>>;
 
 struct vip_config {
   boost::asio::any_io_executor executor;
@@ -63,9 +64,9 @@ private:
 
   void set_up(const msg::vip_setup_ptr& setup);
   void listen_for_tickets(const std::string& address);
-  void from_guard(const to_daemon::message& said);
+  void from_guard(pid_t worker, const to_daemon::message& said);
   void on_note(const to_daemon::note& note);
-  void on_ready(const to_daemon::ready& ready);
+  void on_ready(pid_t worker, const to_daemon::ready& ready);
   void on_guard_lost(const std::string& why, mono_ns since);
   /// Writes a line to the log and tells the watchers.
   void report(spdlog::level::level_enum level, const char* line, vip_change what, std::uint64_t epoch,
@@ -89,6 +90,8 @@ private:
 
   vip_config config_;
   vip_lease rules_;
+  /// The worker that the rules speak of. The link may have its heir already, while that news is in the mailbox.
+  pid_t worker_ = -1;
   msg::vip_setup setup_;
   bool set_up_ = false;
   std::shared_ptr<ticket_listener> tickets_;

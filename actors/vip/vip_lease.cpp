@@ -1,5 +1,8 @@
 #include "actors/vip/vip_lease.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace holdfast::vip {
 
 bool vip_lease::may_hold(mono_ns now) const {
@@ -7,10 +10,16 @@ bool vip_lease::may_hold(mono_ns now) const {
          deadline() > now && now >= lease_.clear_at_us * 1000;
 }
 
+/// The numbers follow the clock, so they also rise from one life of the actor to the next.
+std::uint64_t vip_lease::next_order(mono_ns now) {
+  order_ = std::max(order_ + 1, static_cast<std::uint64_t>(now));
+  return order_;
+}
+
 void vip_lease::let_go(mono_ns now, actions& out) {
   told_ = word::release;
   released_by_ = now + (by_script_ ? timing_.script_drop : timing_.kernel_drop);
-  out.emplace_back(to_guard::release{});
+  out.emplace_back(to_guard::release{next_order(now)});
 }
 
 /// The guard holds no longer, although nobody told it to release.
@@ -33,15 +42,15 @@ void vip_lease::decide(mono_ns now, actions& out) {
   if (told_ == word::hold && told_deadline_ == deadline())
     return;
   told_ = word::hold;
+  may_be_on_ = true;
   told_deadline_ = deadline();
-  out.emplace_back(to_guard::hold{told_deadline_, lease_.epoch});
+  out.emplace_back(to_guard::hold{told_deadline_, lease_.epoch, next_order(now)});
 }
 
-void vip_lease::answer(actions& out) {
-  if (!asked_)
-    return;
-  asked_ = false;
-  out.emplace_back(released{});
+void vip_lease::surely_off(actions& out) {
+  on_ = may_be_on_ = false;
+  if (std::exchange(asked_, false))
+    out.emplace_back(released{});
 }
 
 vip_lease::actions vip_lease::configured(mono_ns now, const msg::vip_setup& setup) {
@@ -79,12 +88,11 @@ vip_lease::actions vip_lease::guard_ready(mono_ns now, const std::string& missin
   missing_ = missing;
   guard_ready_at_ = now;
   told_ = word::none;
-  on_ = false;
   off_at_ = 0;
   ticket_epoch_ = 0;
   if (config_)
     out.emplace_back(*config_);
-  answer(out);
+  surely_off(out);
   decide(now, out);
   return out;
 }
@@ -94,6 +102,7 @@ vip_lease::actions vip_lease::guard_adopted(mono_ns now, const std::string& miss
   missing_ = missing;
   guard_ready_at_ = now;
   off_at_ = 0;
+  (void)next_order(now); // orders may still wait for this worker, also those of an earlier life
   actions out;
   if (config_)
     out.emplace_back(*config_);
@@ -107,10 +116,9 @@ vip_lease::actions vip_lease::guard_lost(mono_ns since, const std::string& why) 
   // The next worker takes the address off and says that it is ready only then. If none comes, the kernel
   // drops the address.
   // An add may still wait in the kernel, and takes effect although its process is dead. A release that was told after
-  // the hold has not taken it back.
-  on_ = on_ || told_ != word::none;
-  if (on_ && off_at_ == 0)
-    off_at_ = since + timing_.kernel_drop;
+  // the hold has not taken it back. A silent worker that wakes goes on until its deadline.
+  if (may_be_on_ && off_at_ == 0)
+    off_at_ = std::max(since + timing_.kernel_drop, told_deadline_);
   guard_ = guard::gone;
   guard_lost_at_ = since;
   guard_why_ = why;
@@ -118,24 +126,28 @@ vip_lease::actions vip_lease::guard_lost(mono_ns since, const std::string& why) 
   return {};
 }
 
-vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::string& detail) {
+vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::string& detail,
+                                    std::uint64_t order) {
   actions out;
+  // A note that crossed an order settles nothing: that order may have put the address on since.
+  const bool crossed = order < order_;
   switch (note) {
   case guard_note::held:
   case guard_note::restored:
-    on_ = true;
+    on_ = may_be_on_ = true;
     failed_at_ = 0;
     break;
   case guard_note::released:
     on_ = false;
-    if (told_ != word::hold) { // otherwise this answers an earlier release, and the guard holds again by now
+    if (!crossed && told_ != word::hold) {
       told_ = word::none;
-      answer(out);
+      surely_off(out);
     }
     break;
   case guard_note::lapsed:
     on_ = false;
-    forget_hold(); // a lease that is extended after all takes it again
+    if (!crossed)
+      forget_hold(); // a lease that is extended after all takes it again
     break;
   case guard_note::link_lost:
     link_up_ = false;
@@ -161,10 +173,10 @@ vip_lease::actions vip_lease::release_asked(mono_ns now, bool for_good) {
   actions out;
   ended_ = ended_ || for_good;
   asked_ = true;
-  if (guard_ == guard::ready && (told_ == word::hold || (on_ && told_ == word::none)))
-    let_go(now, out);
-  if (told_ != word::release && !on_)
-    answer(out); // otherwise the answer comes when this guard or the next one has taken it off
+  if (!may_be_on_)
+    surely_off(out);
+  else if (guard_ == guard::ready && told_ != word::release)
+    let_go(now, out); // the answer comes when this guard or the next one has taken it off
   decide(now, out);
   return out;
 }
@@ -177,8 +189,7 @@ vip_lease::actions vip_lease::tick(mono_ns now) {
     link_lost_ = false;
   if (off_at_ != 0 && off_at_ <= now && !by_script_) { // by now the kernel has dropped it
     off_at_ = 0;
-    on_ = false;
-    answer(out);
+    surely_off(out);
   }
   decide(now, out);
   return out;

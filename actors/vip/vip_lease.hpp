@@ -59,7 +59,8 @@ public:
   /// No other worker can be made: this node must not carry the address any more.
   void keeper_gone() { irreplaceable_ = true; }
   [[nodiscard]] bool irreplaceable() const { return irreplaceable_; }
-  actions noted(mono_ns now, guard_note note, const std::string& detail);
+  /// `order`: the last order that the guard had taken when it wrote the note (guard_protocol.hpp).
+  actions noted(mono_ns now, guard_note note, const std::string& detail, std::uint64_t order);
   /// Consensus wants the address off. Answered by `released`, at once or when the guard has said so.
   /// `for_good`: nothing takes it again.
   actions release_asked(mono_ns now, bool for_good);
@@ -89,8 +90,9 @@ public:
 private:
   void decide(mono_ns now, actions& out);
   void let_go(mono_ns now, actions& out);
-  void answer(actions& out);
+  void surely_off(actions& out);
   void forget_hold();
+  [[nodiscard]] std::uint64_t next_order(mono_ns now);
   [[nodiscard]] bool may_hold(mono_ns now) const;
   [[nodiscard]] mono_ns deadline() const { return lease_.until_us * 1000 - timing_.margin; }
 
@@ -113,6 +115,10 @@ private:
   // Where the address stands follows from two words: the last one to this guard and the last one from it.
   word told_ = word::none; ///< a release counts until the guard has confirmed it
   bool on_ = true;         ///< the guard said so, or has said nothing yet
+  /// From a hold until the address is surely off: the guard has confirmed the last order, or its heir is ready,
+  /// or the kernel has dropped it. An earlier life of the actor may have given a hold.
+  bool may_be_on_ = true;
+  std::uint64_t order_ = 0; ///< a note that names an earlier order has crossed one
   mono_ns told_deadline_ = 0;
   mono_ns released_by_ = 0;
   std::uint64_t ticket_epoch_ = 0;

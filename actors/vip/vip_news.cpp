@@ -116,7 +116,7 @@ void vip_impl::on_note(const to_daemon::note& note) {
   case guard_note::none:
     break;
   }
-  perform(rules_.noted(now, note.what, detail));
+  perform(rules_.noted(now, note.what, detail, note.order));
   tell_fitness();
 }
 

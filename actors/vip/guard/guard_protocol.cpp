@@ -63,9 +63,11 @@ void fields(packer& p, const to_guard::configure& m) {
   p.add(m.cidr), p.add(m.interface), p.add(m.script);
 }
 void fields(packer& p, const to_guard::hold& m) {
-  p.add(m.deadline), p.add(m.epoch);
+  p.add(m.deadline), p.add(m.epoch), p.add(m.order);
 }
-void fields(packer&, const to_guard::release&) {}
+void fields(packer& p, const to_guard::release& m) {
+  p.add(m.order);
+}
 void fields(packer& p, const to_guard::probe& m) {
   p.add(m.wait_ms);
 }
@@ -84,7 +86,7 @@ void fields(packer& p, const to_guard::find_owner& m) {
   p.add(m.nonce), p.add(m.cidr), p.add(m.interface);
 }
 void fields(packer& p, const to_daemon::note& m) {
-  p.add(m.what), p.add(m.epoch), p.add(m.detail);
+  p.add(m.what), p.add(m.epoch), p.add(m.detail), p.add(m.order);
 }
 void fields(packer& p, const to_daemon::probe_result& m) {
   p.add(m.mac);
@@ -103,9 +105,11 @@ void fields(unpacker& u, to_guard::configure& m) {
   u.read(m.cidr, longest_text), u.read(m.interface, longest_text), u.read(m.script, max_script_text);
 }
 void fields(unpacker& u, to_guard::hold& m) {
-  u.read(m.deadline), u.read(m.epoch);
+  u.read(m.deadline), u.read(m.epoch), u.read(m.order);
 }
-void fields(unpacker&, to_guard::release&) {}
+void fields(unpacker& u, to_guard::release& m) {
+  u.read(m.order);
+}
 void fields(unpacker& u, to_guard::probe& m) {
   u.read(m.wait_ms);
 }
@@ -127,7 +131,7 @@ void fields(unpacker& u, to_guard::find_owner& m) {
   u.read(m.nonce), u.read(m.cidr, longest_text), u.read(m.interface, longest_text);
 }
 void fields(unpacker& u, to_daemon::note& m) {
-  u.read(m.what), u.read(m.epoch), u.read(m.detail, longest_text);
+  u.read(m.what), u.read(m.epoch), u.read(m.detail, longest_text), u.read(m.order);
 }
 void fields(unpacker& u, to_daemon::probe_result& m) {
   u.read(m.mac, longest_text);

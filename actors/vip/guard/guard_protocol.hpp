@@ -8,18 +8,21 @@
 //   ..      the fields of the kind; strings are u16 length + bytes
 //
 //   to the guard:   0 configure     address text, interface, script
-//                   1 hold          deadline ns, epoch
-//                   2 release
+//                   1 hold          deadline ns, epoch, order
+//                   2 release       order
 //                   3 probe         wait ms
 //                   4 ping          nonce
 //                   5 tickets       epoch, payload, source IP, u16 count + targets "ip:port"
 //                   6 judge_script  nonce, path
 //                   7 find_owner    nonce, address text, interface
-//   to the daemon:  0 note          what, epoch, detail
+//   to the daemon:  0 note          what, epoch, detail, order
 //                   1 probe_result  MAC
 //                   2 pong          nonce
 //                   3 ready         missing capability
 //                   4 answer        nonce, text
+//
+// Holds and releases are orders, and their numbers rise. A note names the last order that the guard had taken
+// when it wrote the note. So the daemon can tell the answer to its release from a note that crossed it.
 #pragma once
 
 #include "actors/vip/guard/guard_rules.hpp"
@@ -45,8 +48,11 @@ struct configure {
 struct hold {
   mono_ns deadline = 0;
   std::uint64_t epoch = 0;
+  std::uint64_t order = 0;
 };
-struct release {};
+struct release {
+  std::uint64_t order = 0;
+};
 struct probe {
   std::uint16_t wait_ms = 40;
 };
@@ -79,6 +85,7 @@ struct note {
   guard_note what = guard_note::none;
   std::uint64_t epoch = 0;
   std::string detail; ///< for people: errno text, MAC
+  std::uint64_t order = 0;
 };
 /// Nobody answered: `mac` is empty.
 struct probe_result {

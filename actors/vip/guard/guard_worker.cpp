@@ -191,6 +191,7 @@ void guard_worker::handle(const to_guard::configure& m) {
 }
 
 void guard_worker::handle(const to_guard::hold& m) {
+  order_ = m.order;
   if (m.deadline > mono_now() + guard_timing{}.longest_hold)
     tell(guard_note::failed, "the daemon's lease ends later than any lease does, and is not believed");
   // A hold that comes before this worker said `ready` was meant for an earlier one.
@@ -200,7 +201,8 @@ void guard_worker::handle(const to_guard::hold& m) {
   }
 }
 
-void guard_worker::handle(const to_guard::release&) {
+void guard_worker::handle(const to_guard::release& m) {
+  order_ = m.order;
   perform(rules_.release(mono_now()));
   show_deadline();
 }
@@ -299,7 +301,7 @@ std::string guard_worker::detail_of(guard_note note) const {
 }
 
 void guard_worker::tell(guard_note what, const std::string& detail) {
-  send(to_daemon::note{what, rules_.epoch(), detail.substr(0, 250)});
+  send(to_daemon::note{what, rules_.epoch(), detail.substr(0, 250), order_});
 }
 
 void guard_worker::send(const to_daemon::message& m) {

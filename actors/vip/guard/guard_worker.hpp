@@ -104,6 +104,7 @@ private:
   guard_rules::actions once_off_; ///< what follows when nothing is owed any more
   bool add_wanted_ = false;       ///< run the script's add once no removal is on its way
   guard_rules rules_;
+  std::uint64_t order_ = 0; ///< the last hold or release that was taken
   std::optional<vip_address> address_;
   to_guard::configure config_;
   to_guard::tickets tickets_;

@@ -67,7 +67,8 @@ inline void say(const guard_handle::worker& to, const to_guard::message& m) {
 /// What a worker is told and says: this test is its daemon.
 struct guard_voice {
   guard_handle::worker worker;
-  std::vector<guard_note> notes; ///< of the present worker
+  std::vector<guard_note> notes;             ///< of the present worker
+  std::vector<std::uint64_t> released_after; ///< the order that each `released` named
   bool ready = false;
   std::uint64_t answered = 0;                   ///< the last ping
   std::map<std::uint64_t, std::string> answers; ///< to questions, by nonce
@@ -80,8 +81,11 @@ struct guard_voice {
       const auto said = decode_to_daemon(std::span{packet}.first(static_cast<std::size_t>(got)));
       if (!said)
         continue;
-      if (const auto* note = std::get_if<to_daemon::note>(&*said))
+      if (const auto* note = std::get_if<to_daemon::note>(&*said)) {
         notes.push_back(note->what);
+        if (note->what == guard_note::released)
+          released_after.push_back(note->order);
+      }
       if (const auto* pong = std::get_if<to_daemon::pong>(&*said))
         answered = pong->nonce;
       if (const auto* answer = std::get_if<to_daemon::answer>(&*said))

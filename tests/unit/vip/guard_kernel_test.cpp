@@ -7,6 +7,7 @@
 #include <linux/rtnetlink.h>
 
 #include <fstream>
+#include <utility>
 
 using namespace holdfast::vip;
 using namespace holdfast::vip::test;
@@ -37,6 +38,20 @@ TEST_CASE(
   guard.refuse(0);
   until([&] { return guard.heard(guard_note::released); }, 3000 * ms, "the release");
   CHECK_FALSE(standing());
+}
+
+TEST_CASE("VIP-03 a note names the last order that the guard has taken") {
+  guarded guard;
+  const auto tell_until = [&](const to_guard::message& m, std::uint64_t order) {
+    guard.tell(m);
+    until([&] { return guard.is_ready() && !guard.released_after.empty(); }, 1000 * ms, "a note");
+    CHECK(std::exchange(guard.released_after, {}) == std::vector{order});
+  };
+  guard.tell(to_guard::configure{vip_text, "v0", ""});
+  tell_until(to_guard::configure{vip_text, "v0", ""}, 0);
+  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1, 41});
+  tell_until(to_guard::release{42}, 42);
+  tell_until(to_guard::configure{vip_text, "v0", ""}, 42);
 }
 
 TEST_CASE("VIP-15 a kernel that gives no answer about the link has not lost it") {

@@ -1,4 +1,5 @@
 // The vip actor and its link to a guard whose part this test plays.
+#include "actors/vip/guard/script_runner.hpp"
 #include "actors/vip/vip_actor.hpp"
 #include "net/pass_descriptor.hpp"
 #include "net/unique_fd.hpp"
@@ -11,6 +12,7 @@
 #include <cstring>
 #include <string>
 #include <sys/socket.h>
+#include <vector>
 
 using namespace holdfast;
 using namespace holdfast::vip;
@@ -41,7 +43,7 @@ public:
   void make_worker() {
     auto [daemon, worker] = channel();
     worker_ = std::move(worker);
-    std::array<char, 1 + sizeof(pid_t)> text{'W', 2};
+    std::array<char, 1 + sizeof(pid_t)> text{'W', ++pid_};
     REQUIRE(net::send_descriptor(keeper_.get(), std::as_bytes(std::span(text)), daemon.get(), MSG_NOSIGNAL) >
             0);
   }
@@ -50,18 +52,25 @@ public:
     REQUIRE(::send(worker_.get(), packet.data(), packet.size(), MSG_NOSIGNAL) > 0);
     loop.poll();
   }
+  void end_worker() { worker_ = net::unique_fd{}; }
+  /// The messages of one kind that the worker got since the last call. It drops all others.
+  template <class Kind>
+  std::vector<Kind> got() {
+    std::array<char, max_guard_packet> packet{};
+    std::vector<Kind> out;
+    ssize_t size = 0;
+    while ((size = ::recv(worker_.get(), packet.data(), packet.size(), 0)) > 0) {
+      const auto said = decode_to_guard(std::span{packet}.first(static_cast<std::size_t>(size)));
+      REQUIRE(said);
+      if (const auto* wanted = std::get_if<Kind>(&*said))
+        out.push_back(*wanted);
+    }
+    return out;
+  }
   /// The nonce of the question that was asked last.
   std::uint64_t question() {
-    std::array<char, max_guard_packet> packet{};
-    std::uint64_t nonce = 0;
-    ssize_t got = 0;
-    while ((got = ::recv(worker_.get(), packet.data(), packet.size(), 0)) > 0) {
-      const auto said = decode_to_guard(std::span{packet}.first(static_cast<std::size_t>(got)));
-      REQUIRE(said);
-      if (const auto* judge = std::get_if<to_guard::judge_script>(&*said))
-        nonce = judge->nonce;
-    }
-    return nonce;
+    const auto asked = got<to_guard::judge_script>();
+    return asked.empty() ? 0 : asked.back().nonce;
   }
 
   boost::asio::io_context loop;
@@ -70,7 +79,16 @@ public:
 private:
   net::unique_fd keeper_;
   net::unique_fd worker_;
+  char pid_ = 1;
 };
+
+msg::lease_state lease_for(std::chrono::microseconds span, bool active = true) {
+  msg::lease_state out;
+  out.active = active;
+  out.epoch = 7;
+  out.until_us = mono_now() / 1000 + span.count();
+  return out;
+}
 
 } // namespace
 
@@ -119,6 +137,50 @@ TEST_CASE("whoever asks about a script gets the answer to his own question") {
   world.advance(800ms);
   REQUIRE(*owner);
   CHECK((*owner)->empty());
+  caf::anon_send_exit(vip, caf::exit_reason::kill);
+  world.settle();
+}
+
+TEST_CASE("VIP-03 a hold that was meant for a dead worker does not reach its heir") {
+  played_guard guard;
+  guard.make_worker();
+  guard.loop.poll();
+  runtime::test_world world;
+  runtime::actor_directory directory;
+  vip_config config{guard.loop.get_executor(), guard.link, {}, {}, {}, [] {}};
+  const auto vip = world.system().spawn<vip_impl>(directory.open("vip", "node"), config);
+  world.settle();
+  guard.say(to_daemon::ready{});
+  msg::vip_setup setup;
+  setup.managed = true;
+  setup.cidr = "192.0.2.9/24";
+  setup.interface = "eth0";
+  caf::anon_send(vip, msg::setup_atom::value, std::make_shared<const msg::vip_setup>(setup));
+  caf::anon_send(vip, msg::lease_atom::value, lease_for(50s));
+  world.settle();
+  REQUIRE(guard.got<to_guard::hold>().size() == 1);
+
+  // An extension waits in the actor's mailbox while the link finds the worker replaced.
+  caf::anon_send(vip, msg::lease_atom::value, lease_for(55s));
+  guard.end_worker();
+  guard.loop.poll();
+  guard.make_worker();
+  guard.loop.poll();
+  world.settle();
+  CHECK(guard.got<to_guard::hold>().empty());
+
+  // So the heir's `ready` is still true when it is read, and may answer the release of a hand-over.
+  caf::anon_send(vip, msg::lease_atom::value, lease_for(55s, false));
+  const auto off = world.begin<bool>(vip, msg::release_atom::value, false);
+  world.settle();
+  CHECK_FALSE(*off);
+  guard.say(to_daemon::ready{});
+  world.settle();
+  CHECK(*off == true);
+
+  caf::anon_send(vip, msg::lease_atom::value, lease_for(55s));
+  world.settle();
+  CHECK(guard.got<to_guard::hold>().size() == 1);
   caf::anon_send_exit(vip, caf::exit_reason::kill);
   world.settle();
 }

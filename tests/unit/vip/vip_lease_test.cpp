@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <limits>
 #include <string>
 
 using namespace holdfast;
@@ -61,6 +62,18 @@ vip_lease ready() {
   return rules;
 }
 
+/// A note of a guard that has taken every order.
+vip_lease::actions noted(vip_lease& rules, mono_ns now, guard_note what, const std::string& detail = {}) {
+  return rules.noted(now, what, detail, std::numeric_limits<std::uint64_t>::max());
+}
+
+/// The number of the hold or release that ends these actions.
+std::uint64_t order_of(const vip_lease::actions& actions) {
+  const auto& last = std::get<to_guard::message>(actions.back());
+  const auto* hold = std::get_if<to_guard::hold>(&last);
+  return hold != nullptr ? hold->order : std::get<to_guard::release>(last).order;
+}
+
 } // namespace
 
 TEST_CASE(
@@ -96,7 +109,7 @@ TEST_CASE("a lease without a majority's word, too short for the room, or of nobo
 TEST_CASE("after a pause an expired lease is let go of, and only a fresh one takes the address again") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   CHECK(names(rules.tick(60'000 * ms)) == "release");
   CHECK(names(rules.tick(60'001 * ms)).empty());
   CHECK(names(rules.lease(60'010 * ms, lease(true, 60'410, 0, 8))) == "tickets:8 hold@60360");
@@ -131,17 +144,64 @@ TEST_CASE("a release is answered when the guard has said so, and nothing is take
   auto rules = ready();
   CHECK(names(rules.release_asked(50 * ms, false)) == "off");
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   CHECK(names(rules.release_asked(110 * ms, false)) == "release");
   CHECK(names(rules.lease(120 * ms, lease(true, 520))).empty());
-  CHECK(names(rules.noted(121 * ms, guard_note::released, "")).find("off") == 0);
+  CHECK(names(noted(rules, 121 * ms, guard_note::released)).find("off") == 0);
 }
 
 TEST_CASE("a release right after a hold that the guard has not answered waits for the guard as well") {
   auto rules = ready();
   CHECK(names(rules.lease(100 * ms, lease(true, 500))) == "tickets:7 hold@450");
   CHECK(names(rules.release_asked(101 * ms, false)) == "release"); // it may be putting the address on
-  CHECK(names(rules.noted(102 * ms, guard_note::released, "")).find("off") == 0);
+  CHECK(names(noted(rules, 102 * ms, guard_note::released)).find("off") == 0);
+}
+
+TEST_CASE("VIP-03 a note that crossed the release is no answer to it") {
+  auto rules = ready();
+  // The guard answers `configure` with `released`, then takes the hold, then the release.
+  const auto hold = order_of(rules.lease(100 * ms, lease(true, 500)));
+  const auto release = order_of(rules.lease(100 * ms, lease(false, 500)));
+  CHECK(names(rules.release_asked(100 * ms, false)).empty());
+  CHECK(names(rules.noted(101 * ms, guard_note::released, "", 0)).empty());
+  CHECK(names(rules.release_asked(101 * ms, false)).empty());
+  CHECK(names(rules.noted(102 * ms, guard_note::held, "", hold)).empty());
+  CHECK(names(rules.noted(400 * ms, guard_note::released, "", release)) == "off");
+}
+
+TEST_CASE("VIP-03 the answer to one release does not answer the next, also not in a new life of the actor") {
+  auto rules = ready();
+  (void)rules.lease(100 * ms, lease(true, 500));
+  const auto first = order_of(rules.lease(101 * ms, lease(false, 500)));
+  SUBCASE("the same life") {}
+  SUBCASE("a new life") {
+    rules = vip_lease{};
+    (void)rules.configured(102 * ms, guarded());
+    (void)rules.guard_adopted(102 * ms, "");
+  }
+  (void)rules.lease(103 * ms, lease(true, 500));
+  const auto second = order_of(rules.release_asked(104 * ms, true));
+  CHECK(names(rules.noted(105 * ms, guard_note::released, "", first)).empty());
+  CHECK(names(rules.noted(106 * ms, guard_note::released, "", second)) == "off");
+}
+
+TEST_CASE("VIP-03 a lapse that crossed a hold does not count as off: the guard takes the address again") {
+  auto rules = ready();
+  const auto first = order_of(rules.lease(100 * ms, lease(true, 500)));
+  (void)rules.lease(449 * ms, lease(true, 510));
+  CHECK(names(rules.noted(460 * ms, guard_note::lapsed, "", first)) == "release");
+  CHECK(names(rules.release_asked(460 * ms, false)).empty());
+}
+
+TEST_CASE("VIP-03 a silent guard that wakes is not off by its lapse while a hold still waits for it") {
+  auto rules = ready();
+  const auto first = order_of(rules.lease(100 * ms, lease(true, 1'000)));
+  (void)rules.lease(400 * ms, lease(true, 1'300));
+  (void)rules.guard_lost(900 * ms, "silent");
+  (void)rules.lease(901 * ms, lease(false, 1'300));
+  CHECK(names(rules.guard_adopted(960 * ms, "")) == "configure");
+  CHECK(names(rules.noted(960 * ms, guard_note::lapsed, "", first)).empty());
+  CHECK(names(rules.release_asked(961 * ms, false)) == "release");
 }
 
 TEST_CASE("while the address is being taken off it says how long that may take: longest with a script") {
@@ -150,11 +210,11 @@ TEST_CASE("while the address is being taken off it says how long that may take: 
     (void)rules.configured(1, guarded(by_script ? "/etc/vip" : ""));
     (void)rules.guard_ready(1, "");
     (void)rules.lease(100 * ms, lease(true, 500));
-    (void)rules.noted(101 * ms, guard_note::held, "");
+    (void)noted(rules, 101 * ms, guard_note::held);
     CHECK(rules.off_at() == 0);
     (void)rules.release_asked(110 * ms, false);
     CHECK(rules.off_at() == (by_script ? 11'110 * ms : 2'610 * ms));
-    (void)rules.noted(900 * ms, guard_note::released, "");
+    (void)noted(rules, 900 * ms, guard_note::released);
     CHECK(rules.off_at() == 0);
   }
 }
@@ -162,7 +222,7 @@ TEST_CASE("while the address is being taken off it says how long that may take: 
 TEST_CASE("a guard that dies in a release answers it through its heir, which starts with the address off") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   (void)rules.release_asked(110 * ms, true);
   CHECK(names(rules.guard_lost(111 * ms, "gone")).empty());
   CHECK(names(rules.guard_ready(140 * ms, "")) == "configure off");
@@ -172,15 +232,15 @@ TEST_CASE("a new life of the actor does not call the address off before the guar
   vip_lease rules;
   CHECK(names(rules.guard_adopted(1, "")).empty()); // it goes on with what it was told
   CHECK(names(rules.configured(2, guarded())) == "configure");
-  CHECK(names(rules.noted(4, guard_note::held, "")).empty());
+  CHECK(names(noted(rules, 4, guard_note::held)).empty());
   CHECK(names(rules.release_asked(5, false)) == "release");
-  CHECK(names(rules.noted(6, guard_note::released, "")) == "off");
+  CHECK(names(noted(rules, 6, guard_note::released)) == "off");
 }
 
 TEST_CASE("a release that is asked while there is no guard waits for the heir") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   (void)rules.guard_lost(110 * ms, "gone");
   CHECK(names(rules.release_asked(111 * ms, false)).empty());
   CHECK(names(rules.guard_ready(130 * ms, "")).find("configure off") == 0);
@@ -189,7 +249,7 @@ TEST_CASE("a release that is asked while there is no guard waits for the heir") 
 TEST_CASE("no guard answers and no heir comes: the address is called off when the kernel has dropped it") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   (void)rules.guard_lost(200 * ms, "silent");
   (void)rules.guard_lost(1'000 * ms, "the heir is silent, too"); // it renewed nothing
   CHECK(rules.off_at() == 2'700 * ms);
@@ -210,6 +270,15 @@ TEST_CASE(
   CHECK(names(rules.tick(2'610 * ms)) == "off");
 }
 
+TEST_CASE("a silent guard with a long lease could wake and renew: it counts as off only after its deadline") {
+  auto rules = ready();
+  (void)rules.lease(100 * ms, lease(true, 5'100));
+  (void)rules.guard_lost(200 * ms, "silent");
+  CHECK(names(rules.release_asked(900 * ms, false)).empty());
+  CHECK(names(rules.tick(5'049 * ms)).empty());
+  CHECK(names(rules.tick(5'050 * ms)) == "off");
+}
+
 TEST_CASE("a guard that dies between a hold and the release after it does not count as off") {
   auto rules = ready();
   CHECK(names(rules.lease(100 * ms, lease(true, 500))) == "tickets:7 hold@450");
@@ -225,7 +294,7 @@ TEST_CASE("with a script the role stays beside the address until there is an hei
   (void)rules.configured(1, guarded("/etc/vip"));
   (void)rules.guard_ready(1, "");
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   (void)rules.guard_lost(200 * ms, "silent");
   CHECK(rules.trouble(60'000 * ms) == "silent");
   CHECK(rules.reason_to_leave(60'000 * ms).empty());
@@ -238,12 +307,12 @@ TEST_CASE("with a script the role stays beside the address until there is an hei
 TEST_CASE("a guard that speaks again is told of the release that was asked for meanwhile") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(101 * ms, guard_note::held, "");
+  (void)noted(rules, 101 * ms, guard_note::held);
   (void)rules.guard_lost(200 * ms, "silent");
   (void)rules.release_asked(900 * ms, false);
   CHECK(names(rules.guard_adopted(950 * ms, "")) == "configure release");
-  CHECK(names(rules.noted(951 * ms, guard_note::held, "")).empty()); // answer to the first
-  CHECK(names(rules.noted(952 * ms, guard_note::released, "")).find("off") == 0);
+  CHECK(names(noted(rules, 951 * ms, guard_note::held)).empty()); // answer to the first
+  CHECK(names(noted(rules, 952 * ms, guard_note::released)).find("off") == 0);
 }
 
 TEST_CASE("TRB-04 after a release for good nothing is taken any more") {
@@ -254,21 +323,21 @@ TEST_CASE("TRB-04 after a release for good nothing is taken any more") {
 
 TEST_CASE("VIP-15 a lost link counts after its hold-down and until it has settled; a blink does not") {
   auto rules = ready();
-  (void)rules.noted(100 * ms, guard_note::link_lost, "");
+  (void)noted(rules, 100 * ms, guard_note::link_lost);
   (void)rules.tick(399 * ms);
   CHECK(rules.trouble(399 * ms).empty());
   (void)rules.tick(400 * ms);
   CHECK_FALSE(rules.trouble(400 * ms).empty());
   CHECK_FALSE(rules.fit(400 * ms));
-  (void)rules.noted(1'000 * ms, guard_note::link_back, "");
+  (void)noted(rules, 1'000 * ms, guard_note::link_back);
   (void)rules.tick(1'999 * ms);
   CHECK(rules.trouble(1'999 * ms).empty()); // no reason to leave any more
   CHECK_FALSE(rules.fit(1'999 * ms));       // and not yet one to come
   (void)rules.tick(2'000 * ms);
   CHECK(rules.fit(2'000 * ms));
-  (void)rules.noted(3'000 * ms, guard_note::link_lost, "");
+  (void)noted(rules, 3'000 * ms, guard_note::link_lost);
   CHECK_FALSE(rules.fit(3'000 * ms));
-  (void)rules.noted(3'200 * ms, guard_note::link_back, "");
+  (void)noted(rules, 3'200 * ms, guard_note::link_back);
   (void)rules.tick(3'600 * ms);
   CHECK(rules.trouble(3'600 * ms).empty());
 }
@@ -276,10 +345,10 @@ TEST_CASE("VIP-15 a lost link counts after its hold-down and until it has settle
 TEST_CASE("VIP-10 a refused address or a failed script is trouble, with its text, for a while") {
   auto rules = ready();
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)rules.noted(110 * ms, guard_note::failed, "exit code 3");
+  (void)noted(rules, 110 * ms, guard_note::failed, "exit code 3");
   CHECK(rules.trouble(120 * ms) == "exit code 3");
   CHECK(rules.trouble(10'111 * ms).empty());
-  (void)rules.noted(130 * ms, guard_note::held, "");
+  (void)noted(rules, 130 * ms, guard_note::held);
   CHECK(rules.trouble(140 * ms).empty());
 }
 
