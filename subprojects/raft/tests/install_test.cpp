@@ -22,7 +22,7 @@ snapshot_meta up_to_ten(std::uint64_t term) {
 /// Node 2 of three; its log ends with its snapshot at index 5.
 class follower {
 public:
-  follower() : raft_{at_five()} {}
+  explicit follower(boot from = at_five()) : raft_{std::move(from)} {}
 
   [[nodiscard]] const core& raft() const { return raft_; }
 
@@ -45,7 +45,6 @@ public:
     return hear(from, term, request);
   }
 
-private:
   static boot at_five() {
     boot b;
     b.self = id_of(2);
@@ -61,6 +60,7 @@ private:
     return b;
   }
 
+private:
   core raft_;
   instant now_{0};
 };
@@ -116,4 +116,37 @@ TEST_CASE("a candidate does not give up its log for a snapshot") {
     f.step(ev::tick{}, 25ms);
   REQUIRE(f.raft().current_role() == role::pre_candidate);
   CHECK_FALSE(f.step(ev::snapshot_stored{transfer, {100}}).install_snapshot);
+}
+
+TEST_CASE("entries that were read for a peer are not sent when the one before them was cut off meanwhile") {
+  boot on_disk = follower::at_five();
+  for (std::uint64_t i = 6; i <= 10; ++i)
+    on_disk.log.push_back({{1}, {i}, first_application_kind, nullptr});
+  on_disk.applied = on_disk.commit = {10};
+  follower f{on_disk};
+  while (f.raft().current_role() != role::pre_candidate)
+    f.step(ev::tick{}, 25ms);
+  vote_response vote;
+  vote.pre = vote.granted = true;
+  vote.asked_term = {2};
+  f.step(ev::persisted{f.hear(1, 1, vote).persist.sequence});
+  vote.pre = false;
+  f.step(ev::persisted{f.hear(1, 2, vote).persist.sequence});
+  REQUIRE(f.raft().is_leader());
+  append_response answer;
+  answer.rejected = true;
+  answer.match = {10};
+  answer.hint_index = {6};
+  answer.hint_term = {1};
+  f.hear(3, 2, answer);
+  answer.rejected = false;
+  answer.match = {6};
+  REQUIRE(f.hear(3, 2, answer).read_log.size() == 1);
+
+  // The log is cut behind entry 7. It still knows the term of that entry, but not of entry 6.
+  f.step(ev::snapshot_available{transfer, {10}, {100}, {8}});
+  const entry seventh{{1}, {7}, first_application_kind, std::make_shared<const std::string>("x")};
+  const auto out = f.step(ev::log_entries{id_of(3), {7}, {seventh}});
+  REQUIRE(out.send_now.size() == 1);
+  CHECK(std::holds_alternative<snapshot_offer>(out.send_now.front().body));
 }
