@@ -135,12 +135,20 @@ class Cluster:
                    "(node.Away || node.Applied == cluster.Last)", seconds)
 
     def wait_equal_files(self, seconds, what):
-        """WAL-03. The cluster may write by itself between the reading of two members' files."""
+        """WAL-03. The cluster may write by itself between the reading of two members' files, and a member that finishes a
+        snapshot renames and deletes files while they are listed."""
         self.wait_at_rest(seconds)
+        digests = []
         def equal():
-            digests = self.wal_digests()
+            try:
+                digests[:] = self.wal_digests()
+            except FileNotFoundError:
+                return False
             return all(digest == digests[0] for digest in digests)
-        wait_for(equal, 20, f"{what}: equal files: {self.wal_digests()}")
+        try:
+            wait_for(equal, 20, f"{what}: equal files")
+        except AssertionError as timeout:
+            raise AssertionError(f"{timeout}: {digests}") from None
 
 
 def serve(*nodes):
