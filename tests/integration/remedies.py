@@ -107,10 +107,13 @@ class Operator:
         out = self.shell(node, "holdfast ha doctor").stdout
         return [one for one in json.loads(out)["Findings"] if one["Rule"] == rule] if out else None
 
-    def sees(self, node, rule, member=""):
-        """The commands in the remedy, once a member tells of the finding."""
+    def sees(self, node, rule, member="", saying=""):
+        """The commands in the remedy, once a member tells of the finding and the remedy has those words."""
+        def told():
+            found = stream.findings().get((rule, member))
+            return found if found and saying in found["Remedy"] else None
         with findings_of(node) as stream:
-            finding = stream.until(lambda: stream.findings().get((rule, member)), f"the finding {rule} of '{member}'", LIMIT)
+            finding = stream.until(told, f"the finding {rule} of '{member}'", LIMIT)
         return COMMAND.findall(finding["Remedy"])
 
     def sees_end(self, node, rule):
@@ -290,7 +293,7 @@ def test_pair(place, operator):
     fork(second, first, "alone")
     second.start(wait=False)
     wait_whole(first, second)
-    listing, writing, deleting = operator.sees(second, "log-diverged", name_of(second))
+    listing, writing, deleting = operator.sees(second, "log-diverged", name_of(second), saying="--apply")
     file = json.loads(operator.run(second, listing))[0]["File"]
     operator.run(second, writing, FILE=file)
     first.client().call("GET", "profiles/lost-alone")

@@ -31,13 +31,19 @@ private:
 
   /// The files are on this node's host, and only the active node takes writes.
   void look_at_diverged() {
-    const auto active = text(pair_, "Role") == "active" ? std::string() : text(pair_, "ActiveUrl");
-    if (const auto files = number(pair_, "Diverged"); files > 0)
-      add("log-diverged", severity::warning,
-          fmt::format("put writes aside in {} file(s) that the active node never had", files),
-          "list them on its host (holdfast ha diverged), write back what is still wanted "
-          "(holdfast ha diverged FILE --apply" +
-              (active.empty() ? "" : " -E " + active) + "), then delete each: rm FILE");
+    const auto files = number(pair_, "Diverged");
+    if (files <= 0)
+      return;
+    const bool here = text(pair_, "Role") == "active";
+    const auto active = text(pair_, "ActiveUrl");
+    std::string remedy = "list them on its host (holdfast ha diverged)";
+    if (here || !active.empty())
+      remedy += ", write back what is still wanted (holdfast ha diverged FILE --apply" +
+                (here ? "" : " -E " + active) + "), then delete each: rm FILE";
+    else
+      remedy += "; once this node knows the active one, this text says how to write them back";
+    add("log-diverged", severity::warning,
+        fmt::format("put writes aside in {} file(s) that the active node never had", files), remedy);
   }
 
   void look_at_copies() {

@@ -400,3 +400,21 @@ TEST_CASE("findings of what a member measures: syncs, loop, room, restarts, mail
   CHECK(rules(R"({"RoleMovesOften":true})") == "role-moves-often");
   CHECK(rules(R"({"StateDiffers":7})") == "state-differs");
 }
+
+TEST_CASE("C-11 doctor: writes that were put aside are written back only where the active node is known") {
+  const auto remedy = [](const std::string& role, const std::string& url) {
+    std::vector<examined_member> one;
+    one.push_back(member("a"));
+    one[0].standby =
+        parse_json(R"({"Paired":true,"Diverged":1,"Role":")" + role + R"(","ActiveUrl":")" + url + "\"}");
+    for (const auto& found : examine(one, now_s)) {
+      if (found.what.find("put writes aside") != std::string::npos)
+        return found.remedy;
+    }
+    return std::string{};
+  };
+  CHECK(remedy("active", "https://a").find("--apply)") != std::string::npos);
+  CHECK(remedy("passive", "https://b").find("--apply -E https://b)") != std::string::npos);
+  CHECK(remedy("diverged", "").find("--apply") == std::string::npos);
+  CHECK(remedy("diverged", "").find("once this node knows the active one") != std::string::npos);
+}
