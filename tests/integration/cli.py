@@ -20,6 +20,9 @@ import termios
 from harness import Workplace, wait_for
 
 YEARS_3 = 3 * 365 * 86400
+# A home in which the CLI remembers nothing. Root would create a folder that is merely missing, and later runs would find
+# this run's certificate in it.
+NO_HOME = os.devnull
 
 
 class Cli:
@@ -55,7 +58,7 @@ def log_in(cli, node):
     known.write_text(known.read_text().replace(first, "stale"))
     cli.run("info", "get")
     assert token_kept() not in ("stale", "")
-    refused = cli.run("info", "get", code=1, RS_KEY="rocketskates:wrong-pass", HOME="/nonexistent")
+    refused = cli.run("info", "get", code=1, RS_KEY="rocketskates:wrong-pass", HOME=NO_HOME)
     assert "Error: users: Access Denied" in refused and "refused the user name or password of rocketskates" in refused, refused
     assert "wrong-pass" not in refused, refused
     assert "Invalid token" in cli.run("info", "get", code=1, RS_TOKEN="nonsense")
@@ -78,9 +81,9 @@ def trust(cli, node, place):
     """A certificate that changed is refused before anything is sent; the text says how to go on."""
     shown = node.root / "server.crt"
     first = fingerprint(shown)
-    cli.run("--fingerprint", first, "info", "get", HOME="/nonexistent")
+    cli.run("--fingerprint", first, "info", "get", HOME=NO_HOME)
     assert "not the one expected" in cli.run("--fingerprint", "0" * 64, "info", "get", code=1)
-    cli.run("--ca", str(shown), "info", "get", HOME="/nonexistent")
+    cli.run("--ca", str(shown), "info", "get", HOME=NO_HOME)
     stranger, key = place.path / "other.crt", place.path / "other.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=evil",
                     "-keyout", str(key), "-out", str(stranger)], capture_output=True, check=True, timeout=60)
@@ -223,11 +226,10 @@ def users(cli):
     cli.run("users", "create", "anna")
     assert "no password given" in cli.run("users", "password", "anna", code=1)
     cli.run("users", "password", "anna", "-", stdin="annas-own-password\n")
-    assert cli.json("profiles", "list", RS_KEY="anna:annas-own-password", HOME="/nonexistent") == []
-    assert "AUTH" in cli.run("users", "show", "rocketskates", code=1, RS_KEY="anna:annas-own-password",
-                             HOME="/nonexistent")
+    assert cli.json("profiles", "list", RS_KEY="anna:annas-own-password", HOME=NO_HOME) == []
+    assert "AUTH" in cli.run("users", "show", "rocketskates", code=1, RS_KEY="anna:annas-own-password", HOME=NO_HOME)
     cli.run("users", "password", "rocketskates", "something-better")
-    assert "Access Denied" in cli.run("info", "get", code=1, HOME="/nonexistent")
+    assert "Access Denied" in cli.run("info", "get", code=1, HOME=NO_HOME)
     code, seen = typed(cli, "-U", "anna", "profiles", "count", answer="x" * 1025)
     assert code == 1 and "more than 1,024 bytes" in seen, seen
     code, seen = typed(cli, "-U", "anna", "profiles", "count", answer="annas-own-password")
