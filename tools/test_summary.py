@@ -15,6 +15,8 @@ import sys
 PASSED = {"OK", "EXPECTEDFAIL"}
 SKIPPED = {"SKIP"}
 LONGEST = 10
+LAST_LINES = 8
+LINE_WIDTH = 400
 LEFT_OUT = re.compile(r"^skipped: (.+)$", re.M)
 
 
@@ -26,6 +28,15 @@ def reason(test):
     """Why a test was skipped: what it says so itself, or the last it said."""
     lines = LEFT_OUT.findall(told(test)) or told(test).split("\n")
     return next((line for line in reversed(lines) if line.strip()), "no reason given")
+
+
+def failure(test):
+    """The name of a failed test and the end of its output, since a CI service may keep only the end of a long log."""
+    lines = [f"failed: {test['name']} ({test['result']})"]
+    for stream in ("stdout", "stderr"):
+        said = [line for line in (test.get(stream) or "").splitlines() if line.strip(" ^~")]  # Python underlines with these
+        lines += [f"    {line[:LINE_WIDTH]}" for line in said[-LAST_LINES:]]
+    return "\n".join(lines)
 
 
 def read(paths):
@@ -64,7 +75,7 @@ def main():
         elif test["result"] in SKIPPED:
             skipped.append(f"skipped: {test['name']}: {reason(test)}")
         else:
-            failures.append(f"failed: {test['name']} ({test['result']})")
+            failures.append(failure(test))
     if options.phase:
         table(options.phase, tests)
     print("\n".join([*skipped, *failures, f"{passed} passed, {len(failures)} failed, {len(skipped)} skipped"]))

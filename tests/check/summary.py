@@ -34,6 +34,11 @@ def main():
 
     code, lines = summary(root, [*TESTS, {"name": "p:s / broken", "result": "FAIL", "duration": 1}])
     assert code == 1 and lines[-2:] == ["failed: p:s / broken (FAIL)", "2 passed, 1 failed, 2 skipped"], lines
+    said = "noise\n" * 100 + f"AssertionError: {'x' * 5000}\n\n"
+    _, lines = summary(root, [{"name": "p:s / broken", "result": "FAIL", "stdout": "a step\n", "stderr": said}])
+    assert lines[0] == "failed: p:s / broken (FAIL)" and lines[-1] == "0 passed, 1 failed, 0 skipped", lines
+    assert "    a step" in lines and lines[-2].startswith("    AssertionError: x"), "the end of a run does not say why a test failed"
+    assert len("".join(lines)) < 1000, "one failure crowds out the others"
     assert summary(root, [])[0] == 1, "no test ran, and nobody is told"
     print("the summary counts what was left out")
 
