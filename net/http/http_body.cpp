@@ -216,7 +216,7 @@ void http_connection::start_answer(std::string& out, const http_response& respon
   line.length = length;
   line.framing = framing;
   line.version = parser_ && parser_->is_header_done() ? parser_->version() : 11;
-  close_in_turn();
+  close_for_stop();
   line.close = must_close();
   line.date = shared_->date;
   append_head(out, line);

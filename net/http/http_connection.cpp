@@ -325,8 +325,10 @@ asio::awaitable<void> http_connection::handle() {
     close_after_ = !co_await drain_body() || close_after_;
 }
 
-/// Before the head of an answer is written, so that the client is told.
-void http_connection::close_in_turn() {
+/// Decides whether a stopping server closes the connection behind this answer. It runs before the head is
+/// written and never later: a client that was not told sends its next request at once, and would lose it.
+void http_connection::close_for_stop() {
+  close_after_ = close_after_ || shared_->stopping;
   auto& turns = shared_->turns;
   if (!turns || must_close())
     return;
@@ -337,7 +339,7 @@ void http_connection::close_in_turn() {
 }
 
 bool http_connection::must_close() const {
-  if (close_after_ || shared_->stopping || !parser_ || !parser_->keep_alive())
+  if (close_after_ || !parser_ || !parser_->keep_alive())
     return true;
   if (body_done_)
     return false;

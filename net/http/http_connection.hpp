@@ -135,7 +135,7 @@ private:
   [[nodiscard]] http_response unread_refusal(const http_head& head) const;
   void start_answer(std::string& out, const http_response& response, std::uint64_t length,
                     body_framing framing);
-  void close_in_turn();
+  void close_for_stop();
   [[nodiscard]] bool must_close() const;
   void watch();
   void mark_gone();

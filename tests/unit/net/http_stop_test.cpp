@@ -107,6 +107,43 @@ TEST_CASE("a stopping server tells busy clients first, and is done as soon as no
   until(fixture.io, 1s, [&] { return stopped; });
 }
 
+TEST_CASE("VER-01 a stop that begins within an answer keeps the connection that this answer left open") {
+  http_limits limits;
+  limits.stop_grace = 1h;
+  limits.stop_linger = 1h;
+  bool asks_again = true;
+  SUBCASE("the next request is answered") {}
+  SUBCASE("a client that asks nothing more does not hold the stop up") {
+    limits.stop_linger = 10ms;
+    asks_again = false;
+  }
+  bool stopped = false;
+  server_fixture fixture(
+      [&](std::shared_ptr<http_exchange> exchange) -> asio::awaitable<void> {
+        co_await echo(exchange);
+        if (exchange->head().path != "/first")
+          co_return;
+        asio::co_spawn(fixture.io, fixture.server->stop(1h), [&](std::exception_ptr) { stopped = true; });
+        asio::steady_timer turn(fixture.io, 1ms);
+        co_await turn.async_wait(asio::use_awaitable);
+      },
+      limits);
+  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+    raw_client client(fixture.io, fixture.at);
+    co_await client.connect();
+    co_await client.write("GET /first HTTP/1.1\r\nHost: x\r\n\r\n");
+    const auto first = co_await client.read_to("/first \n");
+    CHECK(first.find("Connection: close\r\n") == std::string::npos);
+    if (asks_again)
+      co_await client.write("GET /next HTTP/1.1\r\nHost: x\r\n\r\n");
+    const auto rest = co_await client.read_all();
+    CHECK(rest.ends_with("/next \n") == asks_again);
+    CHECK((rest.find("Connection: close\r\n") != std::string::npos) == asks_again);
+    client.close();
+  });
+  until(fixture.io, 5s, [&] { return stopped; });
+}
+
 TEST_CASE("VER-05 a stopping server sends many busy clients away in turn, and serves the others meanwhile") {
   http_limits limits;
   limits.stop_together = 2;
