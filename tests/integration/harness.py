@@ -98,10 +98,19 @@ class Client:
             self.connection.close()
             self.connection = None
 
+    def connect(self):
+        """Replaces the kept connection. When this raises, no request was sent."""
+        self.close()
+        self.connection = http.client.HTTPSConnection(self.address, self.port, timeout=self.timeout, context=self.context)
+        try:
+            self.connection.connect()
+        except BaseException:
+            self.close()
+            raise
+
     def request(self, method, path, body=None, headers=None):
         if self.connection is None:
-            self.connection = http.client.HTTPSConnection(
-                self.address, self.port, timeout=self.timeout, context=self.context)
+            self.connect()
         send = {"Authorization": self.authorization, "Content-Type": "application/json"}
         send.update(headers or {})
         in_chunks = isinstance(body, collections.abc.Iterator)

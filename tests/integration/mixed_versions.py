@@ -32,6 +32,11 @@ def last_release(daemon):
     return done.stdout.strip()
 
 
+def create(node, name):
+    """May be repeated: without the key, a write whose answer was lost would get 409 from then on."""
+    return node.client().call("POST", "profiles", {"Name": name, "Description": "x"}, {"Idempotency-Key": name})
+
+
 class Mixed:
     def __init__(self, workplace, old, new, extra=()):
         self.cluster, self.old, self.new = Cluster(workplace, count=2, extra=extra), old, new
@@ -41,8 +46,7 @@ class Mixed:
         """Through each member that lives, so that requests are passed on between the versions too."""
         for node in self.cluster.alive():
             name = f"write-{len(self.written)}"
-            wait_for(lambda n=node, key=name: quietly(lambda: self.cluster.put(n, key, "x")), 20,
-                     f"a write through {node.address}")
+            wait_for(lambda n=node, key=name: quietly(lambda: create(n, key)), 20, f"a write through {node.address}")
             self.written.append(name)
         for node in self.cluster.alive():
             for name in self.written:

@@ -1,6 +1,7 @@
 """What the tests of the trust between members share: clocks to move, the roots that members hold, clients at work, and
 somebody who speaks the members' protocol with certificates of his own making."""
 import base64
+import itertools
 import os
 import re
 import socket
@@ -123,20 +124,39 @@ def back_after_start(node, seconds=5.0):
 
 
 def is_open(client):
-    """On a new connection: the member is there and ready, as a load balancer looks at it."""
+    """The member is there and ready, as a load balancer looks at it: on a connection that serves nothing else. A member
+    of 0.1.0 that begins to stop within an answer closes that connection without having said so."""
     client.close()
     try:
         return client.request("GET", "/health/ready")[0] == 200
     except TRANSPORT:
         return False
+    finally:
+        client.close()
+
+
+def connects(client):
+    """False when the member listens no more. The kernel resets a connection that arrives just as the listener closes."""
+    try:
+        client.connect()
+    except ConnectionRefusedError:
+        return False
+    except (ConnectionError, ssl.SSLEOFError):
+        if is_open(client):
+            raise
+        return False
+    return True
 
 
 class Writers:
     """One client at work on each member; every request has to succeed, and be there in the end. With `come_and_go` members
     are stopped meanwhile: then each request has a connection of its own, to a member that has just said it is ready."""
 
+    runs = itertools.count(1)  # keeps the keys of one run apart from those of earlier ones
+
     def __init__(self, cluster, pause=0.0, come_and_go=False):
         self.cluster, self.pause, self.come_and_go = cluster, pause, come_and_go
+        self.run = next(Writers.runs)
         self.failures, self.times, self.written, self.ended = [], [], [], threading.Event()
         self.threads = [threading.Thread(target=self.work, args=(node,)) for node in cluster.alive()]
 
@@ -147,14 +167,14 @@ class Writers:
                 self.ended.wait(0.02)
                 continue
             number += 1
-            key = f"w-{id(self)}-{node.address}-{number}"
+            key = f"w-{self.run}-{node.address}-{number}"
             began = time.monotonic()
             try:
+                if self.come_and_go and not connects(client):
+                    continue  # it ended after it was asked: a balancer takes another member
                 client.call("POST", "profiles", {"Name": key})
                 self.written.append(key)
             except (*TRANSPORT, AssertionError) as error:
-                if self.come_and_go and isinstance(error, ConnectionRefusedError):
-                    continue  # it ended after it was asked: a balancer takes another member
                 self.failures.append(f"{node.address}: {error!r}")
             self.times.append(time.monotonic() - began)
 
