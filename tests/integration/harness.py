@@ -20,6 +20,8 @@ import sys
 import tempfile
 import time
 
+from timing import DEADLINE, figure
+
 USER = "rocketskates"
 PASSWORD = "r0cketsk8ts"
 BASIC = "Basic " + base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
@@ -66,14 +68,20 @@ def free_port(address="127.0.0.1"):
 
 
 def wait_for(condition, seconds, what, step=0.01):
-    """Polls until the condition holds and returns its value; fails naming what was waited for."""
-    deadline = time.monotonic() + seconds
+    """Polls until the condition holds and returns its value; fails naming what was waited for.
+
+    `seconds` is what an idle machine should need at most. A longer wait is reported as a figure, and fails only at DEADLINE."""
+    began = time.monotonic()
+    limit = max(seconds, DEADLINE)
     while True:
         value = condition()
+        waited = time.monotonic() - began
         if value:
+            if waited > seconds:
+                figure(f"wait for {what}", waited, at_most=seconds)
             return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited {seconds} s in vain for {what}")
+        if waited > limit:
+            raise AssertionError(f"waited {limit} s in vain for {what}")
         time.sleep(step)
 
 
@@ -87,7 +95,7 @@ def client_context():
 class Client:
     """One kept connection. A transport error raises OSError or http.client.HTTPException: outcome unknown."""
 
-    def __init__(self, address, port, timeout=5.0, authorization=BASIC, context=None):
+    def __init__(self, address, port, timeout=DEADLINE, authorization=BASIC, context=None):
         self.address, self.port, self.timeout = address, port, timeout
         self.authorization = authorization
         self.context = context or client_context()
@@ -178,12 +186,12 @@ class Node:
         self.process.kill()
         self.process.wait()
 
-    def terminate(self, timeout=15.0):
+    def terminate(self, timeout=DEADLINE):
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(timeout)
 
     def wait_end(self, timeout):
-        return self.process.wait(timeout)
+        return self.process.wait(max(timeout, DEADLINE))
 
     def client(self, **options):
         return Client(self.address, self.api_port, **{"authorization": self.authorization, **options})
