@@ -68,6 +68,18 @@ TEST_CASE("VER-05 a member of 0.1.0 is still to do, unless the cluster goes back
             .order.empty());
 }
 
+TEST_CASE("VER-05 release 0.2.0 is not mistaken for 0.1.0, whose number it reports") {
+  CHECK(to_upgrade("a", R"({"Version":"0.1.0"})").running() == "0.2.0");
+  CHECK(to_upgrade("a", R"({"Version":"0.1.0","Installed":null})").running() == "0.1.0");
+  const char* first = R"({"Format":1,"Installed":"0.1.0","InstalledFormat":1})";
+  const char* second = R"({"Format":1,"Installed":"0.1.0","InstalledFormat":2})";
+  const auto same = plan_upgrade(upgrade_cluster(second, second, second), false, false);
+  CHECK((same.defects.empty() && !same.goes_back && same.order.size() == 3));
+  CHECK(plan_upgrade(upgrade_cluster(second, first, second), false, false).defects ==
+        std::vector<std::string>{
+            "a has version 0.2.0 installed and b has 0.1.0: install the same on all members"});
+}
+
 TEST_CASE("C-23 the support archive is bounded: long texts keep their ends, short ones stay whole") {
   support_parts parts{{"long", std::string(5000, 'x') + "the end"},
                       {"short", "all of it"},

@@ -157,12 +157,12 @@ private:
 
   void restart(std::size_t at) {
     const auto name = members_[at].name;
-    const auto before = text(members_[at].health, "Version");
+    const auto before = members_[at].running();
     if (members_[at].is_first_release())
       throw failure{
           name + " is next, and runs release 0.1.0, which does not restart when it is asked. Install the new "
                  "package there, run `systemctl restart holdfastd`, then start this command again"};
-    say(fmt::format("{}: restarts from {} into {}", name, before, text(members_[at].health, "Installed")));
+    say(fmt::format("{}: restarts from {} into {}", name, before, members_[at].installed()));
     const auto began = std::chrono::steady_clock::now();
     auto refusal = ask_to_restart(at);
     const auto restarted = [&]() -> std::vector<std::string> {
@@ -179,8 +179,8 @@ private:
             "back, install version {1} on {0} and start it. This command goes on when it is started again.",
             name, before));
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-    say(fmt::format("{}: runs {} and has caught up, after {:.1f} s", name,
-                    text(members_[at].health, "Version"), took.count()));
+    say(fmt::format("{}: runs {} and has caught up, after {:.1f} s", name, members_[at].running(),
+                    took.count()));
   }
 
   context& context_;

@@ -23,7 +23,7 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
     if (!member.error.empty() || member.is_first_release())
       continue;
     const auto& health = member.health;
-    const auto installed = text(health, "Installed");
+    const auto installed = member.installed();
     if (const auto trouble = text(health, "InstalledTrouble"); !trouble.empty()) {
       out.defects.push_back(fmt::format("on {}, {}: install the package again", member.name, trouble));
       continue;
@@ -33,7 +33,7 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
       continue;
     }
     first = first != nullptr ? first : &member;
-    if (const auto other = text(first->health, "Installed"); other != installed)
+    if (const auto other = first->installed(); other != installed)
       out.defects.push_back(
           fmt::format("{} has version {} installed and {} has {}: install the same on all members",
                       first->name, other, member.name, installed));
@@ -47,7 +47,7 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
     if (number(health, "InstalledFormat") < number(health, "Format"))
       out.defects.push_back(
           fmt::format("version {} on {} cannot read the cluster's log any more: install {} or a later one",
-                      installed, member.name, text(health, "Version")));
+                      installed, member.name, member.running()));
     for (const auto& other : members) {
       const bool overlap = number(health, "InstalledOldestProtocol") <=
                                std::max<std::uint64_t>(number(other.health, "Protocol"), 1) &&
@@ -55,7 +55,7 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
       if (other.error.empty() && &other != &member && !overlap)
         out.defects.push_back(
             fmt::format("version {} on {} cannot speak with version {} on {}: install one in between first",
-                        installed, member.name, text(other.health, "Version"), other.name));
+                        installed, member.name, other.running(), other.name));
     }
   }
 }
@@ -87,6 +87,16 @@ void look_at_readiness(const std::vector<upgrade_member>& members, upgrade_plan&
 
 bool upgrade_member::is_first_release() const {
   return error.empty() && !health.HasMember("Installed");
+}
+
+std::string upgrade_member::running() const {
+  const std::string reported = text(health, "Version");
+  return reported == "0.1.0" && !is_first_release() ? "0.2.0" : reported;
+}
+
+std::string upgrade_member::installed() const {
+  const std::string reported = text(health, "Installed");
+  return reported == "0.1.0" && number(health, "InstalledFormat") > 1 ? "0.2.0" : reported;
 }
 
 upgrade_plan plan_upgrade(const std::vector<upgrade_member>& members, bool goes_back, bool force) {
@@ -126,8 +136,8 @@ document upgrade_rows(const std::vector<upgrade_member>& members, const upgrade_
     };
     put("Name", member.name);
     put("ConsensusID", member.id);
-    put("Version", text(member.health, "Version"));
-    put("Installed", text(member.health, "Installed"));
+    put("Version", member.running());
+    put("Installed", member.installed());
     put("Step", step);
     out.PushBack(row, alloc);
   }

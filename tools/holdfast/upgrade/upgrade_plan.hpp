@@ -20,6 +20,10 @@ struct upgrade_member {
 
   /// It runs release 0.1.0, which neither tells what is installed nor restarts when it is asked.
   [[nodiscard]] bool is_first_release() const;
+  /// The releases that run and that are installed; empty if unknown. These correct the number of 0.2.0,
+  /// which reports itself as 0.1.0.
+  [[nodiscard]] std::string running() const;
+  [[nodiscard]] std::string installed() const;
 };
 
 struct upgrade_plan {
