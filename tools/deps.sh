@@ -1,47 +1,95 @@
 #!/usr/bin/env bash
-# Installs what Holdfast is built and tested with. Debian packages are the only source. Safe to repeat; asks
-# apt for nothing when everything is there. `deps.sh build` leaves out what only tests and benchmarks need.
+# Installs what Holdfast is built and tested with on Debian 12 or 13. Ubuntu 24.04's names are accepted, but untested.
+# Safe to repeat; asks apt for nothing when everything is there.
+#
+#   ./tools/deps.sh [--list] [build | package | all | soak | bench]
+#
+# `build` is enough for the demo, and `all`, the default, for the tests. --list prints the set and installs nothing.
 set -euo pipefail
 
-build_packages=(g++ meson ninja-build pkg-config ccache lld
-  libcaf-dev libboost1.81-dev libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev
-  libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev doctest-dev libbenchmark-dev python3
-  libsodium-dev python3-yaml curl)
-test_packages=(clang libclang-rt-14-dev clang-format clang-tidy iproute2 iptables iputils-arping tcpdump strace jq
-  openssl e2fsprogs attr procps libfuse3-dev tmux chromium chromium-driver python3-selenium python3-venv)
-soak_packages=(debhelper lintian mmdebstrap prometheus)
+# Entries have the syntax of a Depends field.
+build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yaml curl iproute2
+  libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
+  libyaml-cpp-dev libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
+  libsodium-dev doctest-dev libbenchmark-dev)
+packaging_packages=(build-essential debhelper patchelf)
+test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
+  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv
+  'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus 'promtool | prometheus (<< 2.45)')
 bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql
-  libnghttp2-dev nats-server redis-server)
+  libnghttp2-dev nats-server redis-server time)
 
+list=no
+if [ "${1:-}" = --list ]; then
+  list=yes
+  shift
+fi
 case "${1:-all}" in
   build) wanted=("${build_packages[@]}") ;;
   all) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
-  package) wanted=("${build_packages[@]}" debhelper) ;;
-  soak) wanted=("${build_packages[@]}" "${test_packages[@]}" "${soak_packages[@]}") ;;
+  package) wanted=("${build_packages[@]}" "${packaging_packages[@]}") ;;
+  soak) wanted=("${build_packages[@]}" "${test_packages[@]}" "${packaging_packages[@]}" "${soak_packages[@]}") ;;
   bench) wanted=("${build_packages[@]}" "${test_packages[@]}" "${bench_packages[@]}") ;;
   *) echo "deps.sh: unknown set '$1' (build, package, all, soak or bench)" >&2; exit 2 ;;
 esac
+if [ "$list" = yes ]; then
+  printf '%s\n' "${wanted[@]}"
+  exit 0
+fi
 
-missing=()
-for package in "${wanted[@]}"; do
-  dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed || missing+=("$package")
+declare -A installed
+while read -r status name version; do
+  [ "$status" != installed ] || installed[$name]=$version
+done < <(dpkg-query -W -f='${db:Status-Status} ${Package} ${Version}\n' 2>/dev/null)
+
+satisfied() { # entry
+  local name relation version
+  while IFS=' ()' read -r name relation version; do
+    [ -n "${installed[$name]:-}" ] || continue
+    if [ -z "$relation" ] || dpkg --compare-versions "${installed[$name]}" "$relation" "$version"; then
+      return 0
+    fi
+  done <<<"${1//|/$'\n'}"
+  return 1
+}
+
+missing=
+for entry in "${wanted[@]}"; do
+  satisfied "$entry" || missing+=${missing:+, }$entry
 done
-if [ "${#missing[@]}" -eq 0 ]; then
+if [ -z "$missing" ]; then
   exit 0
 fi
 if ! command -v apt-get >/dev/null; then
-  echo "deps.sh: this is no Debian system; these packages of Debian 12 are needed under whatever name: ${missing[*]}" >&2
+  echo "deps.sh: this is not a Debian system; install the equivalents of these Debian packages: $missing" >&2
   exit 1
 elif [ "$(id -u)" -eq 0 ]; then
   run=()
 elif command -v sudo >/dev/null; then
   run=(sudo)
 else
-  echo "deps.sh: these Debian packages are missing and this user may not install them: ${missing[*]}" >&2
-  echo "deps.sh: as root, run: apt-get install ${missing[*]}" >&2
+  echo "deps.sh: packages are missing and this user may not install them. As root, run:" >&2
+  echo "  apt-get update && apt-get satisfy --no-install-recommends '$missing'" >&2
   exit 1
 fi
-echo "Installing: ${missing[*]}"
+echo "Installing: $missing"
+
+# Installing a server package must not start that server, and only policy-rc.d prevents it. An administrator's own policy
+# is left in place. This one affects no other run of apt, even if a crash leaves it behind.
+policy=/usr/sbin/policy-rc.d
+if [ ! -e "$policy" ] && [ ! -L "$policy" ]; then
+  trap '"${run[@]}" rm -f "$policy"' EXIT
+  "${run[@]}" tee "$policy" >/dev/null <<'END'
+#!/bin/sh
+[ -z "$HOLDFAST_START_NO_SERVICES" ] || exit 101
+END
+  "${run[@]}" chmod 755 "$policy"
+fi
 "${run[@]}" apt-get update -qq
-# Installing a server package must not start that server on this machine.
-DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 "${run[@]}" apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+# `env` comes after sudo, which drops the caller's variables. apt explains conflicts on standard output.
+output=$("${run[@]}" env DEBIAN_FRONTEND=noninteractive HOLDFAST_START_NO_SERVICES=1 \
+  apt-get satisfy -y -q --no-install-recommends "$missing") || {
+  tail -n 30 <<<"$output" >&2
+  exit 1
+}
