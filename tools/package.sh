@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the Debian packages holdfastd, holdfast and holdfast-chaos from this tree, and prints their paths.
+# Makes the Debian packages holdfastd, holdfast and holdfast-chaos and a relocatable tarball from this tree, and prints their paths.
 #
 #   ./tools/package.sh [--from BUILD] [--revision N] [FOLDER]
 #
@@ -33,7 +33,20 @@ umask 022
 version=$(sed -n "s/^  version: '\(.*\)',$/\1/p" "$root/meson.build")
 : "${SOURCE_DATE_EPOCH:=$(git -C "$root" log -1 --format=%ct 2>/dev/null || stat -c %Y "$root/CHANGELOG.md")}"
 export SOURCE_DATE_EPOCH
-work=$(mktemp -d)
+HOLDFAST_COMMIT=$("$root/tools/commit.sh") # the copy has no .git
+CCACHE_DIR=$(ccache --get-config cache_dir) # debhelper may change HOME
+export HOLDFAST_COMMIT CCACHE_DIR
+distribution=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release | tr -d '"')
+: "${distribution:=unstable}"
+if [ -n "$built" ]; then
+  work=$(mktemp -d)
+else # the same path in every run, because it is part of ccache's keys
+  work=$root/build/package-work
+  mkdir -p "$root/build"
+  exec 9>"$work.lock"
+  flock --nonblock 9 || { echo "package.sh: another run is building in $work" >&2; exit 1; }
+  rm -rf "$work"
+fi
 trap 'rm -rf "$work"' EXIT
 tree=$work/holdfast-$version
 mkdir -p "$tree" "$out"
@@ -41,7 +54,7 @@ tar -c -C "$root" --exclude='./build*' --exclude=./.git --exclude=./.cache --exc
   tar -x -C "$tree" --no-same-owner
 cp -r "$tree/tools/package/debian" "$tree/debian"
 cat >"$tree/debian/changelog" <<END
-holdfast ($version-$revision) bookworm; urgency=medium
+holdfast ($version-$revision) $distribution; urgency=medium
 
   * Built from the source tree. What has changed is in changelog.gz.
 
@@ -53,7 +66,8 @@ END
   echo "package.sh: no packages were made; the whole output is in $out/package.log" >&2
   exit 1
 }
-for package in "$work"/*.deb; do
+"$tree/tools/package/tarball.sh" "$tree/debian" "$work/holdfast-$version-$revision-$distribution-$(dpkg --print-architecture)"
+for package in "$work"/*.deb "$work"/*.tar.gz; do
   mv "$package" "$out/"
   echo "$out/$(basename "$package")"
 done
