@@ -1,8 +1,9 @@
-"""Servers with a fresh Debian 12 and a real systemd, in the network namespaces of tests/integration/vip_rig.py. Needs root."""
+"""Servers with a fresh Debian and a real systemd, in the network namespaces of tests/integration/vip_rig.py. Needs root."""
 import contextlib
 import json
 import os
 import pathlib
+import platform
 import shutil
 import subprocess
 import sys
@@ -11,9 +12,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 from cluster_tools import expect  # noqa: E402
 from harness import skip, wait_for  # noqa: E402
+from timing import DEADLINE  # noqa: E402
 
+RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME", "unstable")  # packages fit the release they were built on
+LIBSSL = "libssl3" if RELEASE == "bookworm" else "libssl3t64"
 SYSTEM = "systemd,systemd-sysv,dbus,iproute2,procps,needrestart"
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
 
 
 def output_of(command, check=True, **options):
@@ -24,19 +28,19 @@ def output_of(command, check=True, **options):
 
 def fresh_root(cache, packages):
     """A minimal system, made once. The hosts have no way to a mirror, so apt's cache in it holds what the packages depend on."""
-    root = cache / "bookworm"
+    root = cache / RELEASE
     if not root.exists():
         begun = cache / "begun"
         shutil.rmtree(begun, ignore_errors=True)
         cache.mkdir(parents=True, exist_ok=True)
-        output_of(["mmdebstrap", "--variant=minbase", f"--include={SYSTEM}", "bookworm", begun])
+        output_of(["mmdebstrap", "--variant=minbase", f"--include={SYSTEM}", RELEASE, begun])
         begun.rename(root)
     shutil.rmtree(root / "srv/packages", ignore_errors=True)
     shutil.copytree(packages, root / "srv/packages")
     for name in ("hosts", "resolv.conf"):
         shutil.copy(f"/etc/{name}", root / "etc")
     output_of(["chroot", root, "sh", "-ec", "apt-get update; apt-get install -y --download-only --no-install-recommends --reinstall "
-               "libssl3 /srv/packages/1/*.deb"], env={**os.environ, **ENVIRONMENT})
+               f"{LIBSSL} /srv/packages/1/*.deb"], env={**os.environ, **ENVIRONMENT})
     return root
 
 
@@ -66,8 +70,8 @@ class Host:
                 skip("systemd cannot be started in namespaces here")
             found = output_of(["pgrep", "-P", str(self.process.pid), "-x", "systemd"], check=False)
             return found and int(found)
-        self.init = wait_for(init, 30, f"systemd on {self.name}", step=0.1)
-        wait_for(lambda: self.run("systemctl is-system-running", check=False).strip() in ("running", "degraded"), 90,
+        self.init = wait_for(init, DEADLINE, f"systemd on {self.name}", step=0.1)
+        wait_for(lambda: self.run("systemctl is-system-running", check=False).strip() in ("running", "degraded"), DEADLINE,
                  f"{self.name} to boot", step=0.3)
 
     def __exit__(self, kind, *_):
@@ -81,11 +85,18 @@ class Host:
                 with contextlib.suppress(OSError):
                     os.rmdir(folder)
             return not self.group.exists()
-        wait_for(removed, 30, f"the processes of {self.name} to end", step=0.1)
+        wait_for(removed, DEADLINE, f"the processes of {self.name} to end", step=0.1)
 
     def run(self, script, check=True, given=None):
         """The output of a shell's script, run as root on this host."""
         return output_of(["nsenter", "-t", str(self.init), "-a", "sh", "-ec", script], check, env=ENVIRONMENT, input=given or "", timeout=240)
+
+    def wait_until(self, command):
+        wait_for(lambda: self.run(f"{command}; echo ok", check=False).endswith("ok\n"), DEADLINE, f"`{command}` on {self.name}", step=0.5)
+
+    def wait_serving(self):
+        """The unit counts as started once the daemon listens, but a new node answers 503 until it has stored its first user."""
+        self.wait_until("holdfast info get")
 
     def write(self, path, text, mode="644"):
         self.run(f"install -D -m {mode} /dev/null {path}; cat >{path}", given=text)

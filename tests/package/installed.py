@@ -20,10 +20,11 @@ import tempfile
 import time
 import urllib.request
 
-from hosts import HERE, Host, fresh_root, output_of  # first: it says where the others are
+from hosts import HERE, LIBSSL, Host, fresh_root, output_of  # first: it says where the others are
 from cluster_harness import TRANSPORT
 from cluster_tools import expect, run_tests
 from harness import PASSWORD, USER, Client, need_program, need_root, wait_for
+from timing import DEADLINE, figure
 from vip_rig import Rig, Watch
 
 ROOT = HERE.parents[1]
@@ -39,14 +40,14 @@ def make_packages(build, folder):
     """Revisions 1 and 2."""
     def make(name, revision):
         paths = output_of([ROOT / "tools/package.sh", "--from", build, "--revision", revision, folder / name]).splitlines()
-        return [pathlib.Path(path) for path in paths if path.endswith(".deb")]
+        return [pathlib.Path(path) for path in paths if path.endswith((".deb", ".tar.gz"))]
     first, again = make("1", "1"), make("again", "1")
-    expect(len(first) == 3 and [path.read_bytes() for path in first] == [path.read_bytes() for path in again],
+    expect(len(first) == 4 and [path.read_bytes() for path in first] == [path.read_bytes() for path in again],
            "the same tree gave other packages the second time")
     for path in again:
         path.unlink()
     make("2", "2")
-    return first
+    return [path for path in first if path.suffix == ".deb"]
 
 
 class Site:
@@ -56,6 +57,7 @@ class Site:
 
     def form(self, script=""):
         for host in self.hosts:
+            host.wait_serving()
             first = f"HaID site VirtAddr {self.rig.cidr}" if host.k == 1 else ""
             self.hosts[0].run(f"holdfast system ha enroll https://{host.address}:8092 {USER} {PASSWORD} ConsensusAddr 10.88.0.1{host.k}:8093 "
                               f"VirtInterface c0 {first} {script and 'VirtInterfaceScript ' + script}")
@@ -65,7 +67,7 @@ class Site:
             self.written += 1
             with contextlib.suppress(*TRANSPORT):
                 return Client(self.rig.vip, 8092, timeout=1).request("POST", "/api/v3/profiles", {"Name": f"p{self.written}"})[0] == 201
-        wait_for(made, 30, "a write at the virtual address", step=0.05)
+        wait_for(made, DEADLINE, "a write at the virtual address", step=0.05)
 
     def holder(self):
         """Once all members are in step."""
@@ -74,7 +76,7 @@ class Site:
             with contextlib.suppress(*TRANSPORT, AssertionError):
                 states = Client(self.rig.vip, 8092, timeout=2).call("GET", "info")["ha_passive_state"]
                 return len(holders) == 1 and [one["state"] for one in states] == ["In-Sync"] * 2 and self.hosts[holders[0] - 1]
-        return wait_for(settled, 60, "three members in step", step=0.1)
+        return wait_for(settled, DEADLINE, "three members in step", step=0.1)
 
 
 def listens_on(host):
@@ -92,8 +94,7 @@ def from_apt_to_a_fail_over(site):
     site.holder().run("systemctl kill --kill-whom=main -s KILL holdfastd")
     site.write()
     took = time.monotonic() - began
-    print(f"from apt install to the write after a kill, one server after the other: {took:.0f} s")
-    expect(took < FIRST_CLUSTER_SECONDS, f"more than {FIRST_CLUSTER_SECONDS} s")
+    figure("from apt install to the write after a kill, one server after the other", took, at_most=FIRST_CLUSTER_SECONDS)
     host = site.hosts[0]
     expect(host.run("stat -c '%U %a' /var/lib/dr-provision") == "holdfast 751\n", "owner or mode of the base root")
     expect(host.unit("UnitFileState", "holdfast-backup.timer") == "disabled", "the backup timer is on")
@@ -139,10 +140,11 @@ def meet(site, watch, name):
     holder.run("systemctl reset-failed holdfastd")  # so many starts would reach the unit's limit
     before, began = holder.processes(), time.monotonic()
     holder.run(harm)
-    taken = wait_for(lambda: next((at for at, who in watch.changes() if at > began and who not in ([], [holder.k])), None), 20, "a new holder")
+    taken = wait_for(lambda: next((at for at, who in watch.changes() if at > began and who not in ([], [holder.k])), None), DEADLINE, "a new holder")
     site.write()
     if ends:
-        wait_for(lambda: not before & holder.processes(), began + 15 - time.monotonic(), f"the end of all processes after {name}", step=0.2)
+        wait_for(lambda: not before & holder.processes(), DEADLINE, f"the end of all processes after {name}", step=0.2)
+        figure(f"end of the unit's processes after {name}", time.monotonic() - began, at_most=15)
     holder.run(heal)
     site.holder()
     time.sleep(max(0, taken + 1.5 - time.monotonic()))  # a `remove` that was owed would be repeated after a second
@@ -167,11 +169,11 @@ def upgrade_restarts_nothing(site):
     host.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
     bystander = host.unit("MainPID", "systemd-journald")
     host.run(f"{APT} install /srv/packages/2/holdfastd_*.deb /srv/packages/2/holdfast_*.deb")
-    host.run(f"{APT} install --reinstall libssl3; needrestart -l -r a")
+    host.run(f"{APT} install --reinstall {LIBSSL}; needrestart -l -r a")
     expect("holdfastd.service" in host.run("needrestart -l -b"), "needrestart does not see that the daemon is outdated")
     expect(host.processes() == before and site.holder() is host, "an upgrade restarted the daemon")
     expect(host.unit("MainPID", "systemd-journald") != bystander, "needrestart restarted no other service either")
-    wait_for(lambda: " installed, " in host.unit("StatusText"), 30, "the unit to tell of the installed version", step=0.5)
+    wait_for(lambda: " installed, " in host.unit("StatusText"), DEADLINE, "the unit to tell of the installed version", step=0.5)
     expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "the upgrade replaced the operator's settings")
 
 
@@ -228,7 +230,7 @@ def one_file_serves_all(site):
     for address in ("10.77.0.201/24", site.rig.cidr):
         holder.run(f"holdfast ha address {address}")
     for host in (behind, other):
-        wait_for(lambda h=host: "done" in h.run("holdfast ha leave && echo done", check=False), 60, f"{host.name} to leave", step=0.5)
+        wait_for(lambda h=host: "done" in h.run("holdfast ha leave && echo done", check=False), DEADLINE, f"{host.name} to leave", step=0.5)
     holder.run("holdfast ha dissolve")
 
 
@@ -257,7 +259,7 @@ def left_behind(host):
 def remove_and_purge(site):
     member, other = site.hosts[:2]
     member.run(f"{APT} remove holdfastd")
-    wait_for(lambda: not member.processes(), 15, "the end of the daemon", step=0.2)
+    wait_for(lambda: not member.processes(), DEADLINE, "the end of the daemon", step=0.2)
     expect(member.has("/var/lib/dr-provision/wal") and member.has("/etc/default/holdfast"), "remove took data or settings")
     said = member.run(f"{APT} purge holdfastd holdfast")
     expect(member.has("/var/lib/dr-provision/wal") and "rm -r /var/lib/dr-provision" in said, f"purge of a member: {said}")

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""Three fresh servers install Holdfast as docs/packages.md says, form a cluster, and keep objects and files when the active is killed.
+
+    main_job.py ROOT packages|tarball
+
+fresh_root.sh prepares ROOT: a minimal system with systemd, and the packages or the tarball beside ipxe.iso in /srv. Needs root.
+"""
+import contextlib
+import hashlib
+import json
+import pathlib
+import re
+import signal
+import sys
+import tempfile
+
+from hosts import Host
+
+# isort: split
+from cluster_tools import expect
+from harness import PASSWORD, USER, wait_for
+from timing import DEADLINE
+from vip_rig import Rig
+
+INSTALL = {
+    "packages": "apt-get install -y --no-install-recommends /srv/holdfastd_*.deb /srv/holdfast_*.deb",
+    "tarball": "tar -xf /srv/holdfast-*.tar.gz -C /opt; /opt/holdfast-*/install.sh; systemctl enable --now holdfastd",
+}
+FILES = "/var/lib/dr-provision/tftpboot/files"
+PROFILES = [{"Name": f"before-{number}", "Description": f"profile {number}"} for number in range(5)]
+
+
+def form_cluster(rig, hosts, source):
+    for host in hosts:
+        host.wait_booted()
+        host.run(INSTALL[source])
+        host.run(f"sed -i s/^RS_STATIC_IP=.*/RS_STATIC_IP={host.address}/ /etc/default/holdfast; systemctl restart holdfastd")
+        host.wait_serving()
+        cluster = f"HaID site VirtAddr {rig.cidr}" if host is hosts[0] else ""
+        hosts[0].run(f"holdfast system ha enroll https://{host.address}:8092 {USER} {PASSWORD} "
+                     f"ConsensusAddr 10.88.0.1{host.k}:8093 VirtInterface c0 {cluster}")
+
+
+def active_among(rig, hosts):
+    return wait_for(lambda: next((host for host in hosts if rig.holders() == [host.k]), None), DEADLINE, "an active member", step=0.2)
+
+
+def survive_kill(rig, hosts, iso_digest):
+    active = active_among(rig, hosts)
+    stored = [active.ask(f"profiles create '{json.dumps(profile)}'") for profile in PROFILES]
+    active.run("holdfast files upload /srv/ipxe.iso as boot/ipxe.iso --explode; holdfast files wait --all 2m")
+    digests = f"cd {FILES}; find boot -type f -exec sha256sum {{}} + | sort"
+    unpacked = active.run(digests)
+    expect("ipxe.lkrn" in unpacked or "ipxe.krn" in unpacked, f"the image was not unpacked: {unpacked}")
+
+    active.write("/run/systemd/system/holdfastd.service.d/stay-down.conf", "[Service]\nRestart=no\n")
+    active.run(f"systemctl daemon-reload; kill -9 {active.unit('MainPID')}")
+    survivors = [host for host in hosts if host is not active]
+    successor = active_among(rig, survivors)
+    successor.run(f"holdfast -E https://{rig.vip}:8092 profiles create after")
+    for host in survivors:
+        expect([host.ask(f"profiles show {profile['Name']}") for profile in PROFILES] == stored, f"{host.name} serves other objects")
+        served = host.run("holdfast files download boot/ipxe.iso to /tmp/served.iso; sha256sum /tmp/served.iso")
+        expect(iso_digest in served, f"{host.name} serves another ipxe.iso: {served}")
+        expect(host.run(digests) == unpacked, f"{host.name} has other unpacked files")
+    active.run("rm -r /run/systemd/system/holdfastd.service.d; systemctl daemon-reload; systemctl start holdfastd")
+    active.wait_until("holdfast profiles show after")
+    print(f"killed {active.name}; {successor.name} took the next write; objects and ipxe.iso ({iso_digest[:12]}) are unchanged")
+
+
+def run_backup_unit(hosts):
+    token = hosts[0].ask(f"users token {USER} ttl 1y scope system action backup")["Token"]
+    for host in hosts:
+        host.write("/etc/holdfast/backup.token", token, "600")
+        host.run("systemctl enable holdfast-backup.timer")
+
+    def saved_by(host):
+        return host.run("systemctl reset-failed; systemctl start holdfast-backup.service; ls /var/backups/holdfast")
+    saver = wait_for(lambda: next(filter(saved_by, hosts), None), DEADLINE, "a member to make the backup", step=1)
+    saver.run("holdfast backup verify /var/backups/holdfast")
+
+
+def upgrade_from_another_folder(host):
+    before = host.unit("MainPID")
+    host.run("cp -a /opt/holdfast-* '/srv/next release'; '/srv/next release/install.sh'")
+    expect(host.unit("MainPID") == before, "install.sh restarted the daemon")
+    expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "install.sh replaced the settings")
+    wait_for(lambda: " installed, " in host.unit("StatusText"), DEADLINE, "the daemon to notice the new program", step=0.5)
+    host.run("rm -r /opt/holdfast-*; systemctl restart holdfastd")
+    host.wait_until("holdfast profiles show after")
+    # The server's own libraries would hide one that the tarball lacks.
+    libc = host.run("dpkg-query -L libc6")
+    for name, path in re.findall(r"(\S+) => (.*)", host.run("ldd '/srv/next release'/bin/*")):
+        expect(path.startswith("/srv/next release/") != (f"/{name}\n" in libc), f"{name} is loaded from {path}")
+
+
+def main():
+    if len(sys.argv) != 3 or sys.argv[2] not in INSTALL:
+        sys.exit(__doc__)
+    root, source = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
+    with contextlib.ExitStack() as stack:
+        rig = stack.enter_context(Rig())
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="servers-", dir=root.parent)))
+        hosts = [stack.enter_context(Host(rig, k, root, folder)) for k in (1, 2, 3)]
+        form_cluster(rig, hosts, source)
+        print(f"three members from the {source}: {hosts[0].run('holdfastd --version')}", end="", flush=True)
+        survive_kill(rig, hosts, hashlib.sha256((root / "srv/ipxe.iso").read_bytes()).hexdigest())
+        run_backup_unit(hosts)
+        if source == "tarball":
+            upgrade_from_another_folder(hosts[0])
+
+
+if __name__ == "__main__":
+    main()
