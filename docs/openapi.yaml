@@ -1,7 +1,7 @@
 openapi: 3.0.3
 info:
   title: Holdfast API
-  version: "3"
+  version: "3" # of the API (/api/v3), not of the release
   description: >-
     The Digital Rebar API as Holdfast serves it. Every GET also answers HEAD. Every refusal has the shape `Error`.
     Keys may hold slashes, which are not escaped. docs/api.md explains what a table of routes cannot. A test holds this file against the server's table of routes.
@@ -136,7 +136,7 @@ paths:
   /api/v3/{prefix}:
     parameters: [{$ref: "#/components/parameters/prefix"}]
     get:
-      summary: "List objects; further query names are indexes or params, with values such as Ne(x), Re(x), In(a,b); any other is refused with 406. HEAD answers X-DRP-LIST-FILTER-COUNT."
+      summary: "List objects; further query names are indexes or params, with values such as Ne(x), Re(x), In(a,b). For kinds with params every name that is no index is taken as a param; other kinds refuse it with 406. HEAD answers X-DRP-LIST-FILTER-COUNT."
       parameters: [{$ref: "#/components/parameters/consistency"}, {name: sort, in: query, schema: {type: string}}, {name: reverse, in: query, schema: {type: string}}, {name: offset, in: query, schema: {type: string}}, {name: limit, in: query, schema: {type: string}}, {name: slim, in: query, schema: {type: string}}, {name: params, in: query, schema: {type: string}}]
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
