@@ -20,7 +20,7 @@ class Asker:
 
     def __init__(self, node, **options):
         self.node = node
-        self.client = node.client(timeout=30, **options)
+        self.client = node.client(**options)
         self.call = self.client.call
 
     def get(self, path):

@@ -10,6 +10,7 @@ import sys
 from asking import Asker, cases_in, finish, patch_of, run_cases, same
 
 from harness import Workplace, wait_for
+from timing import DEADLINE
 
 
 def furnish(api):
@@ -154,7 +155,7 @@ def test_14_pools(api):
     same([api.get("machines/" + machine)[key] for key in ("Profiles", "Params")], [["in-lab"], {"rack": 7, "owner": "anna"}])
     api.refused(409, "not free", "POST", "pools/lab/removeMachines", {"pool/machine-list": ["Name:lab1"]})
     with concurrent.futures.ThreadPoolExecutor() as threads:
-        waiting = threads.submit(Asker(api.node).post, "pools/lab/releaseMachines", {"pool/wait-timeout": "20s"})
+        waiting = threads.submit(Asker(api.node).post, "pools/lab/releaseMachines", {"pool/wait-timeout": f"{DEADLINE:.0f}s"})
         wait_for(lambda: "Destroying" in api.get("pools/lab/status"), 20, "the release to begin")
         same(api.run_job(machine)["Task"], "t1")  # the same workflow once more
         same(states(waiting.result()), [("lab1", "Free", False)])

@@ -8,9 +8,10 @@ import urllib.parse
 
 from asking import Asker, cases_in, finish, run_cases, same
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, wait_member
 from harness import Workplace, wait_for
+from timing import DEADLINE
 from websocket_client import WebSocket
 
 
@@ -40,9 +41,9 @@ def test_38_signed_link(cluster, cli):
     link = out.strip().removeprefix(f"https://{api.node.address}:{api.node.api_port}")
     signature = link.split("=")[1]
     for node in cluster.nodes:
-        stranger = node.client(timeout=30, authorization="")
+        stranger = node.client(authorization="")
         same(stranger.request("GET", link)[::2], (200, b"a b"))
-    stranger = api.node.client(timeout=30, authorization="")
+    stranger = api.node.client(authorization="")
     for path in ("files/other", "info"):
         same(stranger.request("GET", f"/api/v3/{path}?signature={signature}")[0], 403)
     same(stranger.request("DELETE", link)[0], 401)
@@ -66,7 +67,7 @@ def test_33_watch_outlives_the_active(cluster, cli):
 
     def heard(wanted):
         for watcher in watchers:
-            same((watcher.receive(30) or {}).get("Key"), wanted)
+            same((watcher.receive(DEADLINE) or {}).get("Key"), wanted)
 
     Asker(active).post("events", {"Type": "mine", "Action": "says", "Key": "posted"})
     heard("posted")
@@ -84,12 +85,12 @@ def test_33_watch_outlives_the_active(cluster, cli):
     same(WebSocket(api.node, "/api/v3/system/consensus/events").status, 403)  # for members alone
     # Without a majority a member cannot know what it misses, and says so.
     api.node.kill()
-    same([watcher.receive(30) for watcher in watchers], [None, None])
+    same([watcher.receive(DEADLINE) for watcher in watchers], [None, None])
 
 
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
-        three, command = Cluster(place).start(), Cli(sys.argv[2], place.path / "home")
+        three, command = Cluster(place, extra=STEADY).start(), Cli(sys.argv[2], place.path / "home")
         three.found(three.nodes[0])
         others, three.nodes = three.nodes[1:], three.nodes[:1]
         failed = run_cases(cases_in(globals(), "alone_"), three, command)

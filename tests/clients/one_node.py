@@ -29,7 +29,7 @@ def test_23_info(api, cli):
     try:
         wide.start()
         for address in ("127.0.0.1", "127.0.0.9"):
-            client = Client(address, wide.api_port, timeout=30)
+            client = Client(address, wide.api_port)
             same(client.call("GET", "info")["address"], address)
             same(client.call("GET", "users/rocketskates/token")["Info"]["address"], address)
     finally:

@@ -11,7 +11,7 @@ from asking import cases_in, finish, patch_of, run_cases, same, unbase64
 
 import drppy_client as drp
 import urllib3
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import wait_member
 from drppy_client.rest import ApiException
 from harness import PASSWORD, USER, Workplace, wait_for
@@ -176,7 +176,7 @@ def day_work_goes_on(me):
 if __name__ == "__main__":
     urllib3.disable_warnings()  # the members' certificates are their own
     with Workplace(sys.argv[1]) as place:
-        three = Cluster(place).form()
+        three = Cluster(place, extra=STEADY).form()
         for member in three.nodes[1:]:
             wait_member(three, member)
         finish(run_cases(cases_in(globals(), "day_"), Operator(three)))

@@ -18,6 +18,7 @@ import urllib.request
 from cluster_harness import Cluster, serve
 from cluster_tools import expect, quietly
 from harness import USER, Workplace, free_port, need_program, wait_for
+from timing import DEADLINE
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "tools/package/monitoring"
 RULES = FOLDER / "holdfast.rules.yml"
@@ -64,7 +65,7 @@ class Prometheus:
         self.process.wait()
 
     def get(self, path):
-        with urllib.request.urlopen(f"http://{self.address}/api/v1/{path}", timeout=10) as answer:
+        with urllib.request.urlopen(f"http://{self.address}/api/v1/{path}", timeout=DEADLINE) as answer:
             return json.load(answer)["data"]
 
     def has_data(self, expression):
@@ -97,7 +98,7 @@ def prometheus_sees_a_cluster(place):
     cluster = Cluster(place).form()
     active = cluster.active()
     passives = [node for node in cluster.nodes if node is not active]
-    writer = active.client(timeout=30)
+    writer = active.client()
     with Prometheus(place.path, writer, targets_of(cluster)) as prometheus:
         wait_for(lambda: quietly(lambda: prometheus.has_data("sum(up) == 3")), 60, "three targets", step=0.5)
         rules = [rule for group in prometheus.get("rules")["groups"] for rule in group["rules"]]

@@ -20,8 +20,9 @@ import sys
 import threading
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from harness import Workplace, client_context, wait_for
+from timing import DEADLINE, figure
 
 MEMORY_KB = 256 * 1024
 SLOWER = 10  # times as long as without a flood may an honest write take
@@ -54,7 +55,7 @@ class Honest:
     """Writes small objects one after the other until it is told to stop."""
 
     def __init__(self, node):
-        self.client = node.client(timeout=10.0)
+        self.client = node.client()
         self.times, self.failures = [], []
         self.done = threading.Event()
         self.thread = threading.Thread(target=self.run)
@@ -76,6 +77,7 @@ class Honest:
 
     def __enter__(self):
         self.thread.start()
+        wait_for(lambda: self.times, 10, "the first honest write")
         return self
 
     def __exit__(self, *_):
@@ -98,12 +100,12 @@ def flood(node, kind, count):
             yield process
         finally:
             process.stdin.close()
-            process.wait(30)
+            process.wait(DEADLINE)
 
 
 def first_login(node):
     """Somebody who has never logged in here, from another address than the flood's."""
-    connection = http.client.HTTPSConnection(node.address, node.api_port, timeout=10, context=client_context(),
+    connection = http.client.HTTPSConnection(node.address, node.api_port, timeout=DEADLINE, context=client_context(),
                                              source_address=("127.0.0.77", 0))
     connection.request("GET", "/api/v3/info", headers={"Authorization": "Basic " +
                                                        base64.b64encode(b"anna:anna word").decode()})
@@ -114,19 +116,19 @@ def first_login(node):
 
 def known_login(node):
     """The floods' own account: whoever logs in for the first time beside wrong passwords from his address may be refused."""
-    client = node.client(timeout=10)
+    client = node.client()
     client.authorization = "Basic " + base64.b64encode(b"low:low word").decode()
     client.call("GET", "info")
 
 
 def large_write(node):
-    status, _, data = node.client(timeout=20).request("PUT", "/api/v3/profiles/large-honest",
+    status, _, data = node.client().request("PUT", "/api/v3/profiles/large-honest",
                                                       {"Name": "large-honest", "Description": "x" * 200_000})
     assert status == 200, f"a write of 200 KB beside the flood: {status} {data[:200]!r}"
 
 
 def prepare(node, large):
-    client = node.client(timeout=30)
+    client = node.client()
     client.call("POST", "profiles", {"Name": "honest"})
     client.call("POST", "profiles", {"Name": "many", "Meta": {f"k{number}": "v" for number in range(20_000)}})
     client.call("POST", "profiles", {"Name": "large-honest"})
@@ -173,13 +175,13 @@ def attack(nodes, target, kinds, full):
           f"memory +{grown} MiB, {opened:.0f} connections", flush=True)
     failures = early.failures + honest.failures
     assert not failures, f"{name}: {len(failures)} of {len(early.times) + len(honest.times)}: {failures[:3]}"
-    assert took < max(SLOWER * quiet, floor), f"{name}: {took:.3f} s for a write, {quiet:.3f} s without the flood"
-    assert grown < MEMORY_KB // 1024, f"{name}: memory has grown by {grown} MiB"
+    figure(f"write p{part * 100:.0f} during flood {name}", took, at_most=max(SLOWER * quiet, floor))
+    figure(f"memory growth during flood {name}", grown, at_most=MEMORY_KB // 1024, unit="MiB")
     if name == "idle":
         assert opened < 400, f"one address holds {opened:.0f} connections"
     client = target.client()
     wait_for(lambda: metric(client, "holdfast_http_open") < 30, BACK_TO_NORMAL, "the flood's connections to be gone", 0.1)
-    wait_for(lambda: quiet_time(target, 0.3, part) < max(2 * quiet, floor), BACK_TO_NORMAL, "writes to be as quick as before")
+    figure(f"write p{part * 100:.0f} after flood {name}", quiet_time(target, 1, part), at_most=max(2 * quiet, floor))
 
 
 def one_node(daemon, full, only):
@@ -196,7 +198,7 @@ def one_node(daemon, full, only):
 def three_members(daemon, full):
     """All at once, at the active and at a passive, which sends on what it may not answer."""
     with Workplace(daemon) as place:
-        cluster = Cluster(place, 3).form()
+        cluster = Cluster(place, 3, extra=() if full else STEADY).form()
         active = cluster.active()
         prepare(active, LARGE // 5)
         passive = next(node for node in cluster.nodes if node is not active)

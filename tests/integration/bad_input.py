@@ -12,13 +12,14 @@ import sys
 import time
 
 from harness import BASIC, Workplace, client_context, wait_for
+from timing import DEADLINE, figure, sized
 from websocket_client import BINARY, WebSocket
 
 AUTH = b"Host: x\r\nAuthorization: " + BASIC.encode() + b"\r\n"
 MEMORY_KB = 96 * 1024  # what all of this together may add to the daemon
 
 
-def tls(node, timeout=10.0):
+def tls(node, timeout=DEADLINE):
     raw = socket.create_connection((node.address, node.api_port), timeout=timeout)
     return client_context().wrap_socket(raw)
 
@@ -34,7 +35,7 @@ def client_hello():
     return out.read()
 
 
-def raw_exchange(node, payload, timeout=10.0):
+def raw_exchange(node, payload, timeout=DEADLINE):
     """Sends bytes and returns what came back until the server closed or the answer stopped."""
     with tls(node, timeout) as connection:
         try:
@@ -163,7 +164,7 @@ def malformed(node):
     assert node.client().request("GET", "/api/v3/profiles/smuggled")[0] == 404
     # Plain HTTP on the TLS port, and bytes that are nothing.
     for payload in (b"GET / HTTP/1.1\r\n\r\n", b"\x00" * 4096):
-        with socket.create_connection((node.address, node.api_port), timeout=10) as plain:
+        with socket.create_connection((node.address, node.api_port), timeout=DEADLINE) as plain:
             plain.sendall(payload)
             try:
                 assert b"200 OK" not in plain.recv(4096)
@@ -174,17 +175,17 @@ def malformed(node):
 def large(node):
     """64 MiB of header, of declared body and of undeclared body."""
     head = b"GET /api/v3/info HTTP/1.1\r\nHost: x\r\nX-Big: "
-    answer = raw_exchange(node, head + b"a" * (64 << 20) + b"\r\n\r\n", timeout=60)
+    answer = raw_exchange(node, head + b"a" * (64 << 20) + b"\r\n\r\n")
     assert answer == b"" or answer.startswith((b"HTTP/1.1 431", b"HTTP/1.1 400")), answer[:200]
     body = b"{\"Name\":\"" + b"b" * (64 << 20) + b"\"}"
     head = b"POST /api/v3/profiles HTTP/1.1\r\n" + AUTH + b"Content-Type: application/json\r\n"
     for rest in (b"Content-Length: " + str(len(body)).encode() + b"\r\n\r\n" + body,
                  b"Transfer-Encoding: chunked\r\n\r\n" + b"%x\r\n" % len(body) + body + b"\r\n0\r\n\r\n"):
-        answer = raw_exchange(node, head + rest, timeout=60)
+        answer = raw_exchange(node, head + rest)
         assert answer == b"" or answer.startswith(b"HTTP/1.1 413"), answer[:200]
     for path in (b"jobs/x/log", b"files/x"):
         answer = raw_exchange(node, b"PUT /api/v3/" + path + b" HTTP/1.1\r\n" + AUTH + b"Content-Length: " +
-                              str(len(body)).encode() + b"\r\n\r\n" + body, timeout=60)
+                              str(len(body)).encode() + b"\r\n\r\n" + body, timeout=DEADLINE)
         assert answer == b"" or answer.startswith(b"HTTP/1.1 4"), answer[:200]
 
 
@@ -203,7 +204,7 @@ def websockets(node):
             bad(session)
         except OSError:
             pass  # the server may close while we still send
-        assert session.receive(30) is None
+        assert session.receive(DEADLINE) is None
         session.close()
     refused_pattern = WebSocket(node)
     refused_pattern.send("register nodots")
@@ -218,11 +219,11 @@ def slow(node):
     """Half-open TLS (nothing sent, or half a ClientHello), slow heads, silent or a byte now and then, and slow bodies: many of
     them must not keep others from being served. Handshakes and heads are cut after seconds; that bodies are, after a minute,
     is shown with a shorter limit in tests/unit/net/http_limits_test.cpp."""
-    half_open = [socket.create_connection((node.address, node.api_port)) for _ in range(200)]
+    half_open = [socket.create_connection((node.address, node.api_port)) for _ in range(sized(20, 200))]
     for connection in half_open[::2]:
         connection.sendall(client_hello()[:100])
     heads, drips = [], []
-    for _ in range(50):
+    for _ in range(sized(5, 50)):
         connection = tls(node)
         connection.sendall(b"GET /api/v3/info HTTP/1.1\r\nHo")
         heads.append(connection)
@@ -232,7 +233,7 @@ def slow(node):
         drips.append(connection)
     began = time.monotonic()
     assert node.client().call("GET", "profiles/bob")["Name"] == "bob"
-    assert time.monotonic() - began < 5.0
+    figure("read beside slow clients", time.monotonic() - began, at_most=5.0)
 
     def cut(connection):
         connection.settimeout(0.05)
@@ -271,7 +272,7 @@ def main():
         for part in (bodies, schemas, requests, malformed, large, websockets, slow):
             part(node)
             grown = resident_kb(node) - before
-            assert grown < MEMORY_KB, f"after {part.__name__} memory has grown by {grown} KiB"
+            figure(f"memory growth after bad input: {part.__name__}", grown, at_most=MEMORY_KB, unit="KiB")
             assert node.client().call("GET", "profiles/bob")["Name"] == "bob"
         assert node.terminate() == 0
         print(f"every bad input was answered or cut, memory grew by {grown} KiB; the node went on serving")

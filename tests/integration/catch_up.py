@@ -11,10 +11,11 @@ import sys
 import threading
 import time
 
-from cluster_harness import Cluster, node_serves
+from cluster_harness import STEADY, Cluster, node_serves
 from cluster_tools import expect, own_id, peers, quietly, run_tests, wait_member
 from costly import basic
 from harness import Workplace, wait_for
+from timing import DEADLINE, figure, sized
 
 RECEIVING = re.compile(r"snapshot_receiving generation=(\d+) bytes=(\d+) stored=(\d+)")
 
@@ -30,18 +31,18 @@ class Load:
     def __init__(self, cluster, size):
         self.cluster, self.size, self.number = cluster, size, 0
         for key in range(4):
-            cluster.put(cluster.active(), f"busy-{size}-{key}", "x", timeout=10)
+            cluster.put(cluster.active(), f"busy-{size}-{key}", "x")
 
     def write(self, node=None):
         self.number += 1
-        client = (node or self.cluster.active()).client(timeout=20)
+        client = (node or self.cluster.active()).client()
         client.call("PATCH", f"profiles/busy-{self.size}-{self.number % 4}", [
             {"op": "replace", "path": "/Description", "value": f"{self.number}-" + "y" * self.size}])
 
     def until_cut(self, times=1, nodes=None):
         node = self.cluster.active()
         wanted = generation(node) + times
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + DEADLINE
         while generation(node) < wanted:
             expect(time.monotonic() < deadline, "WAL-05: the log is not cut")
             self.write(node)
@@ -58,7 +59,7 @@ def test_cuts(cluster, load):
     load.until_cut()
     expect_equal(cluster, "after a cut")
     old = cluster.active()
-    old.client(timeout=10).call("POST", "system/passive")
+    old.client().call("POST", "system/passive")
     load.until_cut()
     old = cluster.active()
     old.kill()
@@ -73,11 +74,11 @@ def test_replayed_password(workplace):
     """A password that a member took before it knew the rest of its log to be committed is refused once it has replayed the
     change. A member notes what is committed once a second; its metadata of before stand for a kill within that second."""
     def status():
-        return early.client(timeout=10, authorization=basic("leaver", "the first word")).request(
+        return early.client(authorization=basic("leaver", "the first word")).request(
             "GET", "/api/v3/profiles?consistency=local")[0]
-    cluster = Cluster(workplace, 3).form()
+    cluster = Cluster(workplace, 3, extra=STEADY).form()
     early = next(node for node in cluster.nodes if node is not cluster.active())
-    client = cluster.active().client(timeout=20)
+    client = cluster.active().client()
     client.call("POST", "users", {"Name": "leaver"})
     client.call("PUT", "users/leaver/password", {"Password": "the first word"})
     wait_for(lambda: status() == 200, 20, "the first password to arrive", step=0.1)
@@ -85,7 +86,7 @@ def test_replayed_password(workplace):
     noted = {path: path.read_bytes() for path in (early.root / "raft").glob("meta.*")}
     early.start()
     wait_member(cluster, early)
-    cluster.active().client(timeout=20).call("PUT", "users/leaver/password", {"Password": "the second word"})
+    cluster.active().client().call("PUT", "users/leaver/password", {"Password": "the second word"})
     expect_equal(cluster, "with both passwords")
     for node in cluster.nodes:
         node.kill()
@@ -98,7 +99,9 @@ def test_replayed_password(workplace):
             node.start(wait=False)
     for node in cluster.nodes:
         wait_member(cluster, node)
-    wait_for(lambda: status() == 403, 10, "the old password to be refused", step=0.1)
+    cluster.active()
+    cluster.wait_at_rest()
+    expect(status() == 403, "the old password is still accepted")
 
 
 def test_late_joiner(cluster, load):
@@ -114,9 +117,9 @@ def test_late_joiner(cluster, load):
     expect_equal(cluster, "after its first own cut")
     active = cluster.active()
     if active is late:
-        active.client(timeout=10).call("POST", "system/passive")
+        active.client().call("POST", "system/passive")
         active = cluster.active()
-    active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(late)}")
+    active.client().call("DELETE", f"system/consensus/node/{own_id(late)}")
     late.kill()
     cluster.nodes.remove(late)
 
@@ -140,6 +143,7 @@ def test_long_absence(cluster, load):
         while not ended.is_set():
             load.write(active)
             gaps.append(time.monotonic() - last)
+            ended.wait(sized(0.1, 0))
             last = time.monotonic()
     away.start(wait=False)
     writer = threading.Thread(target=write_on)
@@ -147,15 +151,17 @@ def test_long_absence(cluster, load):
     try:
         wait_for(lambda: "snapshot_receiving" in away.log_text()[marked:], 30, "CON-06: the snapshot")
         wait_member(cluster, away)
+        wait_for(lambda: gaps, 2, "CON-06: a write")
+        expect(writer.is_alive(), "CON-06: a write failed")
     finally:
         ended.set()
         writer.join()
-    expect(gaps and max(gaps) < 2.0, f"CON-06: service stopped for {max(gaps):.1f} s")
+    figure("longest write while a member receives a snapshot", max(gaps), at_most=2.0)
     expect_equal(cluster, "after a long absence")
 
 
 def fill(cluster, count, size):
-    client = cluster.active().client(timeout=20)
+    client = cluster.active().client()
     for number in range(count):
         client.call("POST", "profiles", {"Name": f"bulk-{number}", "Description": "z" * size})
 
@@ -181,7 +187,7 @@ class Interrupted:
         return sizes[0] if sizes else None
 
     def stop_in_the_middle(self):
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + DEADLINE
         while time.monotonic() < deadline:
             try:
                 size = self.part()
@@ -200,6 +206,7 @@ class Interrupted:
                 return False
             if "snapshot_receiving" in self.victim.log_text()[self.marked:] and size is None:
                 return False
+            time.sleep(0.001)
         return False
 
     def begun(self):
@@ -231,7 +238,7 @@ def test_resume_after_cut(cluster):
 
 
 def voters(node):
-    return node.client(timeout=2).call("GET", "system/consensus/health")["Voters"]
+    return node.client().call("GET", "system/consensus/health")["Voters"]
 
 
 def holds_a_part(node):
@@ -246,9 +253,9 @@ def stop_while_learning(cluster, first, second):
     then."""
     body = cluster.join_body(second)
     posted = threading.Thread(target=lambda: quietly(
-        lambda: second.client(timeout=90).request("POST", "/api/v3/system/consensus/enroll", body)), daemon=True)
+        lambda: second.client().request("POST", "/api/v3/system/consensus/enroll", body)), daemon=True)
     posted.start()
-    wait_for(lambda: len(peers(first)) == 2, 30, "the second node to be added", step=0.001)
+    wait_for(lambda: len(peers(first)) == 2, 30, "the second node to be added", step=0.01)
     wait_for(lambda: quietly(lambda: holds_a_part(second)), 10, "the second node to hold a part of the log", step=0.001)
     os.kill(second.process.pid, signal.SIGSTOP)
     # Who is silent is not promoted any more.
@@ -258,11 +265,11 @@ def stop_while_learning(cluster, first, second):
 
 def stopped_learner(workplace):
     """A cluster of one with 24 MB, and a second node that is stopped (SIGSTOP) in the middle of its way in."""
-    cluster = Cluster(workplace, 2).start()
+    cluster = Cluster(workplace, 2, extra=STEADY).start()
     first, second = cluster.nodes
     second.client().call("POST", "profiles", {"Name": "of-before"})
     cluster.found(first)
-    client = first.client(timeout=20)
+    client = first.client()
     for number in range(60):
         client.call("POST", "profiles", {"Name": f"big-{number}", "Description": "z" * 400_000})
     for _ in range(5):
@@ -271,7 +278,7 @@ def stopped_learner(workplace):
             return cluster, first, second, posted
         os.kill(second.process.pid, signal.SIGCONT)
         wait_member(cluster, second)
-        first.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(second)}")
+        first.client().call("DELETE", f"system/consensus/node/{own_id(second)}")
         wait_for(lambda: quietly(lambda: second.client().call("GET", "system/consensus/health")["Role"] == "removed"), 20,
                  "it to be out")
     raise AssertionError("the newcomer was promoted too soon every time")
@@ -283,14 +290,14 @@ def test_removed_while_learning(workplace, killed):
     cluster, first, second, posted = stopped_learner(workplace)
     if killed:
         second.kill()
-    first.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(second)}")
+    first.client().call("DELETE", f"system/consensus/node/{own_id(second)}")
     if killed:
         second.start(wait=False)
     else:
         os.kill(second.process.pid, signal.SIGCONT)
     wait_for(lambda: quietly(lambda: second.client().request("GET", "/api/v3/profiles/of-before")[0] == 200), 30,
              "its old data")
-    posted.join(60)
+    posted.join(DEADLINE)
     expect(not posted.is_alive(), "the enrolment was never answered")
     state = second.client().call("GET", "system/consensus/state")
     expect(not state["ConsensusEnabled"], f"it still thinks that it is in a cluster: {state}")
@@ -302,13 +309,15 @@ def test_newcomer_holds_nobody_up(workplace):
     """ENR-12: a node that is stopped, then killed, in the middle of its way into a cluster of one: writes go on, for it
     has no vote before it holds everything; its next life completes the join."""
     cluster, first, second, posted = stopped_learner(workplace)
+    times = []
     for number in range(10):
         began = time.monotonic()
         cluster.put(first, f"while-it-sleeps-{number}", "x")
-        expect(time.monotonic() - began < 2, "ENR-12: a write waits for the newcomer")
+        times.append(time.monotonic() - began)
+    figure("longest write beside a stopped learner", max(times), at_most=2)
     second.kill()
     cluster.put(first, "while-it-is-dead", "x")
-    posted.join(10)
+    posted.join(DEADLINE)
     second.start(wait=False)
     wait_member(cluster, second)
     expect(cluster.local(second, "while-it-is-dead") == "x" and voters(first) == 2, "ENR-12: a member in the end")
@@ -319,12 +328,12 @@ def main():
         with Workplace(sys.argv[1]) as workplace:
             test(workplace)
             print(test.__name__, flush=True)
-    for killed in (False, True):
+    for killed in sized((False,), (False, True)):
         with Workplace(sys.argv[1]) as workplace:
             test_removed_while_learning(workplace, killed)
             print(f"test_removed_while_learning, killed {killed}", flush=True)
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3, extra=["--log-limit", "128KiB"]).form()
+        cluster = Cluster(workplace, 3, extra=[*STEADY, "--log-limit", "128KiB"]).form()
         load = Load(cluster, 8000)
         run_tests((test_cuts, test_late_joiner, test_long_absence), cluster, load)
         fill(cluster, 40, 150_000)

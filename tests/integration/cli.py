@@ -18,6 +18,7 @@ import sys
 import termios
 
 from harness import Workplace, wait_for
+from timing import DEADLINE
 
 YEARS_3 = 3 * 365 * 86400
 # A home in which the CLI remembers nothing. Root would create a folder that is merely missing, and later runs would find
@@ -33,7 +34,7 @@ class Cli:
 
     def run(self, *words, code=0, stdin=None, **more):
         done = subprocess.run([self.program, *words], env={**self.env, **more}, capture_output=True, text=True,
-                              input=stdin, timeout=60)
+                              input=stdin, timeout=DEADLINE)
         assert done.returncode == code, (words, done)
         assert (code == 0) == (done.stderr == ""), (words, done.stderr)
         assert code == 0 or done.stderr.startswith("Error: "), done.stderr
@@ -73,7 +74,7 @@ def log_in(cli, node):
 
 def fingerprint(file):
     shown = subprocess.run(["openssl", "x509", "-noout", "-fingerprint", "-sha256", "-in", str(file)],
-                           capture_output=True, text=True, check=True, timeout=10).stdout
+                           capture_output=True, text=True, check=True, timeout=DEADLINE).stdout
     return shown.strip().split("=")[1]
 
 
@@ -86,7 +87,7 @@ def trust(cli, node, place):
     cli.run("--ca", str(shown), "info", "get", HOME=NO_HOME)
     stranger, key = place.path / "other.crt", place.path / "other.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=evil",
-                    "-keyout", str(key), "-out", str(stranger)], capture_output=True, check=True, timeout=60)
+                    "-keyout", str(key), "-out", str(stranger)], capture_output=True, check=True, timeout=DEADLINE)
     assert "do not vouch" in cli.run("--ca", str(stranger), "info", "get", code=1)
     cli.run("system", "certs", "set", str(stranger), str(key))
     cli.run("info", "get")  # whoever set it knows it
@@ -139,7 +140,7 @@ def objects(cli):
     tag = cli.run("profiles", "etag", "greeting").strip()
     assert cli.run("profiles", "etag", "greeting", tag, "50ms") == "Timeout: no change\n"
     assert cli.run("profiles", "etag", "greeting", '"0"', "30s").strip() == tag
-    assert cli.run("profiles", "wait", "greeting", "Description", "hello", "5") == "complete\n"
+    assert cli.run("profiles", "wait", "greeting", "Description", "hello", f"{DEADLINE:.0f}") == "complete\n"
     assert cli.json("profiles", "meta", "set", "greeting", "key", "color", "to", "red")["color"] == "red"
     before = cli.run("profiles", "show", "greeting")
     cli.run("profiles", "update", "greeting", "Description: again")
@@ -161,7 +162,7 @@ def jobs(cli, place):
     text = place.path / "job.txt"
     text.write_bytes(b"first line\n\xff\x00second\n")
     assert cli.run("jobs", "log", job, str(text)) == "Success\n"
-    shown = subprocess.run([cli.program, "jobs", "log", job], env=cli.env, capture_output=True, timeout=60)
+    shown = subprocess.run([cli.program, "jobs", "log", job], env=cli.env, capture_output=True, timeout=DEADLINE)
     assert shown.stdout == f"Log for Job: {job}\n".encode() + text.read_bytes(), shown
     cli.run("jobs", "update", job, "State: failed")
     assert cli.json("machines", "show", "Name:m1")["Runnable"] is False
@@ -173,7 +174,7 @@ def files(cli, place):
     """The words of the existing client; where a transfer breaks off see files_resume.py."""
     source, copy = place.path / "source.img", place.path / "copy.img"
     source.write_bytes(b"bytes of a file" * 20000)
-    tried = subprocess.run([cli.program, "files", "upload", str(source)], env=cli.env, capture_output=True, text=True, timeout=60)
+    tried = subprocess.run([cli.program, "files", "upload", str(source)], env=cli.env, capture_output=True, text=True, timeout=DEADLINE)
     assert tried.returncode == 0 and json.loads(tried.stdout) == {"Path": "/source.img", "Size": 300000}, tried
     digest = hashlib.sha256(source.read_bytes()).hexdigest()
     assert cli.json("isos", "upload", str(source), "as", "a/b.iso") == {"Path": "a/b.iso", "Size": 300000}
@@ -185,8 +186,8 @@ def files(cli, place):
     assert copy.read_bytes() == source.read_bytes()
     assert cli.run("files", "show", "source.img").encode() == source.read_bytes()
     assert "Not a regular file" in cli.run("files", "show", "none", code=1)
+    cli.run("files", "wait", "--all", f"{DEADLINE:.0f}s")
     assert cli.json("files", "status")["Members"][0]["Missing"] == 0
-    cli.run("files", "wait", "--all", "10s")
     assert cli.run("files", "destroy", "source.img") == "Deleted source.img"
     for name in ("a/b.iso", "a"):
         cli.run("isos", "destroy", name)
@@ -262,7 +263,7 @@ def check_of_the_log(program, node, older):
     raft = ("--raft", str(node.root / "raft"))
     for folder, words, problem in ((node.wal, (), None), (older, raft, "were synced, the log ends at"),
                                    (older, (), "no metadata")):
-        done = subprocess.run([program, "wal", "check", str(folder), *words], capture_output=True, text=True, timeout=60)
+        done = subprocess.run([program, "wal", "check", str(folder), *words], capture_output=True, text=True, timeout=DEADLINE)
         assert done.returncode == (1 if problem else 0) and (problem or "") in done.stderr, done
         assert json.loads(done.stdout)["Sound"] is (problem is None), done
 
@@ -284,7 +285,7 @@ def main():
         node.kill()
         older = shutil.copytree(node.wal, place.path / "older" / "wal")
         node.start()
-        shown = subprocess.run([program, "jobs", "log", job], env=cli.env, capture_output=True, timeout=60)
+        shown = subprocess.run([program, "jobs", "log", job], env=cli.env, capture_output=True, timeout=DEADLINE)
         assert shown.stdout.endswith(logged), "a job's log was lost by kill -9"
         assert node.terminate() == 0
         log = node.log_text()

@@ -6,13 +6,14 @@ import tempfile
 import threading
 import time
 
-from cluster_harness import TRANSPORT, Cluster, node_serves
+from cluster_harness import STEADY, TRANSPORT, Cluster, node_serves
 from cluster_tools import expect, run_tests
 from harness import Workplace, wait_for
+from timing import figure, sized
 
 
 def refusal(node, body, status):
-    got, _, data = node.client(timeout=60).request("POST", "/api/v3/system/consensus/enroll", body)
+    got, _, data = node.client().request("POST", "/api/v3/system/consensus/enroll", body)
     expect(got == status, f"expected {status}, got {got}: {data[:400]!r}")
     return data.decode()
 
@@ -48,7 +49,7 @@ class Balancer(threading.Thread):
     @staticmethod
     def green(node):
         try:
-            return node.client(timeout=1, authorization="").request("GET", "/health/active")[0] == 200
+            return node.client(authorization="").request("GET", "/health/active")[0] == 200
         except TRANSPORT:
             return False
 
@@ -65,13 +66,13 @@ class Balancer(threading.Thread):
             self.rounds += 1
             if len(greens) > 1:
                 self.two.append([node.address for node in greens])
-            time.sleep(0.01)  # between two polls; decides nothing
+            time.sleep(sized(0.05, 0.01))  # between two polls; decides nothing
 
     def stop(self):
+        wait_for(lambda: self.rounds > 20, 10, "VIP-13: twenty rounds of polls")
         self.ended.set()
         self.join()
         expect(not self.two, f"VIP-13: sent to two of them at once: {self.two[:3]}")
-        expect(self.rounds > 20, f"VIP-13: only {self.rounds} rounds")
 
 
 def test_balancer(cluster):
@@ -82,7 +83,7 @@ def test_balancer(cluster):
     active = cluster.active()
     wait_for(lambda: balancer.poll() == [active], 1, "VIP-13: the active one alone")
     for _ in range(3):
-        name = cluster.active().client(timeout=10).call("POST", "system/passive")
+        name = cluster.active().client().call("POST", "system/passive")
         wait_for(lambda: balancer.poll() == [cluster.node_of(name)], 1, "VIP-13: the next one, a second after a hand-over")
     active = cluster.active()
     active.kill()
@@ -92,11 +93,12 @@ def test_balancer(cluster):
         greens = balancer.poll()
         if not greens:
             return None
-        status, _, data = greens[0].client(timeout=5).request("POST", "/api/v3/profiles", {"Name": "through-it"})
+        status, _, data = greens[0].client().request("POST", "/api/v3/profiles", {"Name": "through-it"})
         expect(status == 201, f"VIP-13: a green one refuses a write: {status} {data[:200]}")
         return greens[0]
     found = wait_for(writes, 10, "VIP-13: a green one after the fail-over")
-    expect(balancer.poll() == [found] and found is not active, "VIP-13: one alone after the fail-over")
+    expect(found is not active, "VIP-13: another one after the fail-over")
+    wait_for(lambda: balancer.poll() == [found], 1, "VIP-13: one alone after the fail-over")
     active.start()
     expect(cluster.active() is found, "VIP-13: and it stays")
     balancer.stop()
@@ -128,7 +130,7 @@ def test_kill_active(cluster):
     def write():
         for node in others:
             try:
-                status, _, data = node.client(timeout=2).request(
+                status, _, data = node.client().request(
                     "POST", "/api/v3/profiles", {"Name": f"after-{time.monotonic_ns()}"})
                 if status == 201:
                     return True
@@ -137,8 +139,7 @@ def test_kill_active(cluster):
         return False
     wait_for(write, 10, "a write after the active was killed", step=0.005)
     took = time.monotonic() - began
-    print(f"SIGKILL of the active to the next acknowledged write: {took * 1000:.0f} ms")
-    expect(took < 2, f"CON-01: {took:.1f} s until the next write, two elections' worth")
+    figure("SIGKILL of the active to the next write, three members", took, at_most=2)
     after = cluster.active()
     for key in acknowledged:
         expect(cluster.local(after, key) is not None, f"CON-04: {key} was acknowledged and is lost")
@@ -150,10 +151,9 @@ def test_kill_active(cluster):
 def test_transfer(cluster):
     active = cluster.active()
     began = time.monotonic()
-    name = active.client(timeout=10).call("POST", "system/passive")
+    name = active.client().call("POST", "system/passive")
     took = time.monotonic() - began
-    print(f"planned hand-over: {took * 1000:.0f} ms")
-    expect(took < 0.5, f"a planned hand-over took {took:.2f} s, as if nobody had been told")
+    figure("planned hand-over", took, at_most=0.5)
     expect(name and name != active.state_file()["ConsensusID"], f"the role moved: {name}")
     expect(cluster.active() is cluster.node_of(name), "all agree on the new active")
 
@@ -215,7 +215,7 @@ def test_remove(cluster, node):
     status, _, data = active.client().request(
         "DELETE", "/api/v3/system/consensus/node/550e8400-e29b-41d4-a716-446655440000")
     expect(status == 404 and b"peers" in data, f"REM-08: {status} {data!r}")
-    active.client(timeout=20).call("DELETE", f"system/consensus/node/{own}")
+    active.client().call("DELETE", f"system/consensus/node/{own}")
     peers = active.client().call("GET", "system/consensus/peers")
     expect(own not in [peer["ConsensusID"] for peer in peers], "REM-01")
     cluster.enroll(node, active)
@@ -225,9 +225,10 @@ def test_remove(cluster, node):
 
 
 def main():
-    disk = "/dev/shm" if os.path.isdir("/dev/shm") else None
+    device = os.stat(tempfile.gettempdir()).st_dev
+    disk = next((path for path in ("/dev/shm", "/var/tmp") if os.path.isdir(path) and os.stat(path).st_dev != device), None)
     with Workplace(sys.argv[1]) as workplace, tempfile.TemporaryDirectory(dir=disk) as log_folder:
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=sized(STEADY, ()))
         run_tests((test_formation, test_replication, test_equal_files, test_kill_active, test_transfer, test_balancer), cluster)
         spare = test_refusals(cluster, log_folder)
         print("test_refusals", flush=True)

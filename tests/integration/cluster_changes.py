@@ -12,10 +12,11 @@ import sys
 import tempfile
 import threading
 
-from cluster_harness import Cluster, serve
+from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, run_tests, wait_member
 from harness import USER, Workplace, wait_for
 from members_differ import SCRIPT, hand_over
+from timing import sized
 from vip_rig import Rig, VipCluster, Watch, sh
 
 
@@ -30,7 +31,7 @@ def writing(nodes, last):
             name = f"w-{id(over)}-{node.address}-{number}"
             if quietly(lambda: client.call("POST", "profiles", {"Name": name})):
                 written.append(name)
-            if over.wait(0.02):
+            if over.wait(sized(0.2, 0.02)):
                 return
     threads = [threading.Thread(target=work, args=(node,)) for node in nodes]
     for thread in threads:
@@ -44,7 +45,7 @@ def writing(nodes, last):
         over.set()
         for thread in threads:
             thread.join()
-    there = {one["Name"] for one in last.client(timeout=60).call("GET", "profiles")}
+    there = {one["Name"] for one in last.client().call("GET", "profiles")}
     expect(there.issuperset(written), f"C-18: {len(set(written) - there)} of {len(written)} writes are lost")
 
 
@@ -179,7 +180,7 @@ def main():
         run_tests([real_address], daemon, binary)
         return
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=STEADY).form()
         for node in cluster.nodes:
             wait_member(cluster, node)
         run_tests([address, leave_and_dissolve], Cli(binary, workplace.path / "home"), cluster)

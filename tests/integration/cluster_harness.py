@@ -7,10 +7,14 @@ import pathlib
 import subprocess
 
 from harness import PLACE, Client, Workplace, free_port, wait_for
+from timing import DEADLINE
 
 GLOBAL_KEYS = ("LoadBalanced", "Enabled", "ConsensusEnabled", "ConsensusJoin", "VirtAddr", "ServerHostname",
                "ActiveUri", "Token", "HaID", "Valid", "Roots")
 TRANSPORT = (OSError, http.client.HTTPException)
+# Keeps the leader in place on a busy machine. A killed leader is still replaced at once, because its links close. A restarted
+# member does not vote for one election timeout, so a longer one would slow the tests.
+STEADY = ("--election-timeout", "2s")
 
 
 class Cluster:
@@ -56,17 +60,17 @@ class Cluster:
         return self
 
     def found(self, node, **more):
-        state = node.client(timeout=60).call("GET", "system/consensus/state")
+        state = node.client().call("GET", "system/consensus/state")
         state.update({"HaID": "testers", "LoadBalanced": True, "VirtAddr": self.virtual,
                       "ConsensusAddr": self.consensus_addr(node)})
         state.update(more)
-        return node.client(timeout=60).call("POST", "system/consensus/enroll", state)
+        return node.client().call("POST", "system/consensus/enroll", state)
 
     def join_body(self, node, via=None, **more):
         """What the existing client posts: the node's state, the introduction over it, then the settings."""
         state = node.client().call("GET", "system/consensus/state")
         # Which waits for a new root after a removal, and that for members that are off.
-        introduction = (via or self.nodes[0]).client(timeout=30).call("GET", "system/consensus/introduction")
+        introduction = (via or self.nodes[0]).client().call("GET", "system/consensus/introduction")
         state.update({key: introduction[key] for key in GLOBAL_KEYS})
         state["ConsensusAddr"] = self.consensus_addr(node)
         state.update(more)
@@ -74,7 +78,7 @@ class Cluster:
 
     def enroll(self, node, via=None, **more):
         body = self.join_body(node, via, **more)
-        answer = node.client(timeout=90).call("POST", "system/consensus/enroll", body)
+        answer = node.client().call("POST", "system/consensus/enroll", body)
         wait_for(lambda: node_serves(node), 20, f"{node.address} to serve after its enrolment")
         return answer
 
@@ -101,11 +105,11 @@ class Cluster:
             return None
         return wait_for(look, seconds, "an active node all agree on")
 
-    def put(self, node, key, value, timeout=5.0):
+    def put(self, node, key, value, timeout=DEADLINE):
         return node.client(timeout=timeout).call("POST", "profiles", {"Name": key, "Description": value})
 
     def local(self, node, key):
-        status, _, data = node.client(timeout=5).request("GET", f"/api/v3/profiles/{key}?consistency=local")
+        status, _, data = node.client().request("GET", f"/api/v3/profiles/{key}?consistency=local")
         return json.loads(data)["Description"] if status == 200 else None
 
     def commit_indices(self):
@@ -122,6 +126,7 @@ class Cluster:
 
     def until(self, condition, seconds):
         """Waits with `holdfast console --until`, which is built beside the daemon, until that holds on all members."""
+        seconds = max(seconds, int(DEADLINE))
         cli = pathlib.Path(self.workplace.daemon).resolve().parents[1] / "holdfast" / "holdfast"
         endpoints = " ".join(f"https://{node.address}:{node.api_port}" for node in self.alive())
         done = subprocess.run([cli, "--insecure", "console", "--until", condition, "--for", f"{seconds}s"],

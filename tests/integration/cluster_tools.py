@@ -8,6 +8,7 @@ import tempfile
 import time
 
 from harness import PASSWORD, USER, wait_for
+from timing import DEADLINE
 
 
 def expect(condition, what):
@@ -32,26 +33,26 @@ class Cli:
         self.binary, self.home = binary, pathlib.Path(home)
         self.home.mkdir(exist_ok=True)
 
-    def run(self, node, *words, timeout=120):
+    def run(self, node, *words, timeout=DEADLINE):
         """(exit code, stdout, stderr)"""
         variables = {"HOME": str(self.home), "PATH": os.environ["PATH"],
                      "RS_ENDPOINT": f"https://{node.address}:{node.api_port}"}
         done = subprocess.run([self.binary, *words], env=variables, capture_output=True, text=True, timeout=timeout)
         return done.returncode, done.stdout, done.stderr
 
-    def ha(self, node, *words, timeout=120):
+    def ha(self, node, *words, timeout=DEADLINE):
         """The decoded output of a `system ha` command that must succeed."""
         code, out, err = self.run(node, "system", "ha", *words, timeout=timeout)
         expect(code == 0, f"holdfast system ha {' '.join(words)}: {code}: {err}")
         return json.loads(out) if out.strip() else None
 
-    def refused(self, node, *words, timeout=120):
+    def refused(self, node, *words, timeout=DEADLINE):
         """The error text of a `system ha` command that must fail."""
         code, out, err = self.run(node, "system", "ha", *words, timeout=timeout)
         expect(code == 1, f"holdfast system ha {' '.join(words)} ended with {code}: {out[:300]}")
         return err
 
-    def enroll(self, via, target, *pairs, timeout=120):
+    def enroll(self, via, target, *pairs, timeout=DEADLINE):
         return self.ha(via, "enroll", url_of(target), USER, PASSWORD, *pairs, timeout=timeout)
 
 
@@ -76,8 +77,19 @@ def tree_hashes(folder):
     return {str(path.relative_to(folder)): file_hash(path) for path in folder.rglob("*") if path.is_file()}
 
 
+def log_bytes(folder):
+    """The files of a log by name, without the zeros at their ends."""
+    return {path.name: path.read_bytes().rstrip(b"\0") for path in folder.iterdir() if path.is_file()}
+
+
+def log_continues(folder, before):
+    """Whether the log still holds what `log_bytes` returned. A running node appends digests of its state at any time."""
+    now = log_bytes(folder)
+    return now.keys() == before.keys() and all(now[name].startswith(data) for name, data in before.items())
+
+
 def post_enroll(node, body):
-    status, _, data = node.client(timeout=90).request("POST", "/api/v3/system/consensus/enroll", body)
+    status, _, data = node.client().request("POST", "/api/v3/system/consensus/enroll", body)
     return status, data.decode()
 
 
@@ -92,7 +104,7 @@ def refused(node, body, status, *texts):
     return answer
 
 
-def peers(node, timeout=5):
+def peers(node, timeout=DEADLINE):
     return node.client(timeout=timeout).call("GET", "system/consensus/peers")
 
 

@@ -10,12 +10,13 @@ import subprocess
 import sys
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id, run_tests, url_of, wait_member
 from console_terminal import Terminal
 from console_tools import check_line
 from harness import PASSWORD, USER, Workplace, need_program, wait_for
 from roles import slow_call
+from timing import DEADLINE, figure, sized
 
 OTHER_PASSWORD = "not-the-known-one"
 
@@ -44,7 +45,7 @@ def timed(cli, node, *words):
 
 
 def all_well(cli, cluster):
-    output(cli, cluster.nodes[0], "console", "--for", "60s", "--until", "cluster.MayFail == 1 && node.Applied == cluster.Last")
+    output(cli, cluster.nodes[0], "console", "--for", f"{DEADLINE:.0f}s", "--until", "cluster.MayFail == 1 && node.Applied == cluster.Last")
 
 
 def passives(cluster):
@@ -58,14 +59,14 @@ def any_member_shows_all(cli, cluster):
         expect(code == 1 and "3/3 answer   1 may fail" in out and "[default-password]" in out, out)
         lines = lines_of(output(cli, node, "console", "--json", "--once"))
         expect({line["Name"] for line in lines if line["Kind"] == "actor"} == {"server-1", "server-2", "server-3"}, lines)
-    code, _, err = cli.run(node, "console", "--until", "node.Active", "--for", "1s")
+    code, _, err = cli.run(node, "console", "--until", "node.Active", "--for", "6s")
     expect(code == 1 and err.count("node.Active is false") == 2, err)
     expect(re.search(r"^Name +\| ConsensusID.*\nserver-", output(cli, node, "ha", "doctor", "-F", "table")), "doctor as a table")
 
 
 def a_recording_gives_the_same_screen(cli, cluster):
     path = str(cli.home / "recording")
-    live = output(cli, cluster.nodes[0], "console", "actors", "--record", path, "--every", "250ms", "--for", "1s")
+    live = output(cli, cluster.nodes[0], "console", "actors", "--record", path, "--every", "250ms", *sized(("--once",), ("--for", "6s")))
     expect("consensus" in live and output(cli, cluster.nodes[0], "console", "actors", "--replay", path) == live, live)
     expect(lines_of((cli.home / "recording").read_text()), "the recording is empty")
 
@@ -94,8 +95,9 @@ def a_probe_is_followed_over_all_members(cli, cluster):
                 steps = sum(map(float, re.findall(r"^ +[\d.]+  server-\d  .*? ~?(\d+\.\d\d)  ", probe, re.M)))
                 client = float(re.search(r"this client measured ([\d.]+)", probe).group(1))
                 print(f"steps {steps:.2f} ms, client {client:.2f} ms")
-                return client >= 40 and abs(steps - client) <= 0.05 * client
-            wait_for(adds_up, 30, "the steps to add up to what the client measured")
+                return 40 <= steps <= 1.05 * client and (steps, client)
+            steps, client = wait_for(adds_up, 30, "the steps to include the delay and fit into what the client measured")
+            figure("share of a write's latency missing from its trace", 100 * abs(steps - client) / client, at_most=5, unit="%")
 
 
 def keys_change_the_cluster(cli, cluster):
@@ -111,7 +113,7 @@ def keys_change_the_cluster(cli, cluster):
         terminal.press(*to_its_vip, "k")
         terminal.shows(f"Kill vip on {name}?")
         terminal.press("y", "a drill", "Enter")
-        output(cli, target, "console", "--for", "30s", "--until", f"node.Name != '{name}' || actor.vip.Restarts == 1")
+        output(cli, target, "console", "--for", f"{DEADLINE:.0f}s", "--until", f"node.Name != '{name}' || actor.vip.Restarts == 1")
         terminal.press("/", "consensus", "Enter", "t")
         terminal.shows(" took ")
         terminal.press("6")
@@ -120,8 +122,11 @@ def keys_change_the_cluster(cli, cluster):
         terminal.shows(f"{name} takes it")
         terminal.press("y")
         terminal.shows(f"active {name}")
-        terminal.press("[", "[", "[")
-        terminal.shows(lambda text: "PAUSED" in text and f"active {name}" not in text)
+
+        def step_back():  # the number of samples since the hand-over depends on the machine's speed
+            terminal.press("[")
+            return f"active {name}" not in terminal.shows("PAUSED")
+        wait_for(step_back, 30, "the screen from before the hand-over", step=0.1)
         terminal.press("q")
         terminal.shows("ended with 0")
 
@@ -129,8 +134,9 @@ def keys_change_the_cluster(cli, cluster):
 def another_answers_for(cli, silent):
     for words, wanted in ((["status"], "2/3 answer"), (["ha", "doctor"], own_id(silent)), (["actors"], "consensus")):
         _, told, took = timed(cli, silent, *words)
-        print(f"{' '.join(words)}: {took:.2f} s")
-        expect(wanted in told and "does in its place" in told and took < 3, f"{words} after {took:.1f} s: {told}")
+        state = "hung" if silent.process.poll() is None else "dead"
+        figure(f"holdfast {' '.join(words)} with a {state} endpoint", took, at_most=3)
+        expect(wanted in told and "does in its place" in told, f"{words} after {took:.1f} s: {told}")
 
 
 def a_hanging_endpoint_costs_two_seconds(cli, cluster):
@@ -178,8 +184,8 @@ def the_last_member_tells_that_nothing_is_written(cli, cluster):
     stranger = Cli(cli.binary, cli.home / "stranger")  # who has to log in first
     for who in (cli, stranger):
         code, told, took = timed(who, last, "status")
-        print(f"status without a majority: {took:.2f} s")
-        expect(code == 2 and "NOTHING IS WRITTEN: no majority" in told and took < 2, f"{code} after {took:.1f} s: {told}")
+        figure("holdfast status without a majority" + (", first log-in" if who is stranger else ""), took, at_most=2)
+        expect(code == 2 and "NOTHING IS WRITTEN: no majority" in told, f"{code} after {took:.1f} s: {told}")
         expect(all(f"{name_of(cluster, node)}  !! away" in told for node in cluster.nodes if node is not last), told)
     last.kill()
     expect("NO MEMBER ANSWERS" in output(cli, last, "status", code=2), "nobody is left")
@@ -205,7 +211,7 @@ def a_sound_cluster_ends_with_0(cli, cluster):
 def main():
     need_program("tmux")
     with Workplace(sys.argv[1]) as place:
-        cluster = Cluster(place).form()
+        cluster = Cluster(place, extra=STEADY).form()
         for node in cluster.nodes:
             wait_member(cluster, node)
         cli = Cli(os.path.abspath(sys.argv[2]), place.path / "home")

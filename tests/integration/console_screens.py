@@ -14,6 +14,7 @@ from cluster_tools import expect, run_tests
 from console_night import MOVE, PACE_MS, write_night
 from console_terminal import Terminal
 from harness import need_program
+from timing import DEADLINE
 
 KEPT = pathlib.Path(__file__).with_suffix(".txt")
 VIEWS = ["cluster", "actors", "writes", "address", "files", "journal", "findings"]
@@ -31,7 +32,7 @@ class Player:
     def run(self, *words, size=(80, 24), night=None, locale="C.UTF-8"):
         variables = {"TZ": "UTC", "LC_ALL": locale, "COLUMNS": str(size[0]), "LINES": str(size[1])}
         return subprocess.run([self.binary, "console", "--replay", night or self.night, *words], env=variables,
-                              capture_output=True, encoding="utf-8", timeout=60)
+                              capture_output=True, encoding="utf-8", timeout=DEADLINE)
 
     def once(self, *words, **options):
         done = self.run("--once", *words, **options)

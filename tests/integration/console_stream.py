@@ -17,12 +17,13 @@ import sys
 import threading
 import time
 
-from cluster_harness import Cluster, serve
+from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import expect, own_id, run_tests
 from console_tools import PATH, Stream, fail_for_good, journal_of
 from harness import PASSWORD, USER, Workplace, wait_for
 from roles import slow_call
 from secret_search import holds
+from timing import DEADLINE, figure, sized
 from websocket_client import WebSocket
 
 NAMES = {"server-1", "server-2", "server-3"}
@@ -65,7 +66,7 @@ def test_one_socket_shows_all(cluster):
         stream.until(lambda: set(stream.findings()) == {("default-password", "")}, "no finding but the well-known password")
         cluster.put(passive, "seen", "x")
         stream.until(lambda: any(line["Writes"] > 0 and line["P99Us"] > 0 for line in stream.of_kind("node", Active=True)), "a rate")
-        expect(any("persist" in line["Words"] for line in stream.of_kind("actor", Actor="log_writer")), "messages by word")
+        stream.until(lambda: any("persist" in line["Words"] for line in stream.of_kind("actor", Actor="log_writer")), "messages by word")
         stream.do(Do="stop")
         few = stream.do(Do="watch", Kinds=["actor"], Members=["server-3"], Top=2, Sort="PerSecond", EveryMs=60000)
         expect([(line["Kind"], line["Name"]) for line in few] == [("actor", "server-3")] * 2 + [("sampled", "server-3")], few)
@@ -117,7 +118,7 @@ def test_rights(cluster):
         expect(not stream.of_kind("log"), "the log needs a right of its own")
         active.client().call("DELETE", "users/onlooker")
         wait_for(lambda: stream.next() is None, 10, "the stream to end with the rights of its user", step=0)
-    expect(silent.receive(10) is None, "who does not log in is sent away")
+    expect(silent.receive(DEADLINE) is None, "who does not log in is sent away")
 
 
 def test_controls(cluster):
@@ -189,8 +190,12 @@ def test_marks(cluster):
         at = {mark["Step"]: mark["AtUs"] for mark in steps_of(stream, index)[name_of(cluster, other)]}
         expect(not slowed or at["synced"] - at["received"] >= 40_000, f"the slow sync shows: {at}")
         client = active.client()
-        body = iter(time.sleep(0.7) or part for part in (b'{"Name":"slowly"}',))
-        client.call("POST", "profiles", body)
+
+        def body():
+            wait_for(lambda: not active.unread(), 5, "the daemon to read the request's head")
+            time.sleep(1)
+            yield b'{"Name":"slowly"}'
+        client.call("POST", "profiles", body())
         for _ in range(20):
             client.call("POST", "system/console/probe")
         slow = [line for line in stream.do(Do="trace", Slow=True, Members=[own_id(active)]) if line["Kind"] == "write"]
@@ -203,13 +208,13 @@ def test_trace_of_an_actor(cluster):
 
     def write():
         client = active.client()
-        while not busy.is_set():
+        while not busy.wait(sized(0.005, 0)):
             client.call("POST", "system/console/probe")
     writer = threading.Thread(target=write)
     writer.start()
     try:
         with Stream(passive) as stream:
-            stream.do(Do="trace", Actor="consensus", Members=[own_id(active)], Count=60, PerSecond=30)
+            stream.do(Do="trace", Actor="consensus", Members=[own_id(active)], Count=60, PerSecond=30, ForMs=300000)
             end = stream.until(lambda: stream.of_kind("traced"), "the end of the trace")[0]
             expect(end["Shown"] == len(stream.of_kind("message")) == 60 and end["LeftOut"] > 0, end)
             expect(stream.of_kind("message", Word="propose", From="replay"), "word and sender")
@@ -230,7 +235,7 @@ def a_trace_ends_with_its_client(node, stream):
     def has_a_place():
         with contextlib.closing(WebSocket(node, PATH + "?members=self")) as another:
             return another.status == 101
-    stream.do(Do="trace", Actor="consensus", Members=[own_id(node)], ForMs=300000, Count=5000)
+    stream.do(Do="trace", Actor="consensus", Members=[own_id(node)], ForMs=300000, Count=5000, PerSecond=10)
     stream.until(lambda: stream.of_kind("message"), "the trace to run")
     expect(not has_a_place(), "a place is free")
     stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -255,10 +260,10 @@ def test_clients_that_do_not_read(cluster):
         reader.do(Do="watch", Kinds=["node"], EveryMs=250, Members=[own_id(active)])
         reader.until(lambda: len(reader.of_kind("node")) >= 8, "samples for a client that reads")
         before = resident(active)
-        reader.until(lambda: len(reader.of_kind("node")) >= 20, "more of them")
+        reader.until(lambda: len(reader.of_kind("node")) >= sized(10, 20), "more of them")
         grown = resident(active) - before
-        print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more in 3 s", flush=True)
-        expect(grown < 2 << 20, f"memory grew by {grown} bytes")
+        print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more later", flush=True)
+        figure("memory growth with 50 consoles that do not read", grown >> 10, at_most=2048, unit="KiB")
         more = [WebSocket(active, PATH + "?members=self") for _ in range(14)]
         expect(more[-1].status == 503 and more[0].status == 101, "64 consoles a member")
         a_trace_ends_with_its_client(active, reader)
@@ -309,7 +314,7 @@ def test_members_die(cluster):
         heir = cluster.active()
         begun = len(stream.of_kind("node"))
         stream.until(lambda: len(stream.of_kind("node")) > begun + 2 * 4 * 4, "the hold times to pass")
-        expect(set(stream.findings()) - before == {("member-away", lost)} and stream.away() == {lost}, stream.findings())
+        stream.until(lambda: set(stream.findings()) - before == {("member-away", lost)} and stream.away() == {lost}, "one finding alone")
         moves = [(line["Name"], line["Text"]) for line in stream.of_kind("journal", Event="active_changed") if f"from {lost}" in line["Text"]]
         expect(sorted(name for name, _ in moves) == sorted(NAMES - {lost}) and all("not heard" in text for _, text in moves), moves)
         status, _, body = heir.client().request("POST", "/api/v3/system/actors/replay/suspend")
@@ -324,7 +329,7 @@ def test_members_die(cluster):
         started = stream.until(lambda: stream.of_kind("journal", Name=lost, Event="started"), "what happened while it was away")
         expect("was killed" in started[-1]["Text"], started)
     successor = next(node for node in cluster.nodes if node is not cluster.active())
-    cluster.active().client(timeout=20).call("POST", f"system/consensus/transfer/{own_id(successor)}")
+    cluster.active().client().call("POST", f"system/consensus/transfer/{own_id(successor)}")
     wait_for(lambda: sum("handed it over" in line["Text"] for line in journal_of(passive)[-12:]) >= 3, 10, "the hand-over in all journals")
     kept = [(line["Node"], line["Entry"], line["Text"]) for line in journal_of(passive)]
     for node in cluster.nodes:
@@ -340,5 +345,5 @@ def test_members_die(cluster):
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
         run_tests((test_one_socket_shows_all, test_rights, test_controls, test_bytes_that_are_no_text, test_marks, test_trace_of_an_actor,
-                   test_no_secret_is_told, test_members_die, test_clients_that_do_not_read), Cluster(place).form(),
+                   test_no_secret_is_told, test_members_die, test_clients_that_do_not_read), Cluster(place, extra=STEADY).form(),
                   chosen=sys.argv[2:])

@@ -5,6 +5,8 @@ import shlex
 import subprocess
 import time
 
+from timing import DEADLINE
+
 
 class Terminal:
     numbers = itertools.count()
@@ -32,7 +34,7 @@ class Terminal:
     def text(self, *options):
         return self.tmux("capture-pane", "-p", *options)
 
-    def shows(self, wanted, seconds=30):
+    def shows(self, wanted, seconds=DEADLINE):
         """Waits for a screen that has the text, or of which the function says so, and returns it."""
         end = time.monotonic() + seconds
         while True:
@@ -41,7 +43,7 @@ class Terminal:
                 return seen
             if time.monotonic() > end:
                 raise AssertionError(f"the terminal does not show\n{wanted}\nbut\n{seen}")
-            time.sleep(0.02)
+            time.sleep(0.05)
 
     def __enter__(self):
         return self

@@ -6,6 +6,7 @@ import time
 
 from cluster_tools import expect
 from harness import BASIC, wait_for
+from timing import DEADLINE
 from websocket_client import WebSocket
 
 PATH = "/api/v3/system/console"
@@ -57,14 +58,14 @@ class Stream:
     def __exit__(self, *_):
         self.socket.close()
 
-    def next(self, timeout=20.0):
+    def next(self, timeout=DEADLINE):
         """None when the stream has ended."""
         line = self.socket.receive(timeout)
         if line is not None:
             self.lines.append(check_line(line))
         return line
 
-    def until(self, condition, what, seconds=30.0):
+    def until(self, condition, what, seconds=DEADLINE):
         """Reads until `condition()` holds, and returns its value."""
         deadline = time.monotonic() + seconds
         while not (value := condition()):
@@ -72,7 +73,8 @@ class Stream:
                 expect(self.next(max(deadline - time.monotonic(), 0.001)), f"the stream ended before {what}")
             except TimeoutError:
                 pass
-            expect(time.monotonic() < deadline or condition(), f"waited {seconds} s in vain for {what}; findings: {self.findings()}")
+            if time.monotonic() > deadline:  # the message scans all lines, so building it for each line would fall behind the stream
+                expect(condition(), f"waited {seconds} s in vain for {what}; findings: {self.findings()}")
         return value
 
     def ask(self, **command):

@@ -9,6 +9,7 @@ import contextlib
 import ctypes
 import os
 import pathlib
+import select
 import socket
 import sys
 import time
@@ -16,8 +17,11 @@ import time
 from cluster_harness import Cluster
 from costly import basic
 from harness import Workplace, skip, wait_for
+from timing import sized
 
 SEIZE, INTERRUPT, DETACH, ALL_CHILDREN = 0x4206, 0x4207, 17, 0x40000000
+# The longest election timeout that still expires before rule R2 moves the role of a member whose request loop hangs.
+TIMING = ("--election-timeout", "1s")
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -64,16 +68,19 @@ def term_at(node):
 
 
 def held_loop(place):
-    cluster = Cluster(place).form()
+    cluster = Cluster(place, extra=TIMING).form()
     active = cluster.active()
     other = next(node for node in cluster.nodes if node is not active)
-    term = term_at(other)
-    with held(active, "loop"):
-        time.sleep(1.3)  # an election begins after 1 s at the latest
-    assert term_at(other) == term and cluster.active() is active, "a held request loop deposed the leader"
+    term = int(term_at(other))
+    marks = {node: len(node.log_text()) for node in cluster.nodes if node is not active}
+    began = time.monotonic()
 
     with held(active, "loop"):
         wait_for(lambda: cluster.active(without=[active]) is not active, 20, "the role to leave a member that serves nobody")
+        assert time.monotonic() - began > 1.3, "the role left before rule R2 was due"
+        # A hand-over needs no pre-vote; a follower that misses heartbeats starts one.
+        assert not any("now=pre_candidate" in node.log_text()[mark:] for node, mark in marks.items()), "the heartbeats stopped"
+        assert int(term_at(other)) == term + 1, "a held request loop deposed the leader"
         cluster.put(cluster.active(without=[active]), "meanwhile", "written")
     assert "its event loop for requests has stood still" in active.log_text()
     wait_for(lambda: cluster.local(active, "meanwhile"), 20, "the member to go on")
@@ -81,7 +88,7 @@ def held_loop(place):
 
 def one_thread(place):
     """`--io-threads none` is a member like any other, and goes when its one loop is held."""
-    cluster = Cluster(place, extra=["--io-threads", "none"]).form()
+    cluster = Cluster(place, extra=[*TIMING, "--io-threads", "none"]).form()
     active = cluster.active()
     assert "core" not in threads(active)
     cluster.put(active, "before", "written")
@@ -109,6 +116,8 @@ def watchdog(place):
             wait_for(lambda: signs_within(0.1) > 0, 20, "a sign of life")
             with held(node, name):
                 signs_within(0.1)  # those that were on their way
+                while select.select([listener], [], [], 0)[0]:
+                    listener.recv(4096)
                 assert signs_within(0.3) <= 1, name
         node.kill()
 
@@ -116,21 +125,21 @@ def watchdog(place):
 def answers_follow_changes(place):
     """Whoever is told that a write was done finds it done at once, also where rights are remembered; beside other writers."""
     node = place.node("alone").start()
-    admin = node.client(timeout=30)
+    admin = node.client()
     admin.call("POST", "roles", {"Name": "reader", "Claims": []})
     admin.call("POST", "users", {"Name": "guest", "Roles": ["reader"]})
     admin.call("PUT", "users/guest/password", {"Password": "guest-word"})
-    guest = node.client(timeout=30, authorization=basic("guest", "guest-word"))
+    guest = node.client(authorization=basic("guest", "guest-word"))
 
     def write(number):
-        client = node.client(timeout=30)
+        client = node.client()
         client.call("POST", "profiles", {"Name": f"p{number}"})
-        for count in range(200):
+        for count in range(sized(40, 200)):
             client.call("PUT", f"profiles/p{number}", {"Description": str(count)})
             assert client.call("GET", f"profiles/p{number}?consistency=local")["Description"] == str(count)
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         writers = [pool.submit(write, number) for number in range(4)]
-        for count in range(100):
+        for count in range(sized(20, 100)):
             claims = [{"scope": "profiles", "action": "get", "specific": "*"}] if count % 2 else []
             admin.call("PUT", "roles/reader", {"Claims": claims})
             assert guest.request("GET", "/api/v3/profiles/global")[0] == (200 if claims else 403), count

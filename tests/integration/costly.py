@@ -11,8 +11,9 @@ import time
 import urllib.parse
 
 from harness import Workplace
+from timing import figure, sized
 
-ATTACKERS = 2
+ATTACKERS = sized(1, 2)
 LONGEST = 3.0  # seconds for an honest request; without workers of their own the costly ones took minutes
 
 
@@ -22,7 +23,7 @@ def basic(name, password):
 
 def prepare(node):
     """A user with ordinary rights, users who have not logged in yet, and objects worth an attack."""
-    admin = node.client(timeout=60)
+    admin = node.client()
     admin.call("POST", "roles", {"Name": "some", "Claims": [
         {"scope": "profiles,params,contents", "action": "*", "specific": "*"}]})
     for name in ["low"] + [f"late{n}" for n in range(ATTACKERS * len(list(costly())) + 1)]:
@@ -47,7 +48,7 @@ def costly():
 
 
 def attack(node, answers):
-    client = node.client(authorization=basic("low", "low-word"), timeout=60)
+    client = node.client(authorization=basic("low", "low-word"))
     for method, path, body in costly():
         status, _, data = client.request(method, "/api/v3/" + path, body)
         answers.append((method, path[:40], status, data[:200]))
@@ -61,7 +62,7 @@ def main():
         attackers = [threading.Thread(target=attack, args=(node, answers)) for _ in range(ATTACKERS)]
         for one in attackers:
             one.start()
-        honest = node.client(timeout=60)
+        honest = node.client()
         slowest, logins = 0.0, []
         while any(one.is_alive() for one in attackers):
             began = time.monotonic()
@@ -70,13 +71,14 @@ def main():
             if len(logins) <= len(answers):  # one beside each costly request
                 began = time.monotonic()
                 name = f"late{len(logins)}"
-                fresh = node.client(authorization=basic(name, name + "-word"), timeout=60)
+                fresh = node.client(authorization=basic(name, name + "-word"))
                 assert json.loads(fresh.request("GET", f"/api/v3/users/{name}")[2])["Name"] == name
                 logins.append(time.monotonic() - began)
             time.sleep(0.02)  # between two questions; decides nothing
         assert len(answers) == len(attackers) * len(list(costly())), answers
         assert all(status < 500 for _, _, status, _ in answers), answers
-        assert slowest < LONGEST and max(logins) < LONGEST, (slowest, logins, answers)
+        figure("longest read beside costly requests", slowest, at_most=LONGEST)
+        figure("longest log-in beside costly requests", max(logins), at_most=LONGEST)
         assert node.terminate() == 0
         print(f"{len(answers)} costly requests; others waited {slowest:.2f} s at most, {len(logins)} log-ins {max(logins):.2f} s")
 

@@ -12,13 +12,14 @@ import subprocess
 import sys
 
 from harness import Workplace, need_program, need_root, wait_for
+from timing import sized
 
 EXIT_LOG_IO, EXIT_DISK_FULL = 74, 75  # messages/fatal.hpp, docs/operating.md
 
 
 def write_until_refused(node, size, limit=20000):
     """Writes objects until one is not acknowledged. Returns the acknowledged keys and the refusal."""
-    client = node.client(timeout=10.0)
+    client = node.client()
     acknowledged = []
     for number in range(limit):
         key = f"w-{number}"
@@ -46,7 +47,7 @@ def full(place):
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", str(node.root)], check=True)
     try:
         node.start()
-        acknowledged, refusal = write_until_refused(node, size=16_384)
+        acknowledged, refusal = write_until_refused(node, size=sized(131_072, 16_384))
         assert acknowledged, "nothing was acknowledged at all"
         if isinstance(refusal, dict) and refusal["Code"] == 504:
             # The one that was on its way when the disk was found full: its outcome is open, the next one's is not.

@@ -10,10 +10,11 @@ import sys
 import threading
 import time
 
-from cluster_harness import Cluster, node_serves, serve
-from cluster_tools import (Cli, expect, own_id, peer_ids, peers, post_enroll, quietly, refused, state_hash, tree_hashes, url_of,
-                           wait_member)
+from cluster_harness import STEADY, Cluster, node_serves, serve
+from cluster_tools import (Cli, expect, log_bytes, log_continues, own_id, peer_ids, peers, post_enroll, quietly, refused,
+                           state_hash, url_of, wait_member)
 from harness import PASSWORD, USER, Workplace, free_port, wait_for
+from timing import sized
 
 STRANGER = "550e8400-e29b-41d4-a716-446655440000"
 
@@ -102,10 +103,10 @@ def test_self_alone(cli, cluster):
 
 def run_self(daemon, binary):
     with Workplace(daemon) as workplace:
-        test_self(Cli(binary, workplace.path / "home"), Cluster(workplace, 2).start())
+        test_self(Cli(binary, workplace.path / "home"), Cluster(workplace, 2, extra=STEADY).start())
         print("test_self", flush=True)
     with Workplace(daemon) as workplace:
-        test_self_alone(Cli(binary, workplace.path / "home"), Cluster(workplace, 1).start())
+        test_self_alone(Cli(binary, workplace.path / "home"), Cluster(workplace, 1, extra=STEADY).start())
         print("test_self_alone", flush=True)
 
 
@@ -125,7 +126,7 @@ def own_arch(cluster):
 
 
 def ask_admission(cluster, body, introduction, status, *texts):
-    client = cluster.nodes[0].client(timeout=30, authorization="Bearer " + introduction["Token"])
+    client = cluster.nodes[0].client(authorization="Bearer " + introduction["Token"])
     got, _, data = client.request("POST", "/api/v3/system/consensus/members", body)
     expect(got == status, f"expected {status}, got {got}: {data[:400]!r}")
     for text in texts:
@@ -225,8 +226,8 @@ def test_leadership_lost(cluster, target):
         others = [node for node in cluster.nodes if node not in (active, target)]
         answers = []
         thread, proposed, lost_at = add_without_majority(cluster, active, others, target, answers)
-        # By itself the core waits for one second to learn what became of it.
-        wait_for(lambda: answers or time.monotonic() > lost_at + 1.5, 10, "the core to give up on it")
+        # By itself the core waits for two election timeouts to learn what became of it.
+        wait_for(lambda: answers or time.monotonic() > lost_at + 4.5, 10, "the core to give up on it")
         others[0].process.send_signal(signal.SIGCONT)  # who has the longer log is elected: the one that proposed
         thread.join()
         others[1].process.send_signal(signal.SIGCONT)
@@ -240,7 +241,7 @@ def test_leadership_lost(cluster, target):
     wait_member(cluster, target)
     active = cluster.active()
     expect(own_id(target) in peer_ids(active), "ENR-11: it is no member")
-    active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(target)}")
+    active.client().call("DELETE", f"system/consensus/node/{own_id(target)}")
     target.kill()
 
 
@@ -254,7 +255,7 @@ def test_join(cli, cluster, target):
     for number in range(5):
         target.client().call("POST", "profiles", {"Name": f"only-here-{number}"})
     wait_for(lambda: time.time() - last_change(target) > 0.25, 10, "the target's disk to be at rest")
-    data = tree_hashes(target.root / "wal")
+    data = log_bytes(target.wal)
     active = cluster.active(without=(target,))
     passive = next(node for node in cluster.nodes if node not in (active, target))
     own = own_id(target)
@@ -267,7 +268,7 @@ def test_join(cli, cluster, target):
     expect(all(cluster.local(target, f"only-here-{number}") is None for number in range(5)), "ENR-04")
     backups = list((target.root / "backup").iterdir())
     expect(len(backups) == 1, f"ENR-04: {backups}")
-    expect(tree_hashes(backups[0] / "wal") == data, "ENR-04: the backup is not what was there")
+    expect(log_continues(backups[0] / "wal", data), "ENR-04: the backup is not what was there")
     expect({"meta.0", "meta.1"} & {path.name for path in (backups[0] / "raft").iterdir()}, "ENR-04: raft/")
     expect(json.loads((backups[0] / "ha-state.json").read_text())["ConsensusEnabled"] is False, "ENR-04: ha-state")
     expect(stat.S_IMODE(backups[0].stat().st_mode) == 0o700, "the backup is the owner's alone")
@@ -315,7 +316,7 @@ def test_three_at_once(cluster, targets):
 def strangers_roots(daemon):
     """Of another cluster with the same name."""
     with Workplace(daemon) as workplace:
-        other = Cluster(workplace, 1).start()
+        other = Cluster(workplace, 1, extra=STEADY).start()
         other.found(other.nodes[0])
         return other.nodes[0].client().call("GET", "system/consensus/introduction")["Roots"]
 
@@ -323,7 +324,7 @@ def strangers_roots(daemon):
 def run_join(daemon, binary):
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY).form()
         cluster.put(cluster.active(), "of-the-cluster", "x")
         test_repeated(cli, cluster)
         print("test_repeated", flush=True)
@@ -344,7 +345,7 @@ def run_join(daemon, binary):
         print("test_leadership_lost", flush=True)
         test_join(cli, cluster, target)
         print("test_join", flush=True)
-        more = [cluster.add_node().start() for _ in range(4)]
+        more = [cluster.add_node().start() for _ in range(sized(3, 4))]
         serve(*more)
         test_two_steps(cli, cluster, more[0], more, workplace.path)
         print("test_two_steps", flush=True)
@@ -365,7 +366,7 @@ def run_ticket(daemon, binary):
     """A ticket works once, for a while, with the active it names; no secret comes back to the operator."""
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
-        cluster = Cluster(workplace, 3).start()
+        cluster = Cluster(workplace, 3, extra=STEADY).start()
         first, second, third = cluster.nodes
         text = cli.refused(first, "enroll", url_of(second), USER, PASSWORD, "ConsensusAddr", cluster.consensus_addr(second))
         expect("in no cluster yet" in text, text)

@@ -7,8 +7,8 @@ import json
 import subprocess
 import sys
 
-from cluster_harness import Cluster
-from cluster_tools import expect, own_id, peer_ids, post_enroll, refused, tree_hashes, wait_member
+from cluster_harness import STEADY, Cluster
+from cluster_tools import expect, log_bytes, log_continues, own_id, peer_ids, post_enroll, refused, wait_member
 from harness import Workplace, need_program, wait_for
 
 PACK = "holdfast-entitlement"
@@ -91,10 +91,10 @@ def test_founding(cluster, node, issuer, stranger):
 def test_unlisted(cluster, first, target):
     """ENR-06: refused before anything of the target is touched."""
     target.client().call("POST", "profiles", {"Name": "only-here"})
-    files, members = tree_hashes(target.root / "wal"), peer_ids(first)
+    files, members = log_bytes(target.wal), peer_ids(first)
     refused(target, cluster.join_body(target), 422, "does not name endpoint server-3", cluster.consensus_addr(target),
             "endpoint server-1, endpoint server-2, endpoint server-3", "install it on node server-1")
-    expect(tree_hashes(target.root / "wal") == files and not (target.root / "backup").exists(), "ENR-06: touched")
+    expect(log_continues(target.wal, files) and not (target.root / "backup").exists(), "ENR-06: touched")
     expect(target.client().call("GET", "profiles/only-here") and peer_ids(first) == members, "ENR-06: changed")
 
 
@@ -102,7 +102,7 @@ def test_fail_over(cluster, issuer, listed):
     """LIC-05, LIC-07: it holds on the next active; once it ran out the cluster goes on, fails over, and does not
     grow; a new one heals that."""
     first = cluster.active()
-    first.client(timeout=10).call("POST", "system/consensus/transfer")
+    first.client().call("POST", "system/consensus/transfer")
     second = wait_for(lambda: (lambda now: now if now is not first else None)(cluster.active()), 10, "a hand-over")
     facts = license_of(second)
     expect(facts["Valid"] and facts["Endpoints"] == listed, f"LIC-05: {facts}")
@@ -143,13 +143,13 @@ def test_without(cluster):
 def run(daemon):
     need_program("openssl")
     with Workplace(daemon) as workplace:
-        test_without(Cluster(workplace, 1).start())
+        test_without(Cluster(workplace, 1, extra=STEADY).start())
         print("test_without", flush=True)
     with Workplace(daemon) as workplace:
         issuer, stranger = Issuer(workplace.path, "issuer"), Issuer(workplace.path, "stranger")
         test_keys(workplace, issuer)
         print("test_keys", flush=True)
-        cluster = Cluster(workplace, 3, extra=["--entitlement-key", str(issuer.open)]).start()
+        cluster = Cluster(workplace, 3, extra=[*STEADY, "--entitlement-key", str(issuer.open)]).start()
         first, second, third = cluster.nodes
         test_founding(cluster, first, issuer, stranger)
         print("test_founding", flush=True)

@@ -9,6 +9,7 @@ import base64
 import sys
 
 from harness import BASIC, PASSWORD, USER, Workplace, wait_for
+from timing import DEADLINE
 from websocket_client import WebSocket
 
 
@@ -139,7 +140,7 @@ def restart(node):
     socket = WebSocket(node)
     register(socket, "profiles.*.*")
     node.client().request("POST", "/api/v3/system/actors/api/kill")
-    assert socket.receive(20) is None, "the stream outlived the API"
+    assert socket.receive(DEADLINE) is None, "the stream outlived the API"
 
     def again():
         fresh = WebSocket(node)

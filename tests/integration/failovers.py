@@ -9,11 +9,13 @@ import sys
 import threading
 import time
 
-from cluster_harness import TRANSPORT, Cluster, node_serves
+from cluster_harness import STEADY, TRANSPORT, Cluster, node_serves
 from cluster_tools import expect, own_id, quietly, term_of, wait_member
 from harness import Workplace, wait_for
+from timing import figure, sized
 
 ELECTION = 0.5  # s of silence before a member stands for election; a link that closes sets one off at once
+LONGEST_ELECTION = 60  # s, the most that --election-timeout accepts
 LEADS = re.compile(r"role now=leader term=(\d+)")
 LINE = re.compile(r'time=\S+ level=[a-z]+ event=\w+( \w+=("(\\.|[^"\\])*"|[^\s"]*))*')
 SAME_EVERYWHERE = ("ActiveUri", "HaID", "LoadBalanced", "VirtAddr", "ConsensusEnabled", "Enabled")
@@ -34,15 +36,15 @@ class Watcher(threading.Thread):
             for node in self.cluster.nodes:
                 if node not in self.down:
                     self.look(node)
-            time.sleep(0.02)  # between two looks; decides nothing
+            time.sleep(sized(0.3, 0.02))  # between two looks; decides nothing
 
     def look(self, node):
-        said = {}
+        said, client = {}, node.client()
         for name in ("system/consensus/id", "system/consensus/leader", "system/consensus/active",
                      "system/consensus/state", "info"):
             began = time.monotonic()
             try:
-                status, _, data = node.client(timeout=5).request("GET", "/api/v3/" + name)
+                status, _, data = client.request("GET", "/api/v3/" + name)
             except TRANSPORT as error:
                 if node not in self.down:
                     self.faults.append(f"CON-14: {name} on {node.address}: {error}")
@@ -81,7 +83,7 @@ def next_write(cluster, without, name, seconds=20):
             if node in without:
                 continue
             try:
-                status, _, _ = node.client(timeout=3).request("POST", "/api/v3/profiles", {"Name": name})
+                status, _, _ = node.client().request("POST", "/api/v3/profiles", {"Name": name})
             except TRANSPORT:
                 continue
             if status in (201, 409):
@@ -115,14 +117,14 @@ def agree_on_settings(cluster):
         expect(status != 401, f"HST-23: {status}")
 
 
-def test_safe_then_killed(cluster, watcher, rounds=3):
+def test_safe_then_killed(cluster, watcher, rounds=sized(1, 3)):
     """CON-01, CON-04, STA-09: failOverSafe says true, the active is killed at once, everything is there."""
     pauses = []
     for number in range(rounds):
         active = cluster.active()
         for write in range(10):
             cluster.put(active, f"safe-{number}-{write}", "x")
-        wait_for(lambda: active.client(timeout=8).call("POST", "system/consensus/failOverSafe?waitFor=5s"), 20, "STA-07")
+        wait_for(lambda: active.client().call("POST", "system/consensus/failOverSafe?waitFor=5s"), 20, "STA-07")
         gone(watcher, active)
         pauses.append(next_write(cluster, (active,), f"after-safe-{number}"))
         after = cluster.active()
@@ -131,8 +133,22 @@ def test_safe_then_killed(cluster, watcher, rounds=3):
             expect(cluster.local(after, f"safe-{number}-{write}") == "x", f"STA-09, CON-04: safe-{number}-{write} is lost")
         back(cluster, watcher, active)
     print(f"  from a kill to the next write: {', '.join(f'{pause * 1000:.0f} ms' for pause in pauses)}")
-    expect(min(pauses) < ELECTION, f"CON-01: closed links did not set off an election: {pauses}")
-    expect(max(pauses) < 4 * ELECTION, f"CON-01: {max(pauses):.1f} s until the next write")
+    figure("SIGKILL of the active to the next write, five members, best", min(pauses), at_most=ELECTION)
+    figure("SIGKILL of the active to the next write, five members, worst", max(pauses), at_most=4 * ELECTION)
+
+
+def test_no_timeout_needed(workplace):
+    """CON-01: neither a hand-over nor the death of the active waits for the election timeout."""
+    cluster = Cluster(workplace, extra=["--election-timeout", f"{LONGEST_ELECTION}s"]).form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    cluster.wait_at_rest()
+    began = time.monotonic()
+    cluster.active().kill()
+    next_write(cluster, (), "without-a-timeout")
+    name = cluster.active().client().call("POST", "system/passive")
+    expect(cluster.active() is cluster.node_of(name), "the role moved")
+    expect(time.monotonic() - began < LONGEST_ELECTION - 1, "CON-01: the role moved only after the election timeout")
 
 
 def test_only_observers_left(cluster, watcher):
@@ -147,10 +163,12 @@ def test_only_observers_left(cluster, watcher):
     next_write(cluster, (), "two-died")
     last = cluster.active()
     expect(last in (first, second, third) and last not in order, "OBS-01: the third ordinary one is active")
+    for observer in cluster.observers:
+        wait_for(lambda o=observer: cluster.local(o, "two-died") is not None, 5, "the observer to apply the write")
     gone(watcher, last)
     for observer in cluster.observers:
-        wait_for(lambda o=observer: o.client(timeout=2).call("GET", "system/consensus/active") == "", 10, "CON-10")
-        status, _, _ = observer.client(timeout=5).request("POST", "/api/v3/profiles", {"Name": "by-an-observer"})
+        wait_for(lambda o=observer: o.client().call("GET", "system/consensus/active") == "", 10, "CON-10")
+        status, _, _ = observer.client().request("POST", "/api/v3/profiles", {"Name": "by-an-observer"})
         expect(status == 503, f"OBS-01: an observer took a write: {status}")
         expect(cluster.local(observer, "two-died") is not None, "OBS-04: its own data are still to be read")
     back_first = order[0]
@@ -183,7 +201,9 @@ def check_lines(cluster):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 5).start()
+        test_no_timeout_needed(workplace)
+    with Workplace(sys.argv[1]) as workplace:
+        cluster = Cluster(workplace, 5, extra=sized(STEADY, ())).start()
         cluster.observers = cluster.nodes[3:]
         marks = {node: len(node.log_text()) for node in cluster.nodes}
         cluster.found(cluster.nodes[0])

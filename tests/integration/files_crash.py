@@ -4,7 +4,7 @@ members afterwards; every other path has what it had before, or nothing, or the 
 
     files_crash.py DAEMON [--kills N] [--for SECONDS] [--seed N]
 
-20 kills, or as many as the time allows (tools/soak.sh). Power cuts are enumerated call by call in
+2 kills in the gate and 20 in the soak, or as many as the time allows (tools/soak.sh). Power cuts are enumerated call by call in
 tests/unit/transfer/blob_crash_test.cpp.
 """
 import argparse
@@ -14,8 +14,9 @@ import random
 import threading
 import time
 
-from cluster_harness import TRANSPORT, Cluster, serve
+from cluster_harness import STEADY, TRANSPORT, Cluster, serve
 from harness import Workplace, wait_for
+from timing import DEADLINE, sized
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 SIZES = (0, 900, 60_000, 70_000, 1 << 20, 9 << 20)
@@ -35,8 +36,8 @@ class Uploader(threading.Thread):
         self.acknowledged, self.refused = 0, []
 
     def run(self):
-        client = self.node.client(timeout=20)
-        while not self.stop.is_set():
+        client = self.node.client()
+        while not self.stop.wait(sized(0.05, 0)):
             path = f"{self.prefix}/{self.rng.randrange(PATHS)}"
             content = os.urandom(self.rng.choice(SIZES))
             new, before = digest_of(content), self.may_hold.get(path, {None})
@@ -55,7 +56,7 @@ class Uploader(threading.Thread):
 
 def check_served(nodes, may_hold):
     for node in nodes:
-        client = node.client(timeout=30)
+        client = node.client()
         for path, allowed in may_hold.items():
             status, headers, data = client.request("GET", "/api/v3/files/" + path)
             found = digest_of(data) if status == 200 else None
@@ -77,6 +78,7 @@ def kill_once(cluster, state, rng):
             for number, node in enumerate(cluster.nodes)]
     for uploader in crew:
         uploader.start()
+    wait_for(lambda: sum(uploader.acknowledged for uploader in crew) > 1, 20, "the first uploads")
     time.sleep(rng.uniform(0.05, 0.8))  # the moment of the kill, not a wait for anything
     active = cluster.active()
     active.kill()
@@ -84,7 +86,7 @@ def kill_once(cluster, state, rng):
     time.sleep(rng.uniform(0, 0.3))
     stop.set()
     for uploader in crew:
-        uploader.join(40)
+        uploader.join(DEADLINE)
         assert not uploader.is_alive(), "an upload hangs"
         assert not uploader.refused, uploader.refused
     active.start()
@@ -95,14 +97,14 @@ def kill_once(cluster, state, rng):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("daemon")
-    parser.add_argument("--kills", type=int, default=20)
+    parser.add_argument("--kills", type=int, default=sized(2, 20))
     parser.add_argument("--for", type=float, dest="seconds")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     rng = random.Random(options.seed)
     with Workplace(options.daemon) as workplace:
-        cluster = Cluster(workplace).form()
-        status, _, data = cluster.active().client(timeout=20).request("POST", "/api/v3/files/trial", b"trial", OCTETS)
+        cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
+        status, _, data = cluster.active().client().request("POST", "/api/v3/files/trial", b"trial", OCTETS)
         assert status == 201, (status, data[:300])
         state = [{} for _ in cluster.nodes]
         until = time.monotonic() + (options.seconds or 0)

@@ -14,7 +14,7 @@ import re
 import subprocess
 import sys
 
-from cluster_harness import Cluster, node_serves, serve
+from cluster_harness import STEADY, Cluster, node_serves, serve
 from events import register
 from harness import Workplace, need_root, skip, wait_for
 from pair_tools import metric
@@ -26,7 +26,7 @@ FLOOR = 64 << 20  # bytes that files leave free on a disk of this size
 
 
 def upload(node, name, content):
-    status, _, data = node.client(timeout=60).request("POST", f"/api/v3/files/{name}", content, OCTETS)
+    status, _, data = node.client().request("POST", f"/api/v3/files/{name}", content, OCTETS)
     return status, data.decode(errors="replace")
 
 
@@ -100,8 +100,8 @@ def two_full(cluster):
     assert status == 507 and f"no room for {3 << 20} bytes" in text, (status, text)
     free = sorted(map(int, re.findall(r" (\d+)(?: bytes free|,|\. Delete)", text)))
     assert len(free) == 3 and 0 < free[0] <= free[1] < FLOOR < free[2], f"the room of each member is not told: {text}"
-    cluster.put(active, "written", "while two disks are full", timeout=20)
-    status, _, data = active.client(timeout=20).request("DELETE", "/api/v3/files/while-one-is-full")
+    cluster.put(active, "written", "while two disks are full")
+    status, _, data = active.client().request("DELETE", "/api/v3/files/while-one-is-full")
     assert status in (200, 204), (status, data[:300])
     for file in ballast:
         file.unlink()
@@ -142,10 +142,10 @@ def rot(cluster, damaged):
     for node in victims:
         flip_a_bit(blob_of(node, digest))
     for node in victims:  # the first one may copy from the second, which does not know yet
-        node.client(timeout=60).request("POST", "/api/v3/system/consensus/files",
+        node.client().request("POST", "/api/v3/system/consensus/files",
                                         {"Verb": "verify", "Path": f"files/{name}"})
         wait_for(lambda n=node: has(n, name, digest), 60, "the damaged copy to be mended", step=0.1)
-        status, _, data = node.client(timeout=60).request("GET", f"/api/v3/files/{name}")
+        status, _, data = node.client().request("GET", f"/api/v3/files/{name}")
         assert status == 200 and data == content
     told = set()
     while told != {node.state_file()["ConsensusID"] for node in victims}:  # also of a passive member
@@ -162,7 +162,7 @@ def quota(workplace):
     keep(node, "first", os.urandom(3 << 20))
     status, text = upload(node, "second", os.urandom(3 << 20))
     assert status == 507, (status, text)
-    status, _, _ = node.client(timeout=20).request("DELETE", "/api/v3/files/first")
+    status, _, _ = node.client().request("DELETE", "/api/v3/files/first")
     assert status in (200, 204), status
 
 
@@ -177,7 +177,7 @@ def mount(node):
 def main(daemon):
     need_root()
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY)
         for node in cluster.nodes:
             mount(node)
         try:

@@ -12,9 +12,10 @@ import signal
 import sys
 import tarfile
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import quietly, tree_hashes
 from harness import Workplace, wait_for
+from timing import sized
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 PIECE = 1 << 20
@@ -25,13 +26,13 @@ def digest(content):
 
 
 def get(node, path):
-    status, _, data = node.client(timeout=60).request("GET", "/api/v3/" + path)
+    status, _, data = node.client().request("GET", "/api/v3/" + path)
     assert status == 200, (node.address, path, status, data[:300])
     return data
 
 
 def upload(node, path, content):
-    status, _, data = node.client(timeout=120).request("POST", "/api/v3/" + path, content, OCTETS)
+    status, _, data = node.client().request("POST", "/api/v3/" + path, content, OCTETS)
     return status, data
 
 
@@ -42,7 +43,7 @@ def blobs_of(node):
 
 def logged(node):
     """Room that all job logs take in the store."""
-    return node.client(timeout=10).call("GET", "system/consensus/health").get("JobLogBytes", 0)
+    return node.client().call("GET", "system/consensus/health").get("JobLogBytes", 0)
 
 
 def on_every_member(cluster, wanted):
@@ -50,7 +51,7 @@ def on_every_member(cluster, wanted):
     for node in cluster.nodes:
         active = cluster.active()
         if node is not active:
-            active.client(timeout=15).call("POST", f"system/consensus/transfer/{node.state_file()['ConsensusID']}")
+            active.client().call("POST", f"system/consensus/transfer/{node.state_file()['ConsensusID']}")
         assert wait_for(cluster.active, 20, "the role") is node, "the role did not go where it was sent"
         for path in wanted:
             assert digest(get(node, path)) == wanted[path], f"{node.address} serves another {path}"
@@ -58,7 +59,7 @@ def on_every_member(cluster, wanted):
 
 def job_logs(cluster):
     active = cluster.active()
-    client = active.client(timeout=30)
+    client = active.client()
     client.call("POST", "tasks", {"Name": "one"})
     machine = client.call("POST", "machines", {"Name": "m1", "Tasks": ["one"]})["Uuid"]
     job = client.call("POST", "jobs", {"Machine": machine})["Uuid"]
@@ -66,7 +67,7 @@ def job_logs(cluster):
     # More than the store takes of one log, and as fast as it goes: the writer is kept waiting, not refused.
     for number in range(12):
         piece = os.urandom(PIECE - 10 - number)
-        status, _, data = cluster.nodes[number % 3].client(timeout=60).request("PUT", f"/api/v3/jobs/{job}/log", piece, OCTETS)
+        status, _, data = cluster.nodes[number % 3].client().request("PUT", f"/api/v3/jobs/{job}/log", piece, OCTETS)
         assert status == 204, (number, status, data[:300])
         expected += piece
     assert digest(get(cluster.active(), f"jobs/{job}/log")) == digest(expected)
@@ -132,7 +133,7 @@ def archive_of(members, mode="w:gz"):
 def archives(cluster):
     members = {"boot/kernel": os.urandom(3 << 20), "boot/\u00e9": b"small", "boot/empty": b"", "latest": "boot/kernel",
                "A": b"capital", "a": b"not capital"}
-    members.update({f"many/{number}": b"%d" % number for number in range(300)})
+    members.update({f"many/{number}": b"%d" % number for number in range(sized(30, 300))})
     late = next(node for node in cluster.nodes[:2] if node is not cluster.active())  # it has the names before their content
     late.process.send_signal(signal.SIGSTOP)
     status, data = upload(cluster.nodes[2], "files/os/image.tgz?explode=true", archive_of(members))
@@ -157,7 +158,7 @@ def archives(cluster):
 
 def main(daemon):
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=STEADY).form()
         status, data = upload(cluster.active(), "files/trial", b"trial")
         assert status == 201, (status, data[:300])
         on_every_member(cluster, job_logs(cluster) | providers(cluster) | file_and_iso(cluster))

@@ -14,14 +14,15 @@ import stat
 import sys
 import urllib.parse
 
-from cluster_harness import Cluster, node_serves
+from cluster_harness import STEADY, Cluster, node_serves
 from harness import Workplace, wait_for
+from timing import SOAK
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 
 
 def ask(node, method, path, body=None):
-    return node.client(timeout=60).request(method, "/api/v3/" + path, body, OCTETS)
+    return node.client().request(method, "/api/v3/" + path, body, OCTETS)
 
 
 def upload(node, name, content, kind="files"):
@@ -142,7 +143,8 @@ def shared(cluster, thorough):
         wait_for(lambda: own_row(guest)[1]["SharesTreeWith"], 200, "the guest to see that the tree is shared", step=1)
     keep(cluster.active(), "after", content[::-1])
     wait_for(lambda: own_row(guest)[0]["Missing"] == 0, 30, "the guest to hold everything", step=0.2)
-    assert read(guest, "after") == content[::-1] and pulled(guest) == 0
+    assert read(guest, "after") == content[::-1]
+    assert pulled(guest) == 0, f"PRE-18: {pulled(guest):.0f} bytes were copied within one directory"
     in_tree(active, "before", content)
     in_tree(active, "after", content[::-1])
     return active, guest
@@ -171,9 +173,9 @@ def main():
         mended(node)
         by_hand(node)
         node.terminate()
-        cluster = Cluster(place, 3)
+        cluster = Cluster(place, 3, extra=STEADY)
         cluster.form()
-        shared_by_all(cluster, *shared(cluster, "thorough" in sys.argv[2:]))
+        shared_by_all(cluster, *shared(cluster, SOAK or "thorough" in sys.argv[2:]))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Transfers that go on at another member: 1 GiB is uploaded with the CLI, and the member that takes it is killed at 70 %;
+"""Transfers that go on at another member: a file is uploaded with the CLI, and the member that takes it is killed midway;
 the same for a download. The digest is right, and at most 64 MiB are sent twice.
 
     files_resume.py DAEMON CLI
@@ -10,15 +10,19 @@ import http.client
 import json
 import os
 import pty
+import select
+import signal
 import subprocess
 import sys
 import threading
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from harness import Workplace, wait_for
+from timing import DEADLINE, sized
 
-SIZE = 1 << 30
+SIZE = sized(192 << 20, 1 << 30)
+KILL_AT = sized(SIZE // 2, SIZE * 7 // 10)  # beyond TWICE, so an upload that starts over fails the test
 PIECE = 1 << 20
 TWICE = 64 << 20
 
@@ -36,7 +40,7 @@ def make_file(path, size):
 
 
 def environment(cluster, node, home):
-    token = node.client(timeout=20).call("GET", "users/rocketskates/token?ttl=7200")["Token"]
+    token = node.client().call("GET", "users/rocketskates/token?ttl=7200")["Token"]
     home.mkdir(exist_ok=True)
     return {"PATH": os.environ["PATH"], "HOME": str(home), "RS_TOKEN": token,
             "RS_ENDPOINT": f"https://{node.address}:{cluster.api_port}"}
@@ -44,7 +48,7 @@ def environment(cluster, node, home):
 
 def known_members(program, env):
     """The CLI learns the other members with its first answer."""
-    subprocess.run([program, "info", "check"], env=env, check=True, capture_output=True, timeout=60)
+    subprocess.run([program, "info", "check"], env=env, check=True, capture_output=True, timeout=DEADLINE)
 
 
 def read_bytes(process):
@@ -56,7 +60,7 @@ def read_bytes(process):
 def upload(program, cluster, source, digest, env, first):
     command = subprocess.Popen([program, "files", "upload", str(source), "as", "big.img"], env=env, stdout=subprocess.PIPE,
                                stderr=subprocess.PIPE, text=True)
-    wait_for(lambda: command.poll() is not None or read_bytes(command) > SIZE * 7 // 10, 300, "70 % of the upload")
+    wait_for(lambda: command.poll() is not None or read_bytes(command) > KILL_AT, 300, "the first part of the upload", step=0.01)
     assert command.poll() is None, command.communicate()
     first.kill()
     killed = time.monotonic()
@@ -81,7 +85,7 @@ def upload(program, cluster, source, digest, env, first):
     assert most < SIZE + TWICE + (8 << 20), f"{most - SIZE} bytes were read twice"
     print(f"upload: done {time.monotonic() - killed:.1f} s after the kill, {max(0, most - SIZE) >> 20} MiB twice")
     for node in cluster.alive():
-        status, headers, _ = node.client(timeout=20).request("HEAD", "/api/v3/files/big.img")
+        status, headers, _ = node.client().request("HEAD", "/api/v3/files/big.img")
         assert status == 200 and headers["x-drp-sha256sum"] == digest, (status, headers)
 
 
@@ -90,8 +94,8 @@ def download(program, place, digest, env, first):
     part = place.path / "copy.img.part"
     command = subprocess.Popen([program, "files", "download", "big.img", "to", str(target)], env=env,
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    wait_for(lambda: command.poll() is not None or (part.exists() and part.stat().st_size > SIZE // 2), 300,
-             "half of the download")
+    wait_for(lambda: command.poll() is not None or (part.exists() and part.stat().st_size > SIZE // sized(16, 2)), 300,
+             "the first part of the download", step=0.005)
     assert command.poll() is None, command.communicate()
     first.kill()
     _, err = command.communicate(timeout=600)
@@ -110,10 +114,16 @@ def bar_with_copies(program, source, env, held):
     command = subprocess.Popen([program, "files", "upload", str(source), "as", "watched.img"], env=env, stdout=subprocess.DEVNULL,
                                stderr=theirs)
     os.close(theirs)
-    shown = b""
+    shown, pause_at = b"", 16 * PIECE
     try:
         while held not in shown:
-            shown += os.read(ours, 4096)
+            if select.select([ours], [], [], 0.005)[0]:
+                shown += os.read(ours, 4096)
+            elif read_bytes(command) > pause_at:  # the CLI counts copies every 2 s, and a fast upload would end sooner
+                command.send_signal(signal.SIGSTOP)
+                time.sleep(2)
+                pause_at = read_bytes(command) + 16 * PIECE
+                command.send_signal(signal.SIGCONT)
     except OSError as ended:
         raise AssertionError(f"the bar never said {held}: {shown[-300:]}") from ended
     finally:
@@ -138,7 +148,7 @@ def make_image(path, name, content):
 
 def explode_image(program, place, env):
     def files(*words):
-        return subprocess.run([program, "files", *words], env=env, check=True, stdout=subprocess.PIPE, timeout=120).stdout
+        return subprocess.run([program, "files", *words], env=env, check=True, stdout=subprocess.PIPE, timeout=DEADLINE).stdout
     name, content = "images/pxeboot/A kernel with a long name", os.urandom(1 << 20)
     make_image(place.path / "os.iso", name, content)
     files("upload", place.path / "os.iso", "as", "os/os.iso", "--explode")
@@ -149,10 +159,10 @@ def explode_image(program, place, env):
 def main():
     daemon, program = sys.argv[1:3]
     with Workplace(daemon) as place:
-        cluster = Cluster(place, 3).form()
+        cluster = Cluster(place, 3, extra=STEADY).form()
         active = cluster.active()
         try:
-            status, _, data = active.client(timeout=20).request("POST", "/api/v3/files/trial", b"x",
+            status, _, data = active.client().request("POST", "/api/v3/files/trial", b"x",
                                                                         {"Content-Type": "application/octet-stream"})
         except http.client.HTTPException as error:
             raise AssertionError(f"a trial upload got no answer: {error}") from error

@@ -11,16 +11,18 @@ import signal
 import sys
 
 from catch_up import Load, generation
-from cluster_harness import Cluster, serve
+from cluster_harness import STEADY, Cluster, serve
 from harness import Workplace, wait_for
 from pair_tools import metric
+from timing import sized
 
 OCTETS = {"Content-Type": "application/octet-stream"}
-LARGE = 24 << 20
+LARGE = sized(9 << 20, 24 << 20)
+DOOMED, MISSED = sized((25, 60), (500, 1000))
 
 
 def upload(node, name, content, kind="files"):
-    status, _, data = node.client(timeout=60).request("POST", f"/api/v3/{kind}/{name}", content, OCTETS)
+    status, _, data = node.client().request("POST", f"/api/v3/{kind}/{name}", content, OCTETS)
     return status, data
 
 
@@ -50,7 +52,7 @@ def wait_for_trees(nodes, wanted, seconds=60):
 
 
 def read(node, name, kind="files"):
-    status, headers, data = node.client(timeout=60).request("GET", f"/api/v3/{kind}/{name}")
+    status, headers, data = node.client().request("GET", f"/api/v3/{kind}/{name}")
     assert status == 200, (name, status, data[:300])
     return hashlib.sha256(data).hexdigest(), headers
 
@@ -77,7 +79,7 @@ def spread(cluster, wanted):
 
 
 def keep_many(node, folder, sizes, wanted):
-    client = node.client(timeout=60)
+    client = node.client()
     for number, size in enumerate(sizes):
         content = os.urandom(size)
         status, _, data = client.request("POST", f"/api/v3/files/{folder}/{number}", content, OCTETS)
@@ -86,16 +88,16 @@ def keep_many(node, folder, sizes, wanted):
 
 
 def be_away(cluster, wanted):
-    """One member misses 1,000 uploads, the deletion of 500 files that it has, and the log that told of it."""
+    """One member misses uploads, the deletion of files that it has, and the log that told of it."""
     active = cluster.active()
     away = next(node for node in cluster.nodes if node is not active)
-    keep_many(active, "doomed", [100] * 500, wanted)
+    keep_many(active, "doomed", [100] * DOOMED, wanted)
     wait_for_trees([away], wanted)
     away.kill()
     marked, cuts = len(away.log_text()), generation(active)
-    keep_many(active, "missed", [70_000 + number * 500 if number % 50 == 7 else 200 for number in range(1000)], wanted)
-    client = active.client(timeout=30)
-    for number in range(500):
+    keep_many(active, "missed", [70_000 + number * 500 if number % 50 == 7 else 200 for number in range(MISSED)], wanted)
+    client = active.client()
+    for number in range(DOOMED):
         client.call("DELETE", f"files/doomed/{number}")
         del wanted[f"files/doomed/{number}"]
     Load(cluster, 100_000).until_cut(times=max(0, cuts + 2 - generation(active)))
@@ -117,7 +119,7 @@ def delete_while_copied(cluster, wanted):
     late.kill()
     content = os.urandom(4 * LARGE)
     keep(active, "short-lived", content)
-    reader = active.client(timeout=60)
+    reader = active.client()
     reader.call("GET", "info")
     reader.connection.request("GET", "/api/v3/files/short-lived", headers={"Authorization": reader.authorization})
     download = reader.connection.getresponse()
@@ -127,7 +129,7 @@ def delete_while_copied(cluster, wanted):
     wait_for(lambda: any((hidden / "in").glob("*.part")) or (hidden / "blobs" / digest[:2] / digest).exists(), 30,
              "the copy to begin", step=0.002)
     late.process.send_signal(signal.SIGSTOP)  # in the middle of its copy
-    active.client(timeout=30).call("DELETE", "files/short-lived")
+    active.client().call("DELETE", "files/short-lived")
     late.process.send_signal(signal.SIGCONT)
     wait_for_trees(cluster.nodes, wanted)
     assert download.status == 200 and download.read() == content
@@ -153,7 +155,7 @@ def lose_active(cluster, wanted):
 
 def main(daemon):
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace, extra=["--log-limit", "128KiB"]).form()
+        cluster = Cluster(workplace, extra=[*STEADY, "--log-limit", "128KiB"]).form()
         status, data = upload(cluster.active(), "trial", b"trial")
         assert status == 201, (status, data[:300])
         wanted = {"files/trial": hashlib.sha256(b"trial").hexdigest()}

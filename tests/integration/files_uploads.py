@@ -5,21 +5,20 @@ import hashlib
 import os
 import sys
 
-from cluster_harness import TRANSPORT, Cluster, serve
+from cluster_harness import STEADY, TRANSPORT, Cluster, serve
 from events import register
 from harness import Workplace, wait_for
+from timing import DEADLINE
 from websocket_client import WebSocket
 
-MEMBER_TIME = 60.0
 
-
-def upload(node, path, body, headers=None, timeout=MEMBER_TIME):
+def upload(node, path, body, headers=None, timeout=DEADLINE):
     send = {"Content-Type": "application/octet-stream", **(headers or {})}
     return node.client(timeout=timeout).request("POST", "/api/v3/" + path, body, send)
 
 
 def download(node, path, headers=None):
-    return node.client(timeout=MEMBER_TIME).request("GET", "/api/v3/" + path, headers=headers)
+    return node.client().request("GET", "/api/v3/" + path, headers=headers)
 
 
 def every_member_takes_and_gives(cluster):
@@ -48,7 +47,7 @@ def an_upload_goes_on_at_another_member(cluster):
     status, headers, data = upload(cluster.nodes[0], "isos/parts.iso", content[:half], {"Upload-Complete": "?0"})
     assert status == 201, (status, data)
     place = headers["location"]
-    other = cluster.nodes[2].client(timeout=MEMBER_TIME)
+    other = cluster.nodes[2].client()
 
     def offset():
         status, headers, _ = other.request("HEAD", place)
@@ -80,7 +79,7 @@ def told_once(cluster, socket, name):
 
 def kill_active_beside(cluster, taker):
     if cluster.active() is taker:
-        taker.client(timeout=15).call("POST", "system/passive")
+        taker.client().call("POST", "system/passive")
         wait_for(lambda: cluster.active() is not taker, 20, "another member to be active")
     victim = cluster.active()
     victim.kill()
@@ -101,7 +100,7 @@ def the_active_node_dies_twice_meanwhile(cluster):
             kill_active_beside(cluster, taker)
         watchers.append(watch_files(cluster.active()))
         yield content[20_000_000:]
-    status, _, data = upload(taker, "files/through", with_deaths(), timeout=120)
+    status, _, data = upload(taker, "files/through", with_deaths(), timeout=DEADLINE)
     assert status == 201, (status, data[:300])
     told_once(cluster, watchers[0], "through")
     for node in cluster.nodes:
@@ -113,7 +112,7 @@ def a_lost_answer_is_asked_for_again(cluster):
     for size in (5_000, 3_000_000):
         content, name = os.urandom(size), f"twice-{size}"
         socket = watch_files(cluster.active())
-        first = cluster.nodes[1].client(timeout=MEMBER_TIME)
+        first = cluster.nodes[1].client()
         first.call("GET", "info")
         first.connection.request("POST", f"/api/v3/files/{name}", content,
                                  {"Authorization": first.authorization, "Content-Type": "application/octet-stream"})
@@ -126,7 +125,7 @@ def a_lost_answer_is_asked_for_again(cluster):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=STEADY).form()
         cluster.active()
         try:
             status, _, data = upload(cluster.nodes[0], "files/trial", b"x" * 100_000)

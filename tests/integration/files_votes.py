@@ -10,15 +10,17 @@ import random
 import sys
 import time
 
-from cluster_harness import TRANSPORT, Cluster, node_serves
+from cluster_harness import STEADY, TRANSPORT, Cluster, node_serves
 from cluster_tools import expect, own_id, quietly, run_tests, wait_member
 from harness import Workplace, wait_for
+from timing import SOAK, sized
 
 BYTES = {"Content-Type": "application/octet-stream"}
 SIZES = (1 << 10, 60 << 10, 300 << 10, 2 << 20, 10 << 20, 50 << 20)
 LARGE = 20 << 20
 COPIED_A_SECOND = 300  # megabytes, about
 ELECTION = 1.5  # seconds in which a quorum has an active member
+KILLS = sized(1, 3)  # at each stage of growth
 sure = random.Random(5)
 
 
@@ -61,14 +63,14 @@ def revive(cluster, node):
 
 def test_safe_then_killed(workplace, rounds):
     """STA-07, STA-09."""
-    cluster = Cluster(workplace).form()
+    cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
     files = Files()
     for number in range(rounds):
         active = cluster.active()
         fresh = [f"round-{number}-{part}" for part in range(2)]
         for name in fresh:
-            files.put(sure.choice(cluster.nodes), name, sure.choice(SIZES if number % 10 == 0 else SIZES[:4]))
-        wait_for(lambda: active.client(timeout=8).call("POST", "system/consensus/failOverSafe?waitFor=5s"), 60, "STA-07")
+            files.put(sure.choice(cluster.nodes), name, sure.choice(SIZES if SOAK and number % 10 == 0 else SIZES[:4]))
+        wait_for(lambda: active.client().call("POST", "system/consensus/failOverSafe?waitFor=5s"), 60, "STA-07")
         active.kill()
         after = cluster.active(seconds=30)
         expect(after is not active, "another member is active")
@@ -77,7 +79,7 @@ def test_safe_then_killed(workplace, rounds):
         if number % 10 == 9:  # so that the disk does not fill
             files.check(sure.choice(cluster.nodes))
             for name in files.digests:
-                status, _, _ = cluster.active().client(timeout=20).request("DELETE", f"/api/v3/files/{name}")
+                status, _, _ = cluster.active().client().request("DELETE", f"/api/v3/files/{name}")
                 expect(status == 204, f"DELETE {name}: {status}")
             files.digests.clear()
     print(f"  STA-09: {rounds} times safe and then killed, no file lost", flush=True)
@@ -89,8 +91,8 @@ def answers_or_no_quorum(cluster, files):
     until = time.monotonic() + ELECTION
     while time.monotonic() < until:
         for node in cluster.alive():
-            if quietly(lambda n=node: n.client(timeout=2).call("GET", "system/consensus/active")) == own_id(node) and quietly(
-                    lambda n=node: n.client(timeout=20).call("PUT", "profiles/global", {"Description": str(time.time())})):
+            if quietly(lambda n=node: n.client().call("GET", "system/consensus/active")) == own_id(node) and quietly(
+                    lambda n=node: n.client().call("PUT", "profiles/global", {"Description": str(time.time())})):
                 files.check(node)
                 return True
         time.sleep(0.05)
@@ -99,7 +101,7 @@ def answers_or_no_quorum(cluster, files):
 
 def test_growing(workplace, megabytes):
     """PRE-06: one, two, three members; the first one dies at each stage of it."""
-    cluster = Cluster(workplace, count=1).form()
+    cluster = Cluster(workplace, count=1, extra=sized(STEADY, ())).form()
     first = cluster.nodes[0]
     files = Files()
     for number in range((megabytes << 20) // LARGE):
@@ -110,7 +112,7 @@ def test_growing(workplace, megabytes):
         node = cluster.add_node()
         node.start()
         cluster.enroll(node, via=active)
-        for _ in range(3):
+        for _ in range(KILLS):
             time.sleep(sure.uniform(0.0, megabytes / COPIED_A_SECOND / 2))  # the death falls anywhere into the copying
             first.kill()
             quorums += answers_or_no_quorum(cluster, files)
@@ -123,19 +125,19 @@ def test_growing(workplace, megabytes):
     # The first one leaves for good, and nothing leaves with it.
     others = cluster.nodes[1:]
     if cluster.active() is first:
-        wait_for(lambda: quietly(lambda: first.client(timeout=20).call(
+        wait_for(lambda: quietly(lambda: first.client().call(
             "POST", f"system/consensus/transfer/{own_id(others[0])}") or True), 30, "the role to be handed over")
-    wait_for(lambda: quietly(lambda: cluster.active().client(timeout=40).call(
+    wait_for(lambda: quietly(lambda: cluster.active().client().call(
         "DELETE", f"system/consensus/node/{own_id(first)}") or True), 120, "PRE-06: the first member to be let go")
     first.kill()
     for node in others:
         files.check(node, seconds=120)
-    print(f"  PRE-06: {megabytes} MB; after {quorums} of 6 kills there was a quorum, which had everything", flush=True)
+    print(f"  PRE-06: {megabytes} MB; after {quorums} of {2 * KILLS} kills there was a quorum, which had everything", flush=True)
 
 
 def test_status(workplace):
     """system/consensus/files tells what each member holds."""
-    cluster = Cluster(workplace).form()
+    cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
     files = Files()
     files.put(cluster.active(), "seen", 1 << 20)
 
@@ -150,13 +152,13 @@ def test_status(workplace):
     active = cluster.active()
     active.client().call("POST", "files/small", b"the same", {"Content-Type": "application/octet-stream"})
     (active.root / "tftpboot/files/by-hand").write_bytes(b"the same")
-    status, _, text = active.client(timeout=15).request("POST", "/api/v3/system/consensus/files", {"Verb": "adopt", "Path": "files/by-hand"})
+    status, _, text = active.client().request("POST", "/api/v3/system/consensus/files", {"Verb": "adopt", "Path": "files/by-hand"})
     expect(status == 204, f"content that the others hold, but have not synced yet, is adopted: {status} {text}")
 
 
 def main():
-    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 10
-    megabytes = int(sys.argv[3]) if len(sys.argv) > 3 else 160
+    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else sized(2, 30)
+    megabytes = int(sys.argv[3]) if len(sys.argv) > 3 else sized(40, 160)
     for test, *given in ((test_status,), (test_safe_then_killed, rounds), (test_growing, megabytes)):
         with Workplace(sys.argv[1]) as workplace:
             run_tests((test,), workplace, *given)

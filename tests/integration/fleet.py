@@ -12,10 +12,10 @@ import ssl
 import time
 
 from harness import Workplace
+from timing import DEADLINE
 
 TRANSPORT = (OSError, EOFError, asyncio.IncompleteReadError)
 QUIET = 12.0  # s; strangers are cut after 10
-PATIENCE = 90.0  # the handshakes of 600 clients in one process are slow while others need the processor
 
 
 class Agent:
@@ -27,12 +27,12 @@ class Agent:
         self.connections = 0
 
     async def ask(self):
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + DEADLINE
         while True:
             try:
                 if self.writer is None:
                     self.reader, self.writer = await asyncio.open_connection(
-                        self.node.address, self.node.api_port, ssl=self.context, ssl_handshake_timeout=PATIENCE)
+                        self.node.address, self.node.api_port, ssl=self.context, ssl_handshake_timeout=DEADLINE)
                     self.connections += 1
                 return await self.exchange()
             except TRANSPORT:
@@ -90,7 +90,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))  # the daemon inherits it
     with Workplace(given.daemon) as place:
         node = place.node().start()
-        client = node.client(timeout=30)
+        client = node.client()
         tokens = {}
         for number in range(given.machines):
             machine = client.call("POST", "machines", {"Name": f"machine-{number}"})["Uuid"]

@@ -9,6 +9,7 @@ import itertools
 import json
 import re
 import socket
+import ssl
 import sys
 import threading
 
@@ -16,9 +17,11 @@ from cluster_harness import Cluster
 from cluster_tools import expect, run_tests
 from forwarding_tools import WebSocket, description, long_poll, metric, passives
 from harness import BASIC, Workplace, client_context, wait_for
+from timing import DEADLINE, figure, sized
 
 # Of the connection alone, and the one header that says that another member answered.
 HOP = {"date", "connection", "content-length", "transfer-encoding", "x-holdfast-answered-by"}
+EVENTS = sized(40, 200)
 
 
 def test_same_answers(cluster):
@@ -92,7 +95,7 @@ def test_rights(cluster):
     """The active judges the client's own credential; one made a moment ago works on every member at once."""
     active = cluster.active()
     admin = active.client()
-    for number in range(3):
+    for number in range(sized(1, 3)):
         name, password = f"fresh-{number}", "not-a-secret-1"
         admin.call("POST", "users", {"Name": name, "Roles": []})
         admin.call("PUT", f"users/{name}/password", {"Password": password})
@@ -138,10 +141,10 @@ def test_websockets(cluster):
         got = watcher.event()
         expect(got["Type"] == "profiles" and got["Key"] == name, f"event: {got}")
         writer = node.client()
-        for number in range(200):
+        for number in range(EVENTS):
             writer.call("POST", "profiles", {"Name": f"{name}-many-{number}", "Description": "x" * 2000})
         seen = set()
-        while len(seen) < 200:
+        while len(seen) < EVENTS:
             key = watcher.event()["Key"]
             if "-many-" in key:
                 seen.add(key)
@@ -179,7 +182,7 @@ def another_request(node):
 def test_unread_events(cluster):
     """Streams that nobody reads cost a passive a part of an event each, however large it is."""
     active, node = cluster.active(), passives(cluster)[0]
-    watchers = [WebSocket(node) for _ in range(35)]
+    watchers = [WebSocket(node) for _ in range(sized(5, 35))]
     for watcher in watchers:
         watcher.send("register profiles.*.unread")
         expect(watcher.event()["Action"] == "register", "the registration is acknowledged")
@@ -193,8 +196,7 @@ def test_unread_events(cluster):
         expect(frame and frame[1] is not None and frame[0] in (0, 1, 9), f"the stream ended: {frame}")
         got += len(frame[1])
     grown = peak_kib(node) - before
-    print(f"  35 unread events of 3 MiB: the passive's peak grew by {grown} KiB")
-    expect(grown < 50 * 1024, f"the passive grew by {grown} KiB for one event of 3 MiB")
+    figure(f"memory growth of a passive with {len(watchers)} unread events of 3 MiB", grown, at_most=50 * 1024, unit="KiB")
     for watcher in watchers:
         watcher.socket.close()
 
@@ -208,13 +210,13 @@ def test_long_polls(cluster):
     expect(status == 304 and took >= 0.9, f"nothing changed: {status} after {took}")
 
     result = []
-    waiter = threading.Thread(target=lambda: result.append(long_poll(node, "polled", etag, 20)))
+    waiter = threading.Thread(target=lambda: result.append(long_poll(node, "polled", etag, 600)))
     with another_request(active):
         waiter.start()
     body = {"Name": "polled", "Description": "2"}
     active.client().call("PUT", "profiles/polled", body)
-    waiter.join(15)
-    expect(result and result[0][0] == 200 and b'"2"' in result[0][1] and result[0][2] < 10, f"the change: {result}")
+    waiter.join(DEADLINE)
+    expect(result and result[0][0] == 200 and b'"2"' in result[0][1], f"the change: {result}")
 
     # Who leaves the passive frees the active too.
     etag = active.client().request("GET", "/api/v3/profiles/polled")[1]["etag"]
@@ -224,11 +226,11 @@ def test_long_polls(cluster):
     # Until all pooled connections are in use a new one shows that the poll is there.
     polls = []
     tls.sendall((f"GET /api/v3/profiles/polled HTTP/1.1\r\nHost: x\r\nAuthorization: {BASIC}\r\n"
-                 f"If-None-Match: {etag}\r\nPrefer: wait=60\r\n\r\n").encode())
+                 f"If-None-Match: {etag}\r\nPrefer: wait=600\r\n\r\n").encode())
     for _ in range(8):
         more = client_context().wrap_socket(socket.create_connection((node.address, node.api_port)))
         more.sendall((f"GET /api/v3/profiles/polled HTTP/1.1\r\nHost: x\r\nAuthorization: {BASIC}\r\n"
-                      f"If-None-Match: {etag}\r\nPrefer: wait=60\r\n\r\n").encode())
+                      f"If-None-Match: {etag}\r\nPrefer: wait=600\r\n\r\n").encode())
         polls.append(more)
     wait_for(lambda: metric(active, "holdfast_http_open") > before, 5, "the polls to reach the active")
     for one in [tls, *polls]:
@@ -242,7 +244,7 @@ def peak_kib(node):
 
 
 def send_big(node, size, chunked=False):
-    connection = http.client.HTTPSConnection(node.address, node.api_port, timeout=60, context=client_context())
+    connection = http.client.HTTPSConnection(node.address, node.api_port, timeout=DEADLINE, context=client_context())
     headers = {"Authorization": BASIC, "Content-Type": "application/json"}
     piece = b" " * 65536
 
@@ -255,7 +257,7 @@ def send_big(node, size, chunked=False):
         headers["Content-Length"] = str(size // len(piece) * len(piece))
     try:
         connection.request("POST", "/api/v3/profiles", body=pieces(), headers=headers, encode_chunked=chunked)
-    except (BrokenPipeError, ConnectionResetError):
+    except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
         pass  # refused before all was sent; the answer is there
     answer = connection.getresponse()
     data = answer.read()
@@ -272,12 +274,12 @@ def test_bodies(cluster):
         got = send_big(node, 50 << 20, chunked)
         grown = peak_kib(node) - before
         expect(got[0] == want[0] == 413, f"50 MB, chunked {chunked}: {got} here, {want} on the active")
-        expect(grown < 20 * 1024, f"the passive grew by {grown} KiB for a body of 50 MB")
+        figure(f"memory growth of a passive for a {'chunked ' * chunked}body of 50 MB", grown, at_most=20 * 1024, unit="KiB")
         print(f"  50 MB body (chunked: {chunked}): refused alike, the passive's peak grew by {grown} KiB")
     big = "x" * (3 << 20)
-    status, _, data = node.client(timeout=60).request("POST", "/api/v3/profiles", {"Name": "big", "Description": big})
+    status, _, data = node.client().request("POST", "/api/v3/profiles", {"Name": "big", "Description": big})
     expect(status == 201, f"3 MB: {status} {data[:200]}")
-    status, _, data = passives(cluster)[1].client(timeout=60).request("GET", "/api/v3/profiles/big")
+    status, _, data = passives(cluster)[1].client().request("GET", "/api/v3/profiles/big")
     expect(status == 200 and json.loads(data)["Description"] == big, "3 MB come back whole")
     node.client().call("DELETE", "profiles/big")
 

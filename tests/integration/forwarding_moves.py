@@ -10,21 +10,22 @@ import sys
 import threading
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, run_tests
 from forwarding_tools import Load, WebSocket, description, long_poll, passives, successor
 from harness import Workplace, wait_for
+from timing import DEADLINE, figure, sized
 
 
 def test_hand_over(cluster):
     with Load(cluster, cluster.nodes) as load:
-        for _ in range(5):
+        for _ in range(sized(2, 5)):
             active = cluster.active()
             direct, passed_on = WebSocket(active), WebSocket(passives(cluster)[0])
             for one in (direct, passed_on):
                 one.send("register profiles.*.nobody-writes-this")
                 one.event()
-            name = active.client(timeout=10).call("POST", "system/passive")
+            name = active.client().call("POST", "system/passive")
             expect(cluster.active() is cluster.node_of(name), "the role moved")
             code = direct.closed()
             expect(code == 1012, f"a websocket of a node that is active no more: {code}")
@@ -33,19 +34,19 @@ def test_hand_over(cluster):
             passed_on.socket.close()
             load.wait_progress()
     expect(not load.failures and not load.unknown, f"a hand-over cost: {load.failures[:3]} {load.unknown[:3]}")
-    print(f"  5 hand-overs under load: {sum(load.done.values())} rounds on all three nodes, none failed")
+    print(f"  hand-overs under load: {sum(load.done.values())} rounds on all three nodes, none failed")
 
 
 def test_follower_dies(cluster):
-    for _ in range(2):
+    for _ in range(sized(1, 2)):
         victim = passives(cluster)[0]
         others = [node for node in cluster.nodes if node is not victim]
         with Load(cluster, others) as load:
             victim.kill()
-            load.wait_progress(50)
+            load.wait_progress(sized(10, 50))
             victim.start()
             cluster.active()
-            load.wait_progress(50)
+            load.wait_progress(sized(10, 50))
         expect(not load.failures and not load.unknown, f"a follower cost: {load.failures[:3]} {load.unknown[:3]}")
     print(f"  a follower killed and back: {sum(load.done.values())} rounds on the other two, none failed")
 
@@ -55,7 +56,7 @@ def test_active_stops(cluster):
     active = cluster.active()
     with Load(cluster, passives(cluster)) as load:
         expect(active.terminate() == 0, "a clean end")
-        load.wait_progress(50)
+        load.wait_progress(sized(10, 50))
     expect(not load.failures and not load.unknown, f"a stop cost: {load.failures[:3]} {load.unknown[:3]}")
     active.start()
     cluster.active()
@@ -67,14 +68,15 @@ def test_active_dies(cluster):
     lines = {node: node.log_text().count("Error during replication") for node in passives(cluster)}
     watcher = WebSocket(passives(cluster)[0])
     watcher.send("register profiles.*.*")
+    watcher.event()
     cluster.put(active, "polled-on", "2")
     etag = active.client().request("GET", "/api/v3/profiles/polled-on")[1]["etag"]
     polled = []
-    poller = threading.Thread(target=lambda n=passives(cluster)[1]: polled.append(long_poll(n, "polled-on", etag, 15)))
+    poller = threading.Thread(target=lambda n=passives(cluster)[1]: polled.append(long_poll(n, "polled-on", etag, 600)))
     poller.start()
     with Load(cluster, passives(cluster)) as load:
         active.kill()
-        load.wait_progress(50)
+        load.wait_progress(sized(10, 50))
     expect(not load.failures, f"failures other than unknown outcomes: {load.failures[:3]}")
     expect(len(load.unknown) <= 4, f"at most one write a client was under way: {load.unknown}")
     for _, _, data in load.unknown:
@@ -82,7 +84,7 @@ def test_active_dies(cluster):
     watcher.send("deregister profiles.*.*")
     wait_for(lambda: watcher.event()["Action"] == "deregister", 60, "a websocket of a passive to outlive the active", step=0)
     cluster.active().client().call("PUT", "profiles/polled-on", {"Name": "polled-on", "Description": "3"})
-    poller.join(20)
+    poller.join(DEADLINE)
     expect(polled and polled[0][0] == 200 and b'"3"' in polled[0][1], f"the poll moved to the next active: {polled}")
     for node, before in lines.items():
         if node is cluster.active():
@@ -105,7 +107,8 @@ def test_quiet_while_down(cluster, dead):
         wait_for(lambda: time.monotonic() - began > 5, 10, "five seconds")
     for node, lines in before.items():
         grown = node.log_text().count("\n") - lines
-        expect(grown <= 15, f"LOG-06: {grown} lines in 5 s on {node.address}:\n{node.log_tail(grown)}")
+        took = time.monotonic() - began
+        expect(grown <= 3 * took, f"LOG-06: {grown} lines in {took:.0f} s on {node.address}:\n{node.log_tail(grown)}")
         print(f"  {node.address}: {grown} log lines in 5 s with a peer down, {sum(load.done.values())} rounds")
     expect(not load.failures, f"{load.failures[:3]}")
     dead.start()
@@ -114,7 +117,7 @@ def test_quiet_while_down(cluster, dead):
 
 def test_paused_active(cluster):
     """CON-02: a former active that was paused answers nothing of its own."""
-    for number in range(3):
+    for number in range(sized(1, 3)):
         old = cluster.active()
         cluster.put(old, f"paused-{number}", "old")
         os.kill(old.process.pid, signal.SIGSTOP)
@@ -130,7 +133,7 @@ def test_paused_active(cluster):
         wait_for(lambda: old.unread() >= len(threads), 5, "the questions to wait at the paused one")
         os.kill(old.process.pid, signal.SIGCONT)
         for thread in threads:
-            thread.join(15)
+            thread.join(DEADLINE)
         expect(len(answers) == 4 and all(answer == "new" for answer in answers), f"CON-02: {answers}")
         expect(cluster.put(old, f"after-{number}", "x")["Name"] == f"after-{number}", "and it forwards")
         cluster.active()
@@ -142,7 +145,7 @@ def test_silent_active(cluster):
     others = passives(cluster)
     with Load(cluster, others) as load:
         os.kill(old.process.pid, signal.SIGSTOP)
-        load.wait_progress(50)
+        load.wait_progress(sized(10, 50))
         os.kill(old.process.pid, signal.SIGCONT)
     expect(not load.failures and len(load.unknown) <= 4, f"{load.failures[:3]} {load.unknown}")
     cluster.active()
@@ -157,10 +160,10 @@ def test_no_active(cluster):
     wait_for(lambda: survivor.client().call("GET", "system/consensus/active") == "", 10, "CON-10")
     for method, path, body in (("GET", "profiles", None), ("POST", "profiles", {"Name": "nobody"})):
         began = time.monotonic()
-        status, headers, data = survivor.client(timeout=10).request(method, "/api/v3/" + path, body)
+        status, headers, data = survivor.client().request(method, "/api/v3/" + path, body)
         took = time.monotonic() - began
         expect(status == 503 and headers.get("retry-after") and b"no leader" in data, f"{status} {headers} {data}")
-        expect(took < 4, f"the refusal took {took:.1f} s")
+        figure(f"refusal of a {method} without a majority", took, at_most=sized(10, 4))
     token = survivor.client().call("GET", "users/rocketskates/token")["Token"]
     by_token = survivor.client(authorization="Bearer " + token)
     expect(by_token.call("GET", "system/consensus/id") == survivor.state_file()["ConsensusID"], "login without quorum")
@@ -180,7 +183,7 @@ def median_ms(work, count):
     return statistics.median(times)
 
 
-def measure_latency(cluster, count=200):
+def measure_latency(cluster, count=sized(10, 200)):
     active, passive = cluster.active(), passives(cluster)[0]
     cluster.put(active, "measured", "x")
     result = {}
@@ -202,7 +205,7 @@ def test_a_dead_active(cluster):
 def main():
     chosen = sys.argv[2:]
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
         run_tests((test_hand_over, test_follower_dies, test_active_stops, test_a_dead_active, test_paused_active,
                    test_silent_active, test_no_active, measure_latency), cluster, chosen=chosen)
 

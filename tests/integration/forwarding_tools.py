@@ -11,6 +11,7 @@ import time
 from cluster_harness import TRANSPORT
 from cluster_tools import expect
 from harness import BASIC, client_context, wait_for
+from timing import DEADLINE, sized
 
 
 def passives(cluster):
@@ -35,7 +36,7 @@ class WebSocket:
     """RFC 6455 as far as this test needs it."""
 
     def __init__(self, node, path="/api/v3/ws", authorization=BASIC):
-        raw = socket.create_connection((node.address, node.api_port), timeout=20)
+        raw = socket.create_connection((node.address, node.api_port), timeout=DEADLINE)
         self.socket = client_context().wrap_socket(raw)
         key = base64.b64encode(os.urandom(16)).decode()
         self.socket.sendall((f"GET {path} HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -100,7 +101,7 @@ def metric(node, name):
     return float(re.search(rf"^{name} (\S+)$", text, re.M).group(1))
 
 
-def long_poll(node, key, etag, seconds, timeout=30):
+def long_poll(node, key, etag, seconds, timeout=DEADLINE):
     began = time.monotonic()
     status, headers, data = node.client(timeout=timeout).request(
         "GET", f"/api/v3/profiles/{key}", headers={"If-None-Match": etag, "Prefer": f"wait={seconds}"})
@@ -120,9 +121,9 @@ class Load:
         self.threads = [threading.Thread(target=self.run, args=(node, n)) for node in nodes for n in range(clients)]
 
     def run(self, node, number):
-        client = node.client(timeout=15)
+        client = node.client()
         count = 0
-        while not self.stopping.is_set():
+        while not self.stopping.wait(sized(0.05, 0)):
             key = f"load-{node.address}-{number}-{self.number}-{count}"
             count += 1
             try:
@@ -146,7 +147,7 @@ class Load:
         self.wait_progress()
         return self
 
-    def wait_progress(self, each=20, seconds=90):
+    def wait_progress(self, each=sized(6, 20), seconds=90):
         """Until every node served some more: the load is really running through what just happened."""
         marks = dict(self.done)
         wait_for(lambda: all(self.done[k] >= marks[k] + each for k in marks), seconds, "the load to go on")
@@ -154,9 +155,9 @@ class Load:
     def __exit__(self, kind, error, trace):
         self.stopping.set()
         for thread in self.threads:
-            thread.join(30)
+            thread.join(DEADLINE)
         if kind is None:
-            reader = self.cluster.active().client(timeout=15)
+            reader = self.cluster.active().client()
             for key in self.acknowledged:
                 status, _, _ = reader.request("GET", f"/api/v3/profiles/{key}")
                 expect(status == 200, f"CON-04: {key} was acknowledged and is lost")

@@ -7,9 +7,10 @@ import signal
 import sys
 import time
 
-from cluster_harness import Cluster
-from cluster_tools import Cli, expect, own_id, url_of
+from cluster_harness import STEADY, Cluster
+from cluster_tools import Cli, expect, own_id, url_of, wait_member
 from harness import Workplace, wait_for
+from timing import figure
 
 
 def doctor(cli, node):
@@ -91,7 +92,7 @@ def test_hung_member(cli, cluster):
     finally:
         hung.process.send_signal(signal.SIGCONT)
     expect(code == 0 and "does in its place" in err, f"the next member answers: {code} {err}")
-    expect(took < 4, f"the next member was asked after {took:.1f} s")
+    figure("holdfast profiles count with a hung endpoint", took, at_most=4)
 
 
 def test_changes(cli, cluster):
@@ -110,7 +111,9 @@ def test_changes(cli, cluster):
 def main():
     with Workplace(sys.argv[1]) as workplace:
         cli = Cli(sys.argv[2], workplace.path / "home")
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY).form()
+        for node in cluster.nodes:
+            wait_member(cluster, node)
         for test in (test_reads, test_verify, test_doctor, test_hung_member, test_changes):
             test(cli, cluster)
             print(test.__name__, flush=True)

@@ -20,7 +20,7 @@ import sys
 import tempfile
 import time
 
-from timing import DEADLINE, figure
+from timing import DEADLINE, figure, sized
 
 USER = "rocketskates"
 PASSWORD = "r0cketsk8ts"
@@ -67,10 +67,11 @@ def free_port(address="127.0.0.1"):
             return port
 
 
-def wait_for(condition, seconds, what, step=0.01):
+def wait_for(condition, seconds, what, step=None):
     """Polls until the condition holds and returns its value; fails naming what was waited for.
 
-    `seconds` is what an idle machine should need at most. A longer wait is reported as a figure, and fails only at DEADLINE."""
+    `seconds` is what an idle machine should need at most. A longer wait is reported as a figure, and fails only at DEADLINE.
+    Without `step` the gate polls less often as the wait grows, because most polls cost a TLS handshake."""
     began = time.monotonic()
     limit = max(seconds, DEADLINE)
     while True:
@@ -82,7 +83,7 @@ def wait_for(condition, seconds, what, step=0.01):
             return value
         if waited > limit:
             raise AssertionError(f"waited {limit} s in vain for {what}")
-        time.sleep(step)
+        time.sleep(sized(min(0.01 + waited / 5, 0.2), 0.01) if step is None else step)
 
 
 def client_context():

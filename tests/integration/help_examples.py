@@ -9,9 +9,10 @@ import re
 import subprocess
 import sys
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, url_of, wait_member
 from harness import Workplace
+from timing import DEADLINE
 
 LEADING = ["status", "console", "ha", "journal", "vip"]
 
@@ -44,7 +45,7 @@ def main():
         expect(of_page, f"holdfast {command} --help has no example")
         lines += of_page
     with Workplace(daemon) as place:
-        cluster = Cluster(place).form()
+        cluster = Cluster(place, extra=STEADY).form()
         for node in cluster.nodes:
             wait_member(cluster, node)
         home = place.path / "home"
@@ -52,7 +53,7 @@ def main():
         variables = {"HOME": str(home), "PATH": f"{pathlib.Path(binary).parent}:{os.environ['PATH']}",
                      "RS_ENDPOINT": url_of(cluster.nodes[0])}
         for line in dict.fromkeys(lines):
-            done = subprocess.run(["sh", "-c", line], env=variables, cwd=home, capture_output=True, text=True, timeout=60,
+            done = subprocess.run(["sh", "-c", line], env=variables, cwd=home, capture_output=True, text=True, timeout=DEADLINE,
                                   stdin=subprocess.DEVNULL)
             warns = line == "holdfast status" and done.returncode == 1 and "3/3 answer" in done.stdout  # of the password
             expect(done.returncode == 0 or warns, f"{line}: {done.returncode}: {done.stdout[-2000:]}{done.stderr}")

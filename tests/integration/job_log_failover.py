@@ -8,14 +8,14 @@ when it lost its answer (contract §0.10, §5.1). Job log, content bundle and ob
 """
 import sys
 
-from cluster_harness import TRANSPORT, Cluster
+from cluster_harness import STEADY, TRANSPORT, Cluster
 from harness import Workplace, wait_for
 
 OCTETS = {"Content-Type": "application/octet-stream"}
 
 
 def append(node, job, text):
-    return node.client(timeout=10).request("PUT", f"/api/v3/jobs/{job}/log", text, OCTETS)[0]
+    return node.client().request("PUT", f"/api/v3/jobs/{job}/log", text, OCTETS)[0]
 
 
 def append_somewhere(cluster, job, text):
@@ -32,7 +32,7 @@ def append_somewhere(cluster, job, text):
 
 
 def text_on(node, job):
-    status, _, data = node.client(timeout=10).request("GET", f"/api/v3/jobs/{job}/log")
+    status, _, data = node.client().request("GET", f"/api/v3/jobs/{job}/log")
     assert status == 200, (status, data[:200])
     return data
 
@@ -41,7 +41,7 @@ def all_of_it(node, job):
     """From its own store: it is the active one."""
     out = [text_on(node, job)]
     for path in ("contents/of-all", "profiles/in-the-bundle", "profiles/of-all"):
-        status, _, data = node.client(timeout=10).request("GET", "/api/v3/" + path)
+        status, _, data = node.client().request("GET", "/api/v3/" + path)
         assert status == 200, (node.address, path, status, data[:200])
         out.append(data)
     return out
@@ -50,7 +50,7 @@ def all_of_it(node, job):
 def same_on_every_member(cluster, job):
     """PRE-06."""
     text = "\u00e4 " * 1000
-    client = cluster.active().client(timeout=10)
+    client = cluster.active().client()
     client.call("POST", "contents", {"meta": {"Name": "of-all", "Version": "1.0"}, "sections": {
         "profiles": {"in-the-bundle": {"Name": "in-the-bundle", "Description": text}}}})
     client.call("POST", "profiles", {"Name": "of-all", "Description": text})
@@ -58,16 +58,16 @@ def same_on_every_member(cluster, job):
     for node in cluster.nodes:
         active = cluster.active()
         if node is not active:
-            active.client(timeout=10).call("POST", f"system/consensus/transfer/{node.state_file()['ConsensusID']}")
+            active.client().call("POST", f"system/consensus/transfer/{node.state_file()['ConsensusID']}")
         assert wait_for(lambda: cluster.active(), 20, "the role") is node, "PRE-06: the role did not go where it was sent"
         assert all_of_it(node, job) == first, f"PRE-06: {node.address} serves other bytes"
 
 
 def main():
     with Workplace(sys.argv[1]) as place:
-        cluster = Cluster(place).form()
+        cluster = Cluster(place, extra=STEADY).form()
         first = cluster.active()
-        client = first.client(timeout=10)
+        client = first.client()
         client.call("POST", "tasks", {"Name": "one"})
         machine = client.call("POST", "machines", {"Name": "m1", "Tasks": ["one"]})["Uuid"]
         job = client.call("POST", "jobs", {"Machine": machine})["Uuid"]

@@ -1,7 +1,7 @@
 """ENR-11: a join that is cut short by kill -9 of the target or of the active, at many moments. Afterwards the
 target stands alone with its old data or is a member, nobody is counted that is not there, and a retry completes.
 
-usage: join_crash.py HOLDFASTD POINTS [--seed N] [--for SECONDS]
+usage: join_crash.py HOLDFASTD [POINTS] [--seed N] [--for SECONDS]
 """
 import argparse
 import json
@@ -9,9 +9,11 @@ import random
 import threading
 import time
 
-from cluster_harness import Cluster, node_serves
+from cluster_harness import STEADY, Cluster, node_serves
 from cluster_tools import expect, own_id, peer_ids, post_enroll, quietly, wait_member
 from harness import Workplace, wait_for
+from roles import slow_call
+from timing import DEADLINE, figure, sized
 
 
 def begin(cluster, target, via):
@@ -30,8 +32,8 @@ def begin(cluster, target, via):
 
 def standing(cluster, target, members):
     """"member", "alone", or None while it is not decided yet."""
-    state = target.client(timeout=2).call("GET", "system/consensus/state")
-    health = target.client(timeout=2).call("GET", "system/consensus/health")
+    state = target.client().call("GET", "system/consensus/state")
+    health = target.client().call("GET", "system/consensus/health")
     if health["Joining"]:
         return None
     listed = own_id(target) in peer_ids(cluster.active(without=(target,)))
@@ -59,7 +61,7 @@ def cut_short(cluster, number, rng, seen):
     enrolment = begin(cluster, target, active)
     time.sleep(delay)  # the moment is the point of the test, not a wait for something
     victim.kill()
-    enrolment.join(120)
+    enrolment.join(DEADLINE)
     victim.start(wait=False)
     what = f"point {number}: {'target' if victim is target else 'active'} killed {delay * 1000:.0f} ms after the start"
     aftermath(cluster, target, members, what, seen)
@@ -77,10 +79,11 @@ def cut_before_the_disk_is_opened(cluster, seen):
     members = peer_ids(cluster.active())
     target = cluster.replace_target("unopened")
     target.client().call("POST", "profiles", {"Name": "old-data", "Description": "x"})
-    enrolment = begin(cluster, target, cluster.active(without=(target,)))
-    wait_for(lambda: phase(target) == "waiting", 60, "the old log to be moved", step=0.001)
-    target.kill()
-    enrolment.join(120)
+    with slow_call(target, "fsync,fdatasync", 0.2):  # on a fast disk the phase is too short to be seen
+        enrolment = begin(cluster, target, cluster.active(without=(target,)))
+        wait_for(lambda: phase(target) == "waiting", 60, "the old log to be moved", step=0.002)
+        target.kill()
+    enrolment.join(DEADLINE)
     for file in [*(target.root / "wal").iterdir(), *(target.root / "raft").glob("meta.*")]:
         file.unlink()
     target.start(wait=False)
@@ -100,9 +103,9 @@ def aftermath(cluster, target, members, what, seen):
     print(f"{what}: {outcome}", flush=True)
     active = cluster.active()
     if active is target:  # it has to be a passive to be removed
-        target.client(timeout=20).call("POST", "system/passive")
+        target.client().call("POST", "system/passive")
         active = wait_for(lambda: (lambda found: found if found is not target else None)(cluster.active()), 20, "a hand-over")
-    active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(target)}")
+    active.client().call("DELETE", f"system/consensus/node/{own_id(target)}")
     target.kill()
     wait_for(lambda: peer_ids(cluster.active()) == members, 20, "the members of before")
 
@@ -117,7 +120,7 @@ class Trial(Cluster):
         self.enroll(target, self.active(without=(target,)))
         self.join_time = time.monotonic() - began
         wait_member(self, target)
-        self.active().client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(target)}")
+        self.active().client().call("DELETE", f"system/consensus/node/{own_id(target)}")
         target.kill()
 
     def replace_target(self, number):
@@ -135,21 +138,22 @@ class Trial(Cluster):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("daemon")
-    parser.add_argument("points", type=int)
+    parser.add_argument("points", type=int, nargs="?", default=sized(2, 12))
     parser.add_argument("--seed", type=int, default=11)
     parser.add_argument("--for", type=float, default=float("inf"), dest="seconds", metavar="SECONDS",
                         help="no further kill after this time")
     options = parser.parse_args()
     rng, seen, began = random.Random(options.seed), [], time.monotonic()
     with Workplace(options.daemon) as workplace:
-        cluster = Trial(workplace, 3).form()
+        cluster = Trial(workplace, 3, extra=sized(STEADY, ())).form()
         cluster.measure()
         cut_before_the_disk_is_opened(cluster, seen)
         for number in range(options.points):
             if number > 0 and time.monotonic() - began > options.seconds:
                 break
             cut_short(cluster, number, rng, seen)
-    expect({"member", "alone"} <= set(seen[1:]) or len(seen) < 12, f"no kill fell on one side of the join: {seen}")
+    if len(seen) >= 12:
+        figure("distinct outcomes of interrupted joins", len(set(seen[1:])), at_least=2, unit="")
     print(f"seed {options.seed}: {seen.count('member')} became members, {seen.count('alone')} stood alone and got in at the retry")
 
 

@@ -17,7 +17,8 @@ import random
 import threading
 import time
 
-from harness import USER, Workplace
+from harness import USER, Workplace, wait_for
+from timing import DEADLINE, sized
 
 ABSENT = None
 # A sole voter that restarts waits for the lease it may have given: a short one spares most of that wait.
@@ -30,11 +31,11 @@ class Writer(threading.Thread):
     """Writes to keys of its own until the node dies; `may_hold` maps each key to the set of what it may hold.
     Also counts keys that were acknowledged, for tests that only create."""
 
-    def __init__(self, node, name, stop, may_hold=None, rng=None):
+    def __init__(self, node, name, stop, may_hold=None, rng=None, pause=0):
         super().__init__(daemon=True)
         self.node, self.name_, self.stop = node, name, stop
         self.may_hold = {} if may_hold is None else may_hold
-        self.rng = rng
+        self.rng, self.pause = rng, pause
         self.acknowledged, self.unknown = [], []
         self.number = 0
 
@@ -55,7 +56,7 @@ class Writer(threading.Thread):
 
     def run(self):
         client = self.node.client(timeout=2.0)
-        while not self.stop.is_set():
+        while not self.stop.wait(self.pause):
             method, path, body, key, after = self.next_write()
             try:
                 status, _, _ = client.request(method, "/api/v3/" + path, body)
@@ -82,7 +83,7 @@ def check_state_file(node, identity):
 
 
 def check_store(node, number, writers):
-    client = node.client(timeout=30)
+    client = node.client()
     found = {p["Name"]: p["Description"] for p in client.call("GET", "profiles") if p["Name"].startswith("w")}
     client.close()
     for may_hold in writers:
@@ -125,11 +126,13 @@ def kill_under_load(node, number, writers, rng):
             for i, may_hold in enumerate(writers)]
     for writer in crew:
         writer.start()
+    if number % 2:  # on a slow machine every kill could otherwise precede the first write
+        wait_for(lambda: any(writer.acknowledged or not writer.is_alive() for writer in crew), 10, "the first write")
     time.sleep(rng.uniform(0.0, 0.15))  # the moment of the crash, not a wait for anything
     node.kill()
     stop.set()
     for writer in crew:
-        writer.join(10)
+        writer.join(DEADLINE)
         assert not writer.is_alive(), "a writer hangs"
     return sum(len(writer.acknowledged) for writer in crew), sum(len(writer.unknown) for writer in crew)
 
@@ -140,7 +143,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=500)
     parser.add_argument("--for", type=float, default=float("inf"), dest="seconds", metavar="SECONDS",
                         help="begin no further round after this time")
-    parser.add_argument("--fresh", type=int, default=10, help="first starts that are cut short")
+    parser.add_argument("--fresh", type=int, default=sized(3, 10), help="first starts that are cut short")
     parser.add_argument("--writers", type=int, default=4)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()

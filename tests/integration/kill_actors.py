@@ -10,6 +10,7 @@ import threading
 
 from harness import Workplace, wait_for
 from kill9 import TRANSPORT, Writer
+from timing import DEADLINE, sized
 
 # Who is restarted together (architecture §2); every other actor stands for itself.
 TOGETHER = [{"consensus", "replay", "log_writer"}]
@@ -98,7 +99,7 @@ def main():
         node = work.node().start()
         client = node.client()
         stop = threading.Event()
-        crew = [Writer(node, f"w-0-{i}", stop) for i in range(options.writers)]
+        crew = [Writer(node, f"w-0-{i}", stop, pause=sized(0.03, 0)) for i in range(options.writers)]
         for writer in crew:
             writer.start()
         wait_for(lambda: acknowledged(crew) > 20, 20, "the load to begin")
@@ -113,7 +114,7 @@ def main():
 
         stop.set()
         for writer in crew:
-            writer.join(10)
+            writer.join(DEADLINE)
         assert node.process.poll() is None, "the daemon itself ended"
         stored = {profile["Name"] for profile in client.call("GET", "profiles")}
         lost = [key for writer in crew for key in writer.acknowledged if key not in stored]

@@ -25,7 +25,7 @@ class Piped:
         os.mkfifo(pipe)
         self.fd = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
         self.node.start(wrapper=("sh", "-c", f'exec "$@" 2>{pipe}', "sh"), timeout=60)
-        self.client = self.node.client(timeout=30)
+        self.client = self.node.client()
         self.text, self.sent = "", 0
 
     def log(self, lines):
@@ -61,7 +61,7 @@ def stands_still(place):
     expect(numbers == sorted(set(numbers)) and len(numbers) + told() >= piped.sent, "in order, or counted")
     expect(all(line.startswith("time=") and line.count("time=") == 1 for line in piped.text.splitlines()), "whole lines")
     piped.log(200)  # fills the pipe again
-    expect(piped.node.terminate(60) == 0, "it ends in order while nobody reads")
+    expect(piped.node.terminate() == 0, "it ends in order while nobody reads")
 
 
 def killed(place):

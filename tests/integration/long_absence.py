@@ -6,10 +6,11 @@ usage: long_absence.py HOLDFASTD CLOCK_SHIFT.SO [DAEMON_OF_THE_LAST_RELEASE]
 import sys
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
 from harness import Workplace, wait_for
 from mixed_versions import last_release
+from timing import SOAK, sized
 from trust_tools import Clock, number_of, roots_of, serves_all, stop_all, wait_signs
 
 
@@ -56,7 +57,7 @@ def takes_another(cluster, clock):
 def story(daemon, founder, library, absences):
     with Workplace(daemon) as workplace:
         clock = Clock(library, workplace.path)
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=sized(STEADY, ()))
         for node in cluster.nodes:
             node.wrapper, node.daemon = clock.wrapper, founder
         cluster.form()
@@ -72,7 +73,9 @@ def story(daemon, founder, library, absences):
 
 def main():
     daemon, library = sys.argv[1:3]
-    story(daemon, daemon, library, (100, 3650))
+    story(daemon, daemon, library, sized((3650,), (100, 3650)))
+    if not SOAK and len(sys.argv) <= 3:  # the last release needs a build of its own
+        return
     try:
         founder = sys.argv[3] if len(sys.argv) > 3 else last_release(daemon)
     except SystemExit:  # it has said why

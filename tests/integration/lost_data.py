@@ -6,14 +6,16 @@ usage: lost_data.py HOLDFASTD HOLDFAST [TEST…]
 import hashlib
 import json
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
 import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id, peer_ids, post_enroll, quietly, tree_hashes, wait_member
 from harness import Workplace, wait_for
+from timing import DEADLINE, SOAK
 from trust_tools import ask_rotation
 
 DAMAGED = 71
@@ -21,11 +23,12 @@ DAMAGED = 71
 
 def answers_active(node):
     """What a load balancer sees."""
-    return quietly(lambda: node.client(timeout=2).request("GET", "/health/active")[0] == 200)
+    return quietly(lambda: node.client().request("GET", "/health/active")[0] == 200)
 
 
 def only_active(cluster, active):
-    expect([node for node in cluster.nodes if answers_active(node)] == [active], "more than the active says that it is active")
+    expect(not any(answers_active(node) for node in cluster.nodes if node is not active), "more than the active says that it is active")
+    wait_for(lambda: answers_active(active), 1, "the active to say that it is active")
 
 
 def passive_of(cluster):
@@ -88,7 +91,9 @@ def test_votes_lost(cluster, _):
 def copy_of(node, name):
     """What a backup of the running member would hold."""
     copy = node.root.with_name(name)
+    node.process.send_signal(signal.SIGSTOP)  # so that no file is renamed during the copy
     shutil.copytree(node.root, copy)
+    node.process.send_signal(signal.SIGCONT)
     return copy
 
 
@@ -224,7 +229,7 @@ def test_recover(cluster, cli):
 
     def recover(typed):
         return subprocess.run([cli.binary, "ha", "recover", "--base-root", survivor.root], input=typed, text=True,
-                              capture_output=True, timeout=60)
+                              capture_output=True, timeout=DEADLINE)
     before = tree_hashes(survivor.root)
     asked = recover("another\n")
     expect(asked.returncode == 1 and "nothing was changed" in asked.stderr, f"{asked}")
@@ -254,7 +259,7 @@ def test_recover(cluster, cli):
 
 
 def role_of(node):
-    return node.client(timeout=2).call("GET", "system/consensus/health")["Role"]
+    return node.client().call("GET", "system/consensus/health")["Role"]
 
 
 def test_unconfirmed(cluster, _):
@@ -276,7 +281,7 @@ def test_unconfirmed(cluster, _):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3).start()
+        cluster = Cluster(workplace, 3, extra=STEADY).start()
         founder, *others = cluster.nodes
         cluster.found(founder)
         founder.terminate()
@@ -288,6 +293,8 @@ def main():
         for test in (test_unmounted, test_wiped, test_unconfirmed, test_votes_lost, test_founder,
                      test_old_copy, test_rolled_back, test_rolled_back_within_a_life, test_all_copied, test_recover):
             if len(sys.argv) > 3 and test.__name__ not in sys.argv[3:]:
+                continue
+            if test is test_rolled_back and not SOAK and len(sys.argv) <= 3:  # the next test rolls a machine back too
                 continue
             test(cluster, cli)
             print(test.__name__, flush=True)

@@ -9,13 +9,14 @@ import sys
 
 from cluster_tools import expect
 from harness import Workplace, wait_for
+from timing import sized
 
 CLIENTS = 8
 
 
 def gauges(node):
     """What /metrics tells of objects and of the logs of jobs."""
-    status, _, text = node.client(timeout=30).request("GET", "/metrics")
+    status, _, text = node.client().request("GET", "/metrics")
     expect(status == 200, f"/metrics: {status}")
     return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in text.decode().splitlines()
                                                    if line.startswith(("holdfast_objects", "holdfast_job_log_bytes")))}
@@ -23,7 +24,7 @@ def gauges(node):
 
 def live_and_go(node, numbers):
     """Each machine runs a task; some are deleted before it ended, as when a rack is pulled out."""
-    client = node.client(timeout=60)
+    client = node.client()
     for number in numbers:
         machine = client.call("POST", "machines", {"Name": f"m{number}", "Tasks": ["work"]})["Uuid"]
         job = client.call("POST", "jobs", {"Machine": machine})["Uuid"]
@@ -37,7 +38,7 @@ def live_and_go(node, numbers):
 
 
 def main():
-    daemon, library, count = sys.argv[1], sys.argv[2], int(sys.argv[3]) if len(sys.argv) > 3 else 1200
+    daemon, library, count = sys.argv[1], sys.argv[2], int(sys.argv[3]) if len(sys.argv) > 3 else sized(120, 1200)
     with Workplace(daemon) as workplace:
         clock = pathlib.Path(workplace.path) / "clock-shift"
         clock.write_text("0")

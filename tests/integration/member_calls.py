@@ -1,6 +1,7 @@
 """Who gets onto the links between members, and who may speak for a client: real daemons, certificates made by the
 openssl program (TLS-01, -02, -10, -11, -12, -13, LOG-06; loop protection of forwarded requests)."""
 import base64
+import contextlib
 import datetime
 import http.client
 import json
@@ -9,10 +10,12 @@ import socket
 import ssl
 import subprocess
 import sys
+import time
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
 from harness import BASIC, Workplace, need_program, wait_for
+from timing import DEADLINE, sized
 from trust_tools import write_member_key
 
 SERVER_NAME = "cluster.holdfast.internal"
@@ -77,20 +80,17 @@ def dial(node, port, source, credential=None, highest=None):
         context.maximum_version = highest
     if credential:
         context.load_cert_chain(*map(str, credential))
-    raw = socket.create_connection((node.address, port), timeout=3, source_address=(source, 0))
+    raw = socket.create_connection((node.address, port), timeout=DEADLINE, source_address=(source, 0))
     return context.wrap_socket(raw, server_hostname=SERVER_NAME)
 
 
 def accepted(node, port, source, credential=None, highest=None):
-    """Whether the link stands: in TLS 1.3 a caller hears of its refusal with the first read."""
-    try:
-        with dial(node, port, source, credential, highest) as link:
-            link.settimeout(1.0)
-            return link.recv(1) != b""
-    except TimeoutError:
-        return True  # it waits for our hello
-    except OSError:
-        return False
+    """Whether the node took the certificate and waited for a hello. Each call needs a source address of its own, because the
+    log has one line a minute for each."""
+    with contextlib.suppress(OSError), dial(node, port, source, credential, highest) as link:
+        link.recv(1)
+    line = wait_for(lambda: re.search(rf"peer_refused.*{re.escape(source)}:.*\n", node.log_text()), 5, "the reason in the log")
+    return "no hello in time" in line[0]
 
 
 def node_id_of(cluster, node):
@@ -117,9 +117,10 @@ def test_who_gets_in(cluster, ours, stranger):
     name = "550e8400-e29b-41d4-a716-446655440000"
     good = ours.issue(name, far)
     expect(accepted(node, port, far, good), "TLS-02: a certificate from a listed root is taken")
-    expect(not accepted(node, port, far), "TLS-01: without a certificate")
-    expect(not accepted(node, port, far, good, ssl.TLSVersion.TLSv1_2), "TLS-01: with TLS 1.2")
-    expect(not accepted(node, port, far, stranger.issue(name, far)), "TLS-02: from another root")
+    bare, old, foreign = (f"{cluster.net}.{number}" for number in (92, 93, 94))
+    expect(not accepted(node, port, bare), "TLS-01: without a certificate")
+    expect(not accepted(node, port, old, ours.issue(name, old), ssl.TLSVersion.TLSv1_2), "TLS-01: with TLS 1.2")
+    expect(not accepted(node, port, foreign, stranger.issue(name, foreign)), "TLS-02: from another root")
     expect(not accepted(node, port, f"{cluster.net}.97", good), "TLS-10: from another address than its own")
     for days, number in ((2, 96), (-3, 95)):
         source = f"{cluster.net}.{number}"
@@ -127,9 +128,9 @@ def test_who_gets_in(cluster, ours, stranger):
         expect(not accepted(node, port, source, ours.issue(name, source, start)), f"TLS-12: {days} days off")
         wait_for(lambda s=source: re.search(rf"peer_refused.*{re.escape(s)}.*clock", node.log_text()), 5,
                  f"TLS-12: the log to name the clocks for {source}")
-    with socket.create_connection((node.address, port), timeout=3) as plain:
+    with socket.create_connection((node.address, port), timeout=DEADLINE) as plain:
         plain.sendall(b"hello, this is no TLS\r\n\r\n" * 10)
-        plain.settimeout(5)
+        plain.settimeout(DEADLINE)
         try:
             while plain.recv(4096):
                 pass
@@ -244,8 +245,9 @@ def test_quiet(cluster):
     dead = next(node for node in cluster.nodes if node is not active)
     dead.kill()
     marks = {node: len(re.findall("peer_dial_failed", node.log_text())) for node in cluster.alive()}
-    for number in range(300):
+    for number in range(sized(20, 300)):
         cluster.put(active, f"quiet-{number}", "x")
+        time.sleep(sized(0.1, 0))  # leaves time for many dials
     wait_for(lambda: any(peer["Offline"] for peer in active.client().call("GET", "system/consensus/peers")), 10,
              "the dead peer to be marked")
     for node, before in marks.items():
@@ -258,7 +260,7 @@ def test_quiet(cluster):
 def main():
     need_program("openssl")
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY)
         elsewhere = workplace.path / "fast" / "log"
         cluster.nodes[2].extra += ["--wal-root", str(elsewhere)]
         cluster.start()

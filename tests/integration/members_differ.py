@@ -32,7 +32,7 @@ def hand_over(cluster, to):
         if named == {own_id(to)}:
             return True
         if len(named) == 1 and "" not in named:
-            cluster.ids[named.pop()].client(timeout=10).request("POST", f"/api/v3/system/consensus/transfer/{own_id(to)}", {})
+            cluster.ids[named.pop()].client().request("POST", f"/api/v3/system/consensus/transfer/{own_id(to)}", {})
         return False
     wait_for(lambda: quietly(there), 40, f"node {to.k} to be active", step=0.2)
 
@@ -143,13 +143,13 @@ def two_networks(daemon):
             if node is not first:
                 introduction = first.client().call("GET", "system/consensus/introduction")
                 body.update({key: introduction[key] for key in GLOBAL_KEYS})
-            node.client(timeout=90).call("POST", "system/consensus/enroll", body)
+            node.client().call("POST", "system/consensus/enroll", body)
             wait_for(node.ready, 40, f"node {node.k} to serve after its enrolment")
             cluster.ids[own_id(node)] = node
         for number, node in enumerate((far, cluster.node(2), first)):
             hand_over(cluster, node)
             wait_for(lambda: green(cluster) == [node], 20, f"PRE-20: the balancer to find node {node.k} alone")
-            node.client(timeout=20).call("POST", "profiles", {"Name": f"by-{number}"})
+            node.client().call("POST", "profiles", {"Name": f"by-{number}"})
             for other in cluster.nodes:
                 own = f"/api/v3/profiles/by-{number}?consistency=local"
                 wait_for(lambda: other.client().request("GET", own)[0] == 200, 20, f"PRE-20: the write on node {other.k}")
@@ -174,13 +174,13 @@ def another_layer_2(daemon):
                 enter(rig.client)
 
         def move_on(leaver, taker):
-            leaver.client(timeout=20).call("POST", "system/consensus/transfer", {})
+            leaver.client().call("POST", "system/consensus/transfer", {})
             wait_for(lambda: rig.holders() == [taker.k], 20, f"the address to go to node {taker.k}")
 
         hand_over(cluster, first)
         expect(trouble() == "", f"on one switch: {trouble()}")
         sh(f"ip -n {switch} link add apart up type bridge && ip -n {switch} link set c0p{apart.k} master apart")
-        first.client(timeout=20).call("POST", f"system/consensus/transfer/{own_id(second)}", {})
+        first.client().call("POST", f"system/consensus/transfer/{own_id(second)}", {})
         wait_for(lambda: "layer 2" in trouble(), 30, "the member to find that it is apart")
         move_on(second, first)
         move_on(first, second)

@@ -12,9 +12,10 @@ import socket
 import ssl
 import sys
 
-from cluster_harness import Cluster
+from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, own_id, peers, quietly, run_tests
 from harness import Workplace, client_context, free_port, wait_for
+from timing import DEADLINE
 
 SHARED = {"RS_BINL_PORT": "4011", "RS_FORCE_STATIC": "true", "RS_PLUGIN_COMM_ROOT": "/var/run", "RS_HA_ID": "testers",
           "RS_TLS_MIN_VERSION": "13", "RS_LOG_FORMAT": "json"}
@@ -25,7 +26,7 @@ AS_JOURNAL = ("sh", "-c", 'JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/2) exec "
 
 class Watched:
     def __init__(self, workplace):
-        self.cluster = Cluster(workplace, extra=OLD_FLAGS)
+        self.cluster = Cluster(workplace, extra=[*STEADY, *OLD_FLAGS])
         self.port = free_port(self.cluster.nodes[0].address)
         self.told, self.texts = {}, {}
         for node in self.cluster.nodes:
@@ -46,7 +47,7 @@ class Watched:
         return self.texts.get(node)
 
     def ask(self, node, method="GET", path="/metrics"):
-        connection = http.client.HTTPConnection(node.address, self.port, timeout=20)
+        connection = http.client.HTTPConnection(node.address, self.port, timeout=DEADLINE)
         connection.request(method, path)
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
@@ -88,7 +89,7 @@ def metrics(watched):
     passive = next(node for node in watched.cluster.nodes if node is not active)
     before = watched.metrics(active), watched.metrics(passive)
     for number in range(5):
-        watched.cluster.put(passive, f"counted-{number}", "x", timeout=30)
+        watched.cluster.put(passive, f"counted-{number}", "x")
 
     def grown(name, which):
         return watched.metrics((active, passive)[which])[name] - before[which][name]
@@ -134,7 +135,7 @@ def a_member_is_lost(watched):
     down = [name for name, value in seen.items() if name.startswith("holdfast_peer_link_up") and value == 0]
     name = next(row.get("Name") or row["ConsensusID"] for row in peers(active) if row["ConsensusID"] == own_id(lost))
     expect(down == [f'holdfast_peer_link_up{{peer="{name}"}}'], f"{down}")
-    expect(active.terminate(30) == 0, "it ends in order while its ports listen")
+    expect(active.terminate() == 0, "it ends in order while its ports listen")
 
 
 def main():
