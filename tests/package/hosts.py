@@ -33,7 +33,8 @@ def fresh_root(cache, packages):
         begun = cache / "begun"
         shutil.rmtree(begun, ignore_errors=True)
         cache.mkdir(parents=True, exist_ok=True)
-        output_of(["mmdebstrap", "--variant=minbase", f"--include={SYSTEM}", RELEASE, begun])
+        # A killed mmdebstrap leaves the host's /dev/shm mounted in the root, where the next run would empty it.
+        output_of(["unshare", "--mount", "mmdebstrap", "--variant=minbase", f"--include={SYSTEM}", RELEASE, begun])
         begun.rename(root)
     shutil.rmtree(root / "srv/packages", ignore_errors=True)
     shutil.copytree(packages, root / "srv/packages")
