@@ -35,6 +35,7 @@ struct arguments {
   std::uint64_t seed = 1;
   bool follow = false;
   bool keep_all = false;
+  bool report_times = false;
 };
 
 std::string read_file(const std::string& name) {
@@ -79,6 +80,7 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
   options.seed = given.seed;
   options.folder = folder;
   options.follow = given.follow;
+  options.times = given.report_times ? time_bounds::reported : time_bounds::enforced;
   const auto run = run_scenario(what, options);
   if (!run.missing.empty()) {
     std::cerr << "skipped: " << what.file << ": " << run.missing << "\n";
@@ -86,7 +88,8 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
   }
   const auto disk = given.disk_program.empty() ? "" : " --disk " + given.disk_program;
   const auto repeat = "holdfast-chaos run --seed " + std::to_string(given.seed) + " --daemon " +
-                      given.daemon + disk + " " + fs::absolute(what.file).string();
+                      given.daemon + disk + (given.report_times ? " --report-times " : " ") +
+                      fs::absolute(what.file).string();
   std::cout << summary_text(run, repeat) << std::flush;
   if (!run.passed() || given.keep_all) {
     write_file(folder / "run.jsonl", json_lines(run));
@@ -187,6 +190,8 @@ int main(int count, char** values) {
   run->add_flag("--keep-all", given.keep_all,
                 "keep the folder and write the reports also of a run that passed");
   run->add_flag("--follow", given.follow, "print what happens while it happens, to stderr");
+  run->add_flag("--report-times", given.report_times,
+                "for a slow or busy host: print time bounds as figures, and fail a wait only after 120 s");
   auto* check = app.add_subcommand("check", "Read scenarios and say what is wrong in them");
   check->add_option("file", given.files, "scenario files")->required();
   check->add_option("--seed", given.seed, "of the plan");

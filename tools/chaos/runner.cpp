@@ -42,6 +42,11 @@ cluster_config config_of(const scenario& what, const run_options& options) {
   return out;
 }
 
+bool expects(const scenario& what, expectation_kind kind) {
+  return std::any_of(what.expectations.begin(), what.expectations.end(),
+                     [kind](const auto& one) { return one.kind == kind; });
+}
+
 class runner {
 public:
   runner(asio::io_context& io, const scenario& what, const run_options& options, run_outcome& out)
@@ -52,6 +57,7 @@ public:
         samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }) {}
 
   asio::awaitable<void> run() {
+    expect_success(true);
     co_await cluster_.form();
     first_active_ = co_await workload_.prepare();
     co_await file_clients_.prepare();
@@ -62,11 +68,17 @@ public:
     file_clients_.start(io_.get_executor());
     for (const auto& one : make_plan(what_, options_.seed))
       co_await carry_out(one);
+    expect_success(!meant_to_break());
+    const bool checks_progress = reports_times() && !meant_to_break();
+    if (checks_progress)
+      co_await finish_load();
     out_.record.load_until = now_ns();
     co_await workload_.stop();
     co_await file_clients_.stop();
     say("the load is off, everything is healed");
     co_await nemesis_.recover();
+    if (checks_progress && what_.cluster.virtual_ip)
+      co_await wait_at_end(condition_kind::address, 0);
     co_await settle();
     co_await samplers_.stop();
     troubles_.insert(troubles_.end(), samplers_.failures().begin(), samplers_.failures().end());
@@ -76,7 +88,7 @@ public:
       if (!failure.empty())
         troubles_.push_back("a client failed: " + failure);
     }
-    out_.verdict = judge(what_, out_.record, states_, troubles_);
+    give_verdict();
     if (out_.verdict.passed || rest_index_.empty())
       co_return;
     // The hash of the state follows the last write by seconds, and may have been written while the logs were compared.
@@ -84,10 +96,43 @@ public:
     if (still)
       co_return;
     co_await come_to_rest();
-    out_.verdict = judge(what_, out_.record, states_, troubles_);
+    give_verdict();
   }
 
 private:
+  [[nodiscard]] bool reports_times() const { return options_.times == time_bounds::reported; }
+
+  /// Steps that are allowed to fail keep their short limits, or each would take the whole deadline.
+  void expect_success(bool expected) {
+    cluster_.begin_step(expected && reports_times() ? hang_deadline : 0ms);
+  }
+
+  void give_verdict() {
+    out_.verdict = judge(what_, out_.record, states_, troubles_, options_.times);
+    out_.verdict.figures.insert(out_.verdict.figures.end(), waits_.begin(), waits_.end());
+  }
+
+  /// Keeps the load on until the expected writes have happened, so that they are required but their rate is not.
+  asio::awaitable<void> finish_load() {
+    const auto end = cluster_.deadline(hang_deadline);
+    for (const auto& one : what_.expectations) {
+      if (one.kind == expectation_kind::failover_below)
+        co_await wait_at_end(condition_kind::writes, one.line);
+      if (one.kind != expectation_kind::acknowledged)
+        continue;
+      while (summarize(out_.record.ticks, true).acknowledged < one.number && now_ns() < end)
+        co_await sleep_for(100ms);
+    }
+  }
+
+  asio::awaitable<void> wait_at_end(condition_kind condition, unsigned line) {
+    step last;
+    last.condition = condition;
+    last.time = hang_deadline;
+    last.line = line;
+    co_await wait_until(last);
+  }
+
   void say(const std::string& text, bool harms = false) {
     out_.record.events.push_back({now_ns(), text, harms});
     tell(out_.record.events.back());
@@ -101,10 +146,7 @@ private:
   }
 
   /// True for a must-fail scenario.
-  [[nodiscard]] bool meant_to_break() const {
-    return std::any_of(what_.expectations.begin(), what_.expectations.end(),
-                       [](const auto& one) { return one.kind == expectation_kind::violation; });
-  }
+  [[nodiscard]] bool meant_to_break() const { return expects(what_, expectation_kind::violation); }
 
   asio::awaitable<void> carry_out(const step& one) {
     if (one.kind == step_kind::wait) {
@@ -113,10 +155,17 @@ private:
       const auto target = out_.record.load_from + one.time.count() * 1'000'000;
       co_await sleep_for(std::chrono::nanoseconds{std::max<std::int64_t>(0, target - now_ns())});
     } else if (one.kind == step_kind::until) {
+      const auto began = now_ns();
+      expect_success(true);
       co_await wait_until(one);
+      if (reports_times())
+        waits_.push_back(
+            {"wait for " + std::string(word_of(one.condition)) + ", line " + std::to_string(one.line),
+             std::chrono::nanoseconds{now_ns() - began}, one.time});
     } else {
       auto what = one.act;
       what.drawn = what.drawn || meant_to_break(); // such a cluster may have nobody to be harmed
+      expect_success(!what.drawn);
       const auto event = co_await nemesis_.perform(what);
       out_.record.events.push_back(event);
       tell(event);
@@ -128,7 +177,7 @@ private:
 
   asio::awaitable<void> wait_until(const step& one) {
     const auto began = now_ns();
-    const auto end = began + one.time.count() * 1'000'000;
+    const auto end = cluster_.deadline(one.time);
     const auto before = samplers_.active();
     for (;;) {
       bool holds = false;
@@ -146,6 +195,8 @@ private:
         holds = have_no_parts(cluster_, std::chrono::nanoseconds{now_ns() - began});
       else if (one.condition == condition_kind::address)
         holds = co_await address_answers();
+      else if (one.condition == condition_kind::down)
+        holds = any_is_down();
       else if (auto* active = co_await cluster_.find_active(0ms))
         holds = one.condition == condition_kind::active || active->number != before;
       if (holds)
@@ -153,17 +204,22 @@ private:
       if (now_ns() > end) {
         troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected " +
                             std::string(word_of(one.condition)) + " within " +
-                            std::to_string(one.time.count()) + " ms");
+                            std::to_string(cluster_.limit(one.time).count()) + " ms");
         say(troubles_.back());
         co_return;
       }
-      co_await sleep_for(10ms);
+      co_await sleep_for(reports_times() ? 50ms : 10ms); // polling adds to the load of a busy host
     }
+  }
+
+  bool any_is_down() {
+    const auto all = cluster_.enrolled();
+    return std::any_of(all.begin(), all.end(), [](auto* one) { return !one->process.running(); });
   }
 
   asio::awaitable<bool> all_serve() {
     for (auto* one : cluster_.enrolled()) {
-      const auto got = co_await cluster_.ask(*one, "GET", "/health/ready", "", 1s);
+      const auto got = co_await cluster_.ask(*one, "GET", "/health/ready", "", cluster_.poll_limit(1s));
       if (!got.ok())
         co_return false;
     }
@@ -174,7 +230,8 @@ private:
   asio::awaitable<bool> all_have_snapshots() {
     constexpr std::uint64_t empty = 200; // bytes; the base a member starts with is shorter
     for (auto* one : cluster_.enrolled()) {
-      const auto got = co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", 1s);
+      const auto got =
+          co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", cluster_.poll_limit(1s));
       if (std::stoull("0" + member_of(got.body, "BaseBytes").value_or("")) <= empty)
         co_return false;
     }
@@ -185,7 +242,7 @@ private:
   asio::awaitable<bool> address_answers() {
     api_call what;
     what.target = "/health/active";
-    what.time = 500ms;
+    what.time = cluster_.poll_limit(500ms);
     const auto got = co_await cluster_.client().call(cluster_.virtual_place(), std::move(what));
     co_return got.ok();
   }
@@ -194,10 +251,10 @@ private:
   /// happened.
   asio::awaitable<void> learn_members() {
     const auto patience =
-        meant_to_break() ? 8s : 60s; // a cluster that is meant to be broken is not waited for
+        cluster_.limit(meant_to_break() ? 8s : 60s); // a cluster that is meant to be broken is not waited for
     auto* active = co_await cluster_.find_active(patience);
     if (!active) {
-      troubles_.push_back("no member became active within " + std::to_string(patience.count()) +
+      troubles_.push_back("no member became active within " + std::to_string(patience / 1s) +
                           " s although all is healed");
       co_return;
     }
@@ -256,7 +313,8 @@ private:
   asio::awaitable<bool> at_rest(std::string& index) {
     std::set<std::string> seen;
     for (auto* one : cluster_.enrolled()) {
-      const auto got = co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", 6s);
+      const auto got =
+          co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", cluster_.limit(6s));
       seen.insert(got.ok() ? member_of(got.body, "LastIndex").value_or("?") + "/" +
                                  member_of(got.body, "Generation").value_or("?")
                            : "member " + std::to_string(one->number) + " " + got.text());
@@ -268,13 +326,14 @@ private:
   }
 
   asio::awaitable<void> come_to_rest() {
-    const auto end = now_ns() + 60'000'000'000;
+    const auto end = cluster_.deadline(60s);
     for (;;) {
       const bool still = co_await at_rest(rest_index_);
       if (still)
         break;
       if (now_ns() > end) {
-        troubles_.push_back("the members do not come to rest at one index within 60 s");
+        troubles_.push_back("the members do not come to rest at one index within " +
+                            std::to_string(cluster_.limit(60s) / 1s) + " s");
         break;
       }
       co_await sleep_for(400ms);
@@ -283,13 +342,13 @@ private:
 
   asio::awaitable<void> settle() {
     co_await learn_members();
-    auto* active = co_await cluster_.find_active(1s);
+    auto* active = co_await cluster_.find_active(cluster_.limit(1s));
     if (!active)
       co_return;
     co_await workload_.read_all(*active);
     std::vector<member_files> files;
     if (what_.files.clients > 0)
-      files = co_await read_files(cluster_, out_.record.files, meant_to_break() ? 10s : 60s);
+      files = co_await read_files(cluster_, out_.record.files, cluster_.limit(meant_to_break() ? 10s : 60s));
     co_await come_to_rest();
     for (auto* one : cluster_.enrolled())
       co_await read_back(*one, rest_index_.substr(0, rest_index_.find('/')));
@@ -326,8 +385,10 @@ private:
     state.number = one.number;
     state.wal = one.root / "wal";
     state.log = one.log;
-    const auto set = co_await cluster_.ask(one, "GET", "/api/v3/params?consistency=local", "", 30s);
-    const auto lists = co_await cluster_.ask(one, "GET", "/api/v3/profiles?consistency=local", "", 30s);
+    const auto set =
+        co_await cluster_.ask(one, "GET", "/api/v3/params?consistency=local", "", cluster_.limit(30s));
+    const auto lists =
+        co_await cluster_.ask(one, "GET", "/api/v3/profiles?consistency=local", "", cluster_.limit(30s));
     const auto digest = co_await cluster_.ask(one, "GET", "/api/v3/system/consensus/verify?index=" + index);
     state.reached = set.ok() && lists.ok();
     state.chain = member_of(digest.body, "Chain").value_or("");
@@ -347,6 +408,7 @@ private:
   file_clients file_clients_;
   samplers samplers_;
   std::vector<member_state> states_;
+  std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time
   std::string rest_index_;            ///< as at_rest() saw it last; empty: the members differed
   unsigned first_active_ = 0;
@@ -357,6 +419,9 @@ private:
 run_outcome run_scenario(const scenario& what, const run_options& options) {
   run_outcome out;
   out.what = what;
+  // Where an unanswered request fails the run, the clients' patience is a time bound too.
+  if (options.times == time_bounds::reported && expects(what, expectation_kind::no_failed))
+    out.what.patience = std::max(what.patience, hang_deadline);
   out.seed = options.seed;
   try {
     asio::io_context io(1);
@@ -368,7 +433,7 @@ run_outcome run_scenario(const scenario& what, const run_options& options) {
       io.stop();
     });
     // Outlives the loop's last handler: coroutines that are cut off hold references into it.
-    runner run(io, what, options, out);
+    runner run(io, out.what, options, out);
     asio::co_spawn(io, run.run(), [&](const std::exception_ptr& error) {
       try {
         if (error)

@@ -16,6 +16,7 @@ struct run_options {
   std::uint64_t seed = 1;
   std::filesystem::path folder; ///< of this run; logs, disks, reports
   bool follow = false;          ///< print events as they happen
+  time_bounds times = time_bounds::enforced;
 };
 
 struct run_outcome {

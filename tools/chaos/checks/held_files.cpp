@@ -83,7 +83,7 @@ asio::awaitable<file_digests> read_served(cluster& on, member& from, std::set<st
 
 asio::awaitable<bool> all_have_files(cluster& on) {
   for (auto* one : on.enrolled()) {
-    const auto got = co_await on.ask(*one, "GET", status_path, "", 2s);
+    const auto got = co_await on.ask(*one, "GET", status_path, "", on.poll_limit(2s));
     const auto rows = member_of(got.body, "Members").value_or("[]");
     const auto own = column(rows, "Self");
     const auto missing = column(rows, "Missing");
@@ -114,7 +114,8 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
   for (const auto& one : made)
     paths.insert(one.path);
   for (auto* one : on.enrolled())
-    static_cast<void>(co_await on.ask(*one, "POST", status_path, R"({"Verb":"verify","Path":""})", 20s));
+    static_cast<void>(
+        co_await on.ask(*one, "POST", status_path, R"({"Verb":"verify","Path":""})", on.limit(20s)));
   const auto end = now_ns() + patience.count() * 1'000'000;
   for (;;) {
     bool at_rest = co_await all_have_files(on);

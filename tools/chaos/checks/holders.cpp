@@ -108,4 +108,11 @@ std::vector<std::string> check_watched(const std::vector<holder_sample>& samples
   return out;
 }
 
+std::int64_t longest_unwatched(const std::vector<holder_sample>& samples) {
+  std::int64_t longest = 0;
+  for (std::size_t i = 1; i < samples.size(); ++i)
+    longest = std::max(longest, samples[i].at - samples[i - 1].at);
+  return longest;
+}
+
 } // namespace holdfast::chaos

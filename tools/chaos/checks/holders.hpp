@@ -59,4 +59,7 @@ struct address_gap {
 [[nodiscard]] std::vector<std::string> check_watched(const std::vector<holder_sample>& samples,
                                                      std::int64_t from, std::int64_t until);
 
+/// The longest time between two samples.
+[[nodiscard]] std::int64_t longest_unwatched(const std::vector<holder_sample>& samples);
+
 } // namespace holdfast::chaos

@@ -179,18 +179,24 @@ void judge_uploads(const run_record& run, const std::vector<member_state>& membe
   out.push_back(finish("whole-files", "on the disks as power cuts left them", check_whole_files(held)));
 }
 
-void judge_address(const run_record& run, std::vector<check_result>& out) {
-  constexpr std::int64_t promised = 3'000'000'000;
+constexpr milliseconds promised_address_gap{3000};
+
+std::int64_t longest_address_gap(const run_record& run) {
   std::int64_t longest = 0;
   for (const auto& gap : address_gaps(run.address))
     longest = std::max(longest, gap.length);
+  return longest;
+}
+
+void judge_address(const run_record& run, milliseconds allowed_gap, std::vector<check_result>& out) {
+  const auto longest = longest_address_gap(run);
   out.push_back(finish("one-holder",
                        std::to_string(spells_of(run.address.samples).size()) + " times it came or went",
                        check_one_holder(run.address)));
   out.push_back(finish("no-holder",
                        "on nobody for " + std::to_string(longest / 1'000'000) +
                            " ms at the longest while a majority was well",
-                       check_address_gaps(run.address, promised)));
+                       check_address_gaps(run.address, allowed_gap.count() * 1'000'000)));
 }
 
 /// By what the members logged.
@@ -254,6 +260,40 @@ check_result judge_expectation(const expectation& one, const run_record& run,
                 std::move(details));
 }
 
+check_result judge_watch(const run_record& run, time_bounds times) {
+  const auto& samples = run.address.samples;
+  std::vector<std::string> details;
+  if (times == time_bounds::enforced)
+    details = check_watched(samples, run.load_from, run.load_until);
+  else if (samples.empty() || samples.front().at > run.load_from || samples.back().at < run.load_until)
+    details.emplace_back("the virtual address was not watched from the start of the load to its end");
+  return finish("watched", std::to_string(samples.size()) + " looks for the virtual address",
+                std::move(details));
+}
+
+/// A failover without a write lasted at least until the next fault or the end of the load.
+std::int64_t longest_failover(const run_record& run, const std::vector<failover>& all) {
+  std::int64_t longest = 0;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto next = i + 1 < all.size() ? all[i + 1].at : run.load_until;
+    longest = std::max(longest, all[i].took.value_or(next - all[i].at));
+  }
+  return longest;
+}
+
+void report_bound(const expectation& one, const run_record& run, judged& out) {
+  const bool writes = one.kind == expectation_kind::failover_below;
+  const std::string name = writes ? "failover" : "address-gap";
+  const std::chrono::nanoseconds took{writes ? longest_failover(run, out.failovers)
+                                             : longest_address_gap(run)};
+  std::vector<std::string> details;
+  if (took > std::max(one.time, hang_deadline))
+    details.emplace_back("longer than the deadline");
+  out.checks.push_back(
+      finish(name, "longest " + std::to_string(took / milliseconds{1}) + " ms", std::move(details)));
+  out.figures.push_back({name, took, one.time});
+}
+
 } // namespace
 
 std::vector<std::string> compare_folders(const std::vector<fs::path>& folders) {
@@ -283,7 +323,13 @@ std::vector<std::string> compare_folders(const std::vector<fs::path>& folders) {
 }
 
 judged judge(const scenario& what, const run_record& run, const std::vector<member_state>& members,
-             const std::vector<std::string>& troubles) {
+             const std::vector<std::string>& troubles, time_bounds times) {
+  const bool reported = times == time_bounds::reported;
+  std::string must_fail;
+  for (const auto& one : what.expectations) {
+    if (one.kind == expectation_kind::violation)
+      must_fail = one.word;
+  }
   judged out;
   out.failovers = failovers(run);
   out.checks = {judge_registers(run), judge_additions(run, members), judge_retries(run),
@@ -295,21 +341,29 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     std::erase_if(out.checks, [](const check_result& one) {
       return one.name == "linearizable" || one.name == "one-writer" || one.name == "one-leader";
     });
-  if (what.cluster.virtual_ip)
-    judge_address(run, out.checks);
+  if (what.cluster.virtual_ip) {
+    const bool relaxed = reported && must_fail != "no-holder"; // only its bound can catch that planted fault
+    judge_address(run, relaxed ? hang_deadline : promised_address_gap, out.checks);
+    if (relaxed) {
+      out.figures.push_back(
+          {"no-holder", std::chrono::nanoseconds{longest_address_gap(run)}, promised_address_gap});
+      out.figures.push_back(
+          {"watched", std::chrono::nanoseconds{longest_unwatched(run.address.samples)}, milliseconds{100}});
+    }
+  }
   if (what.files.clients > 0)
     judge_uploads(run, members, out.checks);
   // A must-fail scenario has to break one of the checks up to here. A cluster that only stops breaks none.
   const auto promises = out.checks.size();
   if (what.cluster.virtual_ip)
-    out.checks.push_back(finish("watched",
-                                std::to_string(run.address.samples.size()) + " looks for the virtual address",
-                                check_watched(run.address.samples, run.load_from, run.load_until)));
+    out.checks.push_back(judge_watch(run, times));
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));
-  std::string must_fail;
   for (const auto& one : what.expectations) {
     if (one.kind == expectation_kind::violation)
-      must_fail = one.word;
+      continue;
+    if (reported &&
+        (one.kind == expectation_kind::failover_below || one.kind == expectation_kind::address_gap_below))
+      report_bound(one, run, out);
     else if (one.kind == expectation_kind::moved || one.kind == expectation_kind::never_moved)
       out.checks.push_back(judge_moves(one, run, members));
     else

@@ -32,10 +32,22 @@ struct check_result {
   std::vector<std::string> details; ///< violations, one line each
 };
 
+/// Whether a missed time bound fails the run, or is reported and fails it only at `hang_deadline`.
+enum class time_bounds : std::uint8_t { enforced, reported };
+inline constexpr milliseconds hang_deadline{120'000};
+
+/// A measured time beside its bound.
+struct time_figure {
+  std::string name;
+  std::chrono::nanoseconds took{};
+  milliseconds bound{};
+};
+
 struct judged {
   std::vector<check_result> checks;
   bool passed = true; ///< with a `violation` expected: the checker caught it
   std::vector<failover> failovers;
+  std::vector<time_figure> figures; ///< only with time_bounds::reported
 };
 
 /// Names of files in the folders that are not there or differ from the first folder's; empty when all are
@@ -43,7 +55,7 @@ struct judged {
 [[nodiscard]] std::vector<std::string> compare_folders(const std::vector<std::filesystem::path>& folders);
 
 [[nodiscard]] judged judge(const scenario& what, const run_record& run,
-                           const std::vector<member_state>& members,
-                           const std::vector<std::string>& troubles);
+                           const std::vector<member_state>& members, const std::vector<std::string>& troubles,
+                           time_bounds times = time_bounds::enforced);
 
 } // namespace holdfast::chaos

@@ -200,21 +200,21 @@ void cluster::start(member& one) {
 }
 
 asio::awaitable<api_answer> cluster::ask(member& one, std::string method, std::string path, std::string body,
-                                         milliseconds time) {
+                                         std::optional<milliseconds> time) {
   api_call what;
   what.method = std::move(method);
   what.target = std::move(path);
   what.body = std::move(body);
-  what.time = time;
+  what.time = time.value_or(limit(5s));
   auto got = co_await api_.call(place(one), std::move(what));
   one.answered = one.answered || got.seen.answered;
   co_return got;
 }
 
 asio::awaitable<bool> cluster::wait_serving(member& one, milliseconds time) {
-  const auto end = now_ns() + time.count() * 1'000'000;
+  const auto end = deadline(time);
   for (;;) {
-    const auto got = co_await ask(one, "GET", "/api/v3/info", "", 2s);
+    const auto got = co_await ask(one, "GET", "/api/v3/info", "", poll_limit(2s));
     if (got.ok())
       co_return true;
     if (now_ns() > end || !one.process.running())
@@ -230,7 +230,7 @@ asio::awaitable<member*> cluster::find_active(milliseconds time) {
       auto& one = *members_[i];
       if (!one.enrolled || one.paused || !one.process.running())
         continue;
-      const auto got = co_await ask(one, "GET", "/health/active", "", 500ms);
+      const auto got = co_await ask(one, "GET", "/health/active", "", poll_limit(500ms));
       if (got.ok())
         co_return &one;
     }
@@ -264,7 +264,7 @@ asio::awaitable<void> cluster::found(member& one) {
   if (config_.spec.virtual_ip)
     settings["VirtInterface"] = json_string("c0");
   const auto body = with_members(state.body, settings);
-  const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, 60s);
+  const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, limit(60s));
   if (!got.ok())
     throw std::runtime_error("the first member does not enrol itself: " + got.text());
   one.id = co_await id_of(one);
@@ -272,7 +272,7 @@ asio::awaitable<void> cluster::found(member& one) {
 }
 
 asio::awaitable<std::string> cluster::enrol(member& one) {
-  auto* active = co_await find_active(10s);
+  auto* active = co_await find_active(limit(10s));
   if (!active)
     co_return "no active member";
   const auto state = co_await ask(one, "GET", "/api/v3/system/consensus/state");
@@ -288,7 +288,7 @@ asio::awaitable<std::string> cluster::enrol(member& one) {
   if (config_.spec.virtual_ip)
     settings["VirtInterface"] = json_string("c0");
   const auto body = with_members(state.body, settings);
-  const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, 90s);
+  const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, limit(90s));
   if (!got.ok())
     co_return "its enrolment was answered " + got.text();
   one.id = co_await id_of(one);
@@ -335,10 +335,10 @@ asio::awaitable<std::string> cluster::add() {
 }
 
 asio::awaitable<std::string> cluster::remove(member& one) {
-  auto* active = co_await find_active(10s);
+  auto* active = co_await find_active(limit(10s));
   if (!active || active == &one)
     co_return active ? "it is the active one" : "no active member";
-  const auto got = co_await ask(*active, "DELETE", "/api/v3/system/consensus/node/" + one.id, "", 20s);
+  const auto got = co_await ask(*active, "DELETE", "/api/v3/system/consensus/node/" + one.id, "", limit(20s));
   if (!got.ok())
     co_return "its removal was answered " + got.text();
   one.enrolled = false;

@@ -12,6 +12,7 @@
 #include "tools/chaos/cluster/noted_links.hpp"
 #include "tools/chaos/scenario/scenario.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -92,11 +93,29 @@ public:
   /// Changes the role of a member of a synchronous pair.
   asio::awaitable<std::string> change_role(member& one, bool to_active, bool force);
 
+  /// The time limit for something that must happen: `usual`, or the minimum if that is longer.
+  [[nodiscard]] milliseconds limit(milliseconds usual) const { return std::max(usual, minimum_limit_); }
+  /// When that limit ends if it starts now, on the clock of now_ns().
+  [[nodiscard]] std::int64_t deadline(milliseconds usual) const {
+    return now_ns() + limit(usual).count() * 1'000'000;
+  }
+  /// The time limit for one poll. It starts short, because the member may be unreachable. With a minimum limit
+  /// it grows with the duration of the step, so that a slow member is heard in the end.
+  [[nodiscard]] milliseconds poll_limit(milliseconds usual) const {
+    const milliseconds waited{(now_ns() - step_began_) / 1'000'000};
+    return std::max(usual, std::min(waited, minimum_limit_) / 4);
+  }
+  void begin_step(milliseconds minimum_limit) {
+    minimum_limit_ = minimum_limit;
+    step_began_ = now_ns();
+  }
+
   /// The member that says it is active; null when none does within `time`.
   asio::awaitable<member*> find_active(milliseconds time);
   asio::awaitable<bool> wait_serving(member& one, milliseconds time);
+  /// Without `time` it waits for limit(5 s).
   asio::awaitable<api_answer> ask(member& one, std::string method, std::string path, std::string body = {},
-                                  milliseconds time = milliseconds{5000});
+                                  std::optional<milliseconds> time = std::nullopt);
 
   [[nodiscard]] std::vector<std::unique_ptr<member>>& members() { return members_; }
   /// The members that are enrolled and not removed.
@@ -128,6 +147,8 @@ private:
   asio::any_io_executor executor_;
   cluster_config config_;
   api api_;
+  milliseconds minimum_limit_{0};
+  std::int64_t step_began_ = 0;
   std::unique_ptr<holder_watch> watch_;
   std::unique_ptr<network> network_;
   std::unique_ptr<link_proxy> proxy_; ///< on loopback, when links are harmed

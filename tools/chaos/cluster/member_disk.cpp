@@ -79,7 +79,7 @@ void member_disk::start_program() {
   what.output = beside(".disk.log");
   program_.start(what);
   const auto served = [&] { return !program_.running() || fs::file_size(file) == fs::file_size(image); };
-  if (!within(10s, served) || !program_.running())
+  if (!within(120s, served) || !program_.running())
     throw std::runtime_error("'" + how_.program + "' does not serve " + file.string() + ": see " +
                              what.output);
 }
@@ -97,7 +97,7 @@ void member_disk::restore() {
   const auto copy = beside(".cut");
   if (how_.program.empty()) // what the file system still has in memory must not get into it
     must_run({"cp", "--sparse=always", image, copy});
-  else if (!within(20s, [this] { return !program_.running(); }) || program_.status() != 0)
+  else if (!within(120s, [this] { return !program_.running(); }) || program_.status() != 0)
     throw std::runtime_error("'" + how_.program + "' did not end with 0 after its power was cut: see " +
                              beside(".disk.log").string());
   must_run({"umount", "-l", root_.string()});

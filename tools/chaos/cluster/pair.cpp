@@ -51,13 +51,14 @@ asio::awaitable<void> cluster::form_pair() {
       start(*one);
     one->enrolled = true;
   }
-  const auto end = now_ns() + 60'000'000'000;
+  const auto end = deadline(60s);
   for (;;) {
     const bool whole = co_await all_in_sync();
     if (whole)
       break;
     if (now_ns() > end)
-      throw std::runtime_error("the standbys have no copy of the first member's data after 60 s");
+      throw std::runtime_error("the standbys have no copy of the first member's data after " +
+                               std::to_string(limit(60s) / 1s) + " s");
     co_await sleep_for(50ms);
   }
   for (auto& one : members_)
@@ -66,7 +67,7 @@ asio::awaitable<void> cluster::form_pair() {
 
 asio::awaitable<bool> cluster::all_in_sync() {
   for (auto* one : enrolled()) {
-    const auto got = co_await ask(*one, "GET", "/api/v3/system/standby", "", 1s);
+    const auto got = co_await ask(*one, "GET", "/api/v3/system/standby", "", poll_limit(1s));
     const auto role = member_of(got.body, "Role").value_or("");
     const auto state = member_of(got.body, "State").value_or("");
     if (!got.ok() || (role != "active" && (role != "passive" || state != "In-Sync")))
@@ -78,9 +79,9 @@ asio::awaitable<bool> cluster::all_in_sync() {
 /// 503 says that nothing was done: a member that was just started is asked again.
 asio::awaitable<std::string> cluster::change_role(member& one, bool to_active, bool force) {
   const std::string path = std::string("/api/v3/system/") + (to_active ? "active" : "passive");
-  const auto end = now_ns() + 20'000'000'000;
+  const auto end = deadline(20s);
   for (;;) {
-    const auto got = co_await ask(one, "POST", path + (force ? "?force=true" : ""), "{}", 45s);
+    const auto got = co_await ask(one, "POST", path + (force ? "?force=true" : ""), "{}", limit(45s));
     if (got.ok())
       co_return "";
     const bool not_yet = !got.seen.answered || got.seen.status == http_status::service_unavailable;

@@ -65,7 +65,7 @@ asio::awaitable<std::string> meddle(member& one, std::string how) {
                   "-e",     "trace=fsync,fdatasync",
                   "-e",     "inject=fsync,fdatasync:" + how};
   one.meddler.start(what);
-  const auto end = now_ns() + 5'000'000'000;
+  const auto end = now_ns() + 120'000'000'000;
   while (!is_traced(one.process.pid())) {
     if (!one.meddler.running() || now_ns() > end)
       co_return "strace cannot attach to it (ptrace has to be allowed)";

@@ -27,12 +27,12 @@ bool is_struck(int signal, pid_t pid) {
 
 } // namespace
 
-asio::awaitable<std::string> act_on_guard(action_kind what, member& one) {
+asio::awaitable<std::string> act_on_guard(action_kind what, member& one, milliseconds patience) {
   const bool keeper = what == action_kind::kill_keeper || what == action_kind::pause_keeper;
   const int signal =
       what == action_kind::pause_guard || what == action_kind::pause_keeper ? SIGSTOP : SIGKILL;
   const std::string name = keeper ? "holdfast-keeper" : "holdfast-guard";
-  const auto end = now_ns() + 2'000'000'000;
+  const auto end = now_ns() + patience.count() * 1'000'000;
   if (!one.process.running())
     co_return "it does not run";
   pid_t pid = find_helper(one, name);

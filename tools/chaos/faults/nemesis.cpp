@@ -79,8 +79,8 @@ void delete_log(member& one) {
 
 /// How long to look for an active member. A swarm goes on when there is nobody to harm; a step that somebody
 /// wrote is meant.
-milliseconds patience_of(const action& what) {
-  return what.drawn ? 2s : 15s;
+milliseconds patience_of(const action& what, const cluster& on) {
+  return on.limit(what.drawn ? 2s : 15s);
 }
 
 /// True for targets that may be empty: all, those that are down, a minority of one.
@@ -147,7 +147,7 @@ asio::awaitable<std::string> nemesis::halt(member& one) {
     co_return "it does not run";
   one.process.signal(SIGSTOP);
   one.paused = true;
-  const auto end = now_ns() + 5'000'000'000;
+  const auto end = cluster_.deadline(5s);
   while (!one.process.stopped()) {
     if (now_ns() > end)
       co_return "it does not stop";
@@ -161,11 +161,12 @@ asio::awaitable<std::string> nemesis::stop(member& one) {
   // A stopped process takes no SIGTERM.
   one.process.signal(SIGCONT);
   one.process.signal(SIGTERM);
-  const auto end = now_ns() + 20'000'000'000;
+  const auto end = cluster_.deadline(20s);
   while (one.process.running()) {
     if (now_ns() > end) {
       one.process.kill_and_wait();
-      co_return "it did not end within 20 s of SIGTERM and was killed";
+      co_return "it did not end within " + std::to_string(cluster_.limit(20s) / 1s) +
+          " s of SIGTERM and was killed";
     }
     co_await sleep_for(10ms);
   }
@@ -221,7 +222,8 @@ asio::awaitable<std::string> nemesis::hand_over(milliseconds patience) {
     co_return "no active member";
   const auto end = now_ns() + patience.count() * 1'000'000;
   for (;;) {
-    const auto got = co_await cluster_.ask(*active, "POST", "/api/v3/system/consensus/transfer", "{}", 10s);
+    const auto got = co_await cluster_.ask(*active, "POST", "/api/v3/system/consensus/transfer", "{}",
+                                           cluster_.limit(10s));
     // 504: the role may have moved, and an active member proves that it has.
     if (got.ok() || (got.seen.status == http_status::gateway_timeout &&
                      co_await cluster_.find_active(patience) != nullptr))
@@ -237,7 +239,7 @@ asio::awaitable<std::string> nemesis::hand_over(milliseconds patience) {
 
 asio::awaitable<std::string> nemesis::control_actor(const action& what, member& one) {
   const auto path = "/api/v3/system/actors/" + what.name + "/" + what.word + "?force=true&why=chaos";
-  const auto got = co_await cluster_.ask(one, "POST", path, "", 5s);
+  const auto got = co_await cluster_.ask(one, "POST", path, "", cluster_.limit(5s));
   co_return got.ok() ? "" : got.text();
 }
 
@@ -305,7 +307,7 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
   case pause_guard:
   case kill_keeper:
   case pause_keeper:
-    why = co_await act_on_guard(what.what, one);
+    why = co_await act_on_guard(what.what, one, cluster_.limit(2s));
     break;
   default:
     why = act_on_process(what, one);
@@ -336,7 +338,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
   case block:
   case isolate: {
     const auto far_side = what.what == isolate ? target{.kind = target_kind::all} : what.other;
-    const auto others = co_await resolve(far_side, patience_of(what));
+    const auto others = co_await resolve(far_side, patience_of(what, cluster_));
     if (others.empty() && !may_be_nobody(what.other.kind))
       co_return "there is no such member on the far side";
     act_on_links(*cluster_.links(), what, numbers(whom), numbers(others));
@@ -353,7 +355,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
     act_on_links(*cluster_.links(), what, numbers(whom), {});
     break;
   case transfer:
-    why = co_await hand_over(patience_of(what));
+    why = co_await hand_over(patience_of(what, cluster_));
     break;
   case add:
     why = co_await cluster_.add();
@@ -364,10 +366,10 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
       note_torn_files(*one);
     break;
   case rotate:
-    why = co_await rotate_roots(cluster_, what.word == "now", patience_of(what));
+    why = co_await rotate_roots(cluster_, what.word == "now", patience_of(what, cluster_));
     break;
   case forge: {
-    const auto named = co_await resolve(what.other, patience_of(what));
+    const auto named = co_await resolve(what.other, patience_of(what, cluster_));
     if (named.empty())
       co_return "there is no such member in whose name to speak";
     for (const auto* one : whom)
@@ -397,7 +399,7 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
   if (what.what == forge)
     whom = removed_ones(what.who);
   else if (aimed)
-    whom = co_await resolve(what.who, patience_of(what));
+    whom = co_await resolve(what.who, patience_of(what, cluster_));
   timeline_event event;
   // Asked before the action, which may end the active member.
   if (may_end_an_active(what.what)) {

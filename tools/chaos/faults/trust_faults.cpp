@@ -147,7 +147,8 @@ asio::awaitable<std::string> rotate_roots(cluster& on, bool distrust, millisecon
     auto* active = co_await on.find_active(patience);
     if (!active)
       co_return "no active member";
-    const auto got = co_await on.ask(*active, "POST", "/api/v3/system/consensus/rotate", order, 20s);
+    const auto got =
+        co_await on.ask(*active, "POST", "/api/v3/system/consensus/rotate", order, on.limit(20s));
     if (got.ok())
       co_return member_of(got.body, "Done") == "true" ? "" : "it is not complete: " + got.body;
     if (got.seen.status != http_status::service_unavailable || now_ns() > end)

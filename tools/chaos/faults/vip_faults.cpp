@@ -28,7 +28,7 @@ asio::awaitable<std::string> run_beside(launch what) {
 
 asio::awaitable<std::string> delete_address(cluster& on) {
   // It may be on its way from one member to another just now.
-  const auto end = now_ns() + 5'000'000'000;
+  const auto end = on.deadline(5s);
   for (;;) {
     for (const auto number : on.net()->holders_of(on.virtual_address())) {
       if (change_address(on, "del", on.net()->space(number)).status == 0)

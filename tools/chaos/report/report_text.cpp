@@ -1,5 +1,7 @@
 #include "tools/chaos/report/report.hpp"
 
+#include "tools/chaos/cluster/json_edit.hpp"
+
 #include <cstdarg>
 #include <cstdio>
 
@@ -45,6 +47,13 @@ std::string summary_text(const run_outcome& run, const std::string& repeat) {
     out += one.took ? line("  no write for %6.0f ms after '%s'", static_cast<double>(*one.took) / 1e6,
                            one.after.c_str())
                     : line("  no write at all between '%s' and the next fault", one.after.c_str());
+  for (const auto& one : run.verdict.figures) {
+    using in_seconds = std::chrono::duration<double>;
+    const auto name = std::filesystem::path(run.what.file).stem().string() + ": " + one.name;
+    out += R"(figure: {"name": )" + json_string(name) +
+           line(R"(, "value": %.3f, "unit": "s", "at_most": %.3f, "at_least": null})",
+                in_seconds{one.took}.count(), in_seconds{one.bound}.count());
+  }
   if (!run.passed())
     out += "  repeat: " + repeat + "\n";
   return out;

@@ -153,7 +153,8 @@ enum class condition_kind : std::uint8_t {
   snapshot,
   files,
   no_parts,
-  in_sync
+  in_sync,
+  down
 };
 
 struct swarm_spec {

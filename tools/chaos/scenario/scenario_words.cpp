@@ -100,7 +100,8 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
                                                            {"snapshot", condition_kind::snapshot},
                                                            {"files", condition_kind::files},
                                                            {"no-parts", condition_kind::no_parts},
-                                                           {"in-sync", condition_kind::in_sync}});
+                                                           {"in-sync", condition_kind::in_sync},
+                                                           {"down", condition_kind::down}});
 
 constexpr auto faults = std::to_array<std::string_view>(
     {"kill", "term", "pause", "cut", "block", "isolate", "partition", "lose", "transfer", "member",
@@ -132,7 +133,7 @@ action_kind find_swarm_action(std::string_view fault) {
 }
 
 std::string_view condition_words() {
-  return "active|new-active|serving|writes|address|snapshot|files|no-parts|in-sync";
+  return "active|new-active|serving|writes|address|snapshot|files|no-parts|in-sync|down";
 }
 
 condition_kind find_condition(std::string_view word) {

@@ -67,10 +67,11 @@ file_clients::file_clients(cluster& over, const scenario& what, run_record& reco
 asio::awaitable<void> file_clients::prepare() {
   if (mix_.clients == 0)
     co_return;
-  auto* active = co_await cluster_.find_active(30s);
+  auto* active = co_await cluster_.find_active(cluster_.limit(30s));
   if (!active)
     throw std::runtime_error("no member became active");
-  const auto got = co_await cluster_.ask(*active, "POST", "/api/v3/files/chaos/first", "first", patience_);
+  const auto got =
+      co_await cluster_.ask(*active, "POST", "/api/v3/files/chaos/first", "first", cluster_.limit(patience_));
   if (got.seen.answered && got.seen.status == http_status::not_implemented)
     throw missing_ability("the daemon stores no files");
   if (!got.ok())

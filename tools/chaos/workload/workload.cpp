@@ -58,13 +58,13 @@ unsigned workload::lists() const {
 }
 
 asio::awaitable<unsigned> workload::prepare() {
-  auto* active = co_await cluster_.find_active(30s);
+  auto* active = co_await cluster_.find_active(cluster_.limit(30s));
   if (!active)
     throw std::runtime_error("no member became active");
   hint_ = active->number;
   for (unsigned i = 0; i < lists(); ++i) {
     const auto body = R"({"Name":")" + (list_prefix + std::to_string(i)) + R"(","Params":{"log":[]}})";
-    const auto got = co_await cluster_.ask(*active, "POST", "/api/v3/profiles", body, 10s);
+    const auto got = co_await cluster_.ask(*active, "POST", "/api/v3/profiles", body, cluster_.limit(10s));
     if (!got.ok())
       throw std::runtime_error("cannot make a list: " + got.text());
   }
@@ -322,7 +322,7 @@ asio::awaitable<void> workload::read_all(member& from) {
   op.client = 1'000'000;
   op.kind = op_kind::get;
   op.called = now_ns();
-  const auto got = co_await cluster_.ask(from, "GET", "/api/v3/profiles", "", 20s);
+  const auto got = co_await cluster_.ask(from, "GET", "/api/v3/profiles", "", cluster_.limit(20s));
   if (!got.ok())
     throw std::runtime_error("the final read failed: " + got.text());
   op.returned = now_ns();
