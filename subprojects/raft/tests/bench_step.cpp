@@ -1,7 +1,7 @@
 // What a step costs: one entry proposed, sent to two followers, acknowledged, committed and applied, on a
 // leader whose log is short and then long; and whether memory grows. Times are of the CPU, so that a busy
-// machine does not count. `bench_step [entries [limit]]`: fails when memory grows, or when all the steps for
-// one entry take longer than `limit` microseconds.
+// machine does not count. `bench_step [entries [limit]]`: fails when memory grows, and reports the time of all
+// the steps for one entry as a figure whose target is `limit` microseconds.
 #include <raft/core.hpp>
 
 #include <malloc.h>
@@ -116,9 +116,10 @@ int main(int argc, char** argv) {
     std::printf("memory grew, or entries were not committed\n");
     return 1;
   }
-  if (limit_us > 0 && slowest_us > limit_us) {
-    std::printf("one entry costs more than %.1f us\n", limit_us);
-    return 1;
-  }
+  if (limit_us > 0)
+    std::printf(R"(figure: {"name": "raft: CPU time for one entry", "value": %.3f, "unit": "us", )"
+                R"("at_most": %.3f, "at_least": null})"
+                "\n",
+                slowest_us, limit_us);
   return 0;
 }

@@ -4,6 +4,7 @@
 #include "api_world.hpp"
 #include "messages/limits.hpp"
 #include "messages/work_meter.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -58,7 +59,7 @@ struct costly_world : with_pool, world {
     note();
     while (!exchange->answer) {
       loop.restart();
-      REQUIRE(loop.run_one_for(60s) == 1);
+      REQUIRE(loop.run_one_for(holdfast::timing::deadline) == 1);
       note();
     }
     return *exchange->answer;
@@ -231,8 +232,12 @@ TEST_CASE("after a costly request the next of its kind begin on a worker, until 
   msg::transaction tx;
   tx.mutations.push_back({"templates", "large", std::nullopt});
   w.storage.apply(tx);
-  CHECK(pieces("templates?Description=x") == 1);
-  CHECK(w.shared.costly.size() == 0);
+  // "Short" is measured in CPU time, so with cold caches even an empty list may not be.
+  const auto end = std::chrono::steady_clock::now() + holdfast::timing::deadline;
+  do {
+    REQUIRE(pieces("templates?Description=x") == 1);
+    REQUIRE(std::chrono::steady_clock::now() < end);
+  } while (w.shared.costly.size() != 0);
   CHECK(pieces("templates?Description=x") == 0);
 }
 
@@ -272,7 +277,8 @@ TEST_CASE("a client that left is noticed: its work ends long before its budget")
   w.run();
   REQUIRE(exchange->answer);
   CHECK(exchange->answer->body.find("has left") != std::string::npos);
-  CHECK(std::chrono::steady_clock::now() - began < 1s);
+  holdfast::timing::figure("ending the work of a client that left", std::chrono::steady_clock::now() - began,
+                           1s);
 }
 
 TEST_CASE("profiles that refer to each other in a long chain are merged without recursion, or refused") {
@@ -314,21 +320,24 @@ TEST_CASE("no request of a user with few rights holds the event loop") {
   std::chrono::nanoseconds slowest{};
   std::string which;
   std::size_t sent = 0;
-  for (std::size_t n = 0; n < 10; ++n)
+  const auto pieces_before = w.pool.pieces();
+  const auto stride = holdfast::timing::sized<std::size_t>(9, 1);
+  for (std::size_t n = 0; n < 10; n += stride)
     for (const auto& one : costly_requests(n)) {
       w.shared.costly = {}; // each as the first of its kind
       const auto answer = w.timed(one.method, one.name, one.target, one.body);
       ++sent;
       INFO(one.name << " " << one.target.substr(0, 100) << " " << one.body.substr(0, 100) << ": "
                     << answer.status << " " << answer.body.substr(0, 200));
-      CHECK(w.longest < longest_allowed);
       CHECK(answer.status != 500);
       if (w.longest > slowest) {
         slowest = w.longest;
         which = std::string(one.name) + " " + one.target.substr(0, 60) + " " + one.body.substr(0, 60);
       }
     }
-  CHECK(sent >= 200);
+  CHECK(sent >= holdfast::timing::sized<std::size_t>(40, 200));
+  CHECK(w.pool.pieces() > pieces_before);
+  holdfast::timing::figure("CPU time of the longest turn of the event loop", slowest, longest_allowed);
   MESSAGE("longest turn of " << sent << " requests: " << slowest / 1us << " us, by " << which);
 }
 

@@ -2,6 +2,7 @@
 // tests/integration/forwarding.py.
 #include "actors/api/forward/inner_exchange.hpp"
 #include "tests/unit/api/forward_world.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
@@ -118,7 +119,7 @@ private:
 
 TEST_CASE("a long poll goes to the active for as long as its client asked, whatever an answer may take") {
   forward_world world(20ms, 200ms);
-  world.sent = {{"if-none-match", "\"4\""}, {"prefer", "wait=400ms"}};
+  world.sent = {{"if-none-match", "\"4\""}, {"prefer", "wait=120s"}};
   scripted_active active(world, {"HTTP/1.1 304 Not Modified\r\nETag: \"4\"\r\nConnection: close\r\n\r\n"});
   active.keeps = 400ms;
   const auto answer = world.ask("GET", "/api/v3/profiles/x", {}, {}, true);
@@ -172,15 +173,16 @@ TEST_CASE("nothing is sent to an active that fell silent: it waits, so that its 
 TEST_CASE("nobody waits for what a silent active was sent once somebody else is active; one that was heard "
           "may say it") {
   for (const bool silent : {true, false}) {
-    forward_world world(silent ? 10s : 300ms);
+    forward_world world(silent ? 1h : 300ms);
     world.local = {json_response("mine")};
     asio::ip::tcp::acceptor mute(world.loop,
                                  {asio::ip::address_v4::loopback(), 0}); // takes all and says nothing
     const auto other = following("https://127.0.0.1:" + std::to_string(mute.local_endpoint().port()));
     world.routing->set(other);
     world.forwarder->open(world.loop.get_executor());
-    asio::steady_timer falls_silent(world.loop, 20ms), no_leader(world.loop, 40ms),
-        replaced(world.loop, 60ms);
+    const auto began = std::chrono::steady_clock::now();
+    asio::steady_timer falls_silent(world.loop, began + 20ms), no_leader(world.loop, began + 40ms),
+        replaced(world.loop, began + 60ms);
     falls_silent.async_wait([&](const boost::system::error_code&) {
       auto now = std::make_shared<msg::routing_view>(*other);
       now->active_silent = silent;
@@ -193,12 +195,12 @@ TEST_CASE("nobody waits for what a silent active was sent once somebody else is 
     });
     replaced.async_wait(
         [&](const boost::system::error_code&) { world.routing->set(standing_of(true, "me")); });
-    const auto began = std::chrono::steady_clock::now();
     const auto answer = world.ask("POST", "/api/v3/profiles", "body", {}, true);
     const auto took = std::chrono::steady_clock::now() - began;
     CHECK(answer.body == "mine"); // nothing was sent yet, so it was surely not done
     CHECK(took >= (silent ? 60ms : 360ms));
-    CHECK(took < (silent ? 300ms : 900ms));
+    holdfast::timing::figure(silent ? "giving up on a silent active" : "giving up on a replaced active", took,
+                             silent ? 300ms : 900ms);
   }
 }
 

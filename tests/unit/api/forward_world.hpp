@@ -6,6 +6,7 @@
 #include "net/peer/peer_link.hpp"
 #include "net/tls/tls_stream.hpp"
 #include "tests/unit/api/api_world.hpp"
+#include "tests/unit/timing.hpp"
 
 namespace holdfast::api::forward_test {
 
@@ -124,7 +125,7 @@ struct forward_world {
   headers sent; ///< with every request
 
   explicit forward_world(std::chrono::milliseconds grace = 20ms,
-                         std::chrono::milliseconds answer_time = 10s) {
+                         std::chrono::milliseconds answer_time = timing::deadline) {
     forwarder_config config;
     config.routing = routing;
     config.patience = 200ms;

@@ -8,6 +8,7 @@
 #include "messages/transaction_codec.hpp"
 #include "net/base64.hpp"
 #include "parsed_json.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -246,7 +247,7 @@ struct system_world {
 
   template <class Condition>
   void until(Condition done) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(90);
+    const auto deadline = std::chrono::steady_clock::now() + timing::deadline;
     loop.restart();
     while (!done()) {
       REQUIRE(std::chrono::steady_clock::now() < deadline);

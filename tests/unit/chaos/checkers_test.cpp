@@ -330,6 +330,14 @@ TEST_CASE("expectations are judged against their bounds") {
   };
   CHECK(passes(expectation_kind::failover_below, 251, 0));
   CHECK_FALSE(passes(expectation_kind::failover_below, 249, 0));
+  const auto reported = judge(what, run, {one}, {}, time_bounds::reported);
+  CHECK(reported.passed);
+  REQUIRE(reported.figures.size() == 1);
+  CHECK(reported.figures[0].took == milliseconds{250});
+  CHECK(reported.figures[0].bound == milliseconds{249});
+  auto hung = run;
+  hung.load_until += hang_deadline.count() * ms;
+  CHECK_FALSE(judge(what, hung, {one}, {}, time_bounds::reported).passed);
   CHECK(passes(expectation_kind::acknowledged, 0, 1));
   CHECK_FALSE(passes(expectation_kind::acknowledged, 0, 2));
   CHECK_FALSE(passes(expectation_kind::no_failed, 0, 0));

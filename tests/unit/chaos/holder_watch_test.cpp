@@ -1,6 +1,7 @@
 // The process that looks for the virtual address, on real network namespaces. Needs root.
 #define DOCTEST_CONFIG_IMPLEMENT
 #include "net/unique_fd.hpp"
+#include "tests/unit/timing.hpp"
 #include "tools/chaos/cluster/holder_watch.hpp"
 
 #include <doctest/doctest.h>
@@ -30,7 +31,7 @@ holdfast::net::unique_fd enter_another() {
 }
 
 void until(const holder_watch& watch, const std::vector<unsigned>& wanted) {
-  const auto end = std::chrono::steady_clock::now() + 5s;
+  const auto end = std::chrono::steady_clock::now() + holdfast::timing::deadline;
   while (watch.samples().empty() || watch.samples().back().holders != wanted) {
     if (std::chrono::steady_clock::now() > end)
       FAIL("the address is not seen on " << wanted.size() << " hosts");
@@ -52,11 +53,17 @@ TEST_CASE("it sees who has the address, and goes on looking while this thread is
   shell("ip addr add 10.99.1.200/32 dev c0");
   until(watch, {1, 2});
 
-  std::this_thread::sleep_for(500ms); // any fault that is waited for
+  const auto wanted = watch.samples().size() + 50;
+  const auto end = std::chrono::steady_clock::now() + holdfast::timing::deadline;
+  while (watch.samples().size() < wanted) {
+    REQUIRE(std::chrono::steady_clock::now() < end);
+    std::this_thread::sleep_for(500ms); // any fault that is waited for
+  }
   shell("ip addr del 10.99.1.200/32 dev c0");
   until(watch, {2});
   const auto samples = watch.samples();
-  CHECK(check_watched(samples, samples.front().at, samples.back().at).empty());
+  holdfast::timing::figure("longest gap between samples of the address",
+                           std::chrono::nanoseconds{longest_unwatched(samples)}, 100ms);
 }
 
 int main(int argc, char** argv) {

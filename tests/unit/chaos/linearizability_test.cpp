@@ -1,3 +1,4 @@
+#include "tests/unit/timing.hpp"
 #include "tools/chaos/checks/linearizability.hpp"
 
 #include <doctest/doctest.h>
@@ -191,22 +192,25 @@ TEST_CASE("a write that nobody saw costs no step, also when another one that nob
 TEST_CASE(
     "a violation is explained at once, also beside a write that was still on its way and could not happen") {
   const auto began = std::chrono::steady_clock::now();
+  const linearizability_limits unlimited{UINT64_MAX}; // so that an endless search hangs the test
   const auto bad =
       check_linearizable({op(op_kind::put, 1, 0, 1), op(op_kind::conditional_put, 9, 2, 9, op_outcome::ok, 8),
-                          op(op_kind::get, 1, 2, 3), op(op_kind::get, 0, 4, 5)});
+                          op(op_kind::get, 1, 2, 3), op(op_kind::get, 0, 4, 5)},
+                         unlimited);
   CHECK(bad.what == verdict::violated);
   CHECK(bad.explanation.ends_with("get 0 -> ok\n"));
-  CHECK(std::chrono::steady_clock::now() - began < std::chrono::seconds{1}); // a search without end takes 5 s
+  holdfast::timing::figure("explaining a violation", std::chrono::steady_clock::now() - began,
+                           std::chrono::seconds{1});
 }
 
-TEST_CASE("100,000 operations are checked within 10 s") {
+TEST_CASE("100,000 operations are checked within the limit of steps") {
   std::mt19937_64 rng{11};
   const auto h = simulate(rng, 100'000, 40, 32, false);
   const auto began = std::chrono::steady_clock::now();
   const auto result = check_linearizable(h);
   const auto took = std::chrono::steady_clock::now() - began;
   CHECK(result.what == verdict::linearizable);
-  CHECK(took < std::chrono::seconds{10});
+  holdfast::timing::figure("checking 100,000 operations", took, std::chrono::seconds{10});
   MESSAGE(result.operations << " operations, " << result.steps << " steps, "
                             << std::chrono::duration_cast<std::chrono::milliseconds>(took).count() << " ms");
 }

@@ -9,6 +9,7 @@
 #include "messages/cluster_records.hpp"
 #include "messages/entry_kinds.hpp"
 #include "messages/transaction_codec.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <wal/log.hpp>
 #include <wal/meta_pair.hpp>
@@ -191,7 +192,7 @@ TEST_CASE("backup: content that went with old runs is fetched again once it is n
   };
   content_copy copy(at.path, connect, true);
   const auto wait_until = [](const auto& met) {
-    for (int i = 0; i < 5'000 && !met(); ++i)
+    for (int i = 0; i < holdfast::timing::deadline / std::chrono::milliseconds(1) && !met(); ++i)
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     return met();
   };

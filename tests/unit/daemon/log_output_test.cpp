@@ -3,6 +3,7 @@
 #include "tools/holdfastd/log/log_output.hpp"
 
 #include "net/unique_fd.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -28,7 +29,7 @@ struct log_reader {
     into = holdfast::net::unique_fd(ends[1]);
   }
   /// The next line without its break; empty when none comes in time.
-  std::string line(int patience_ms = 30'000) {
+  std::string line(int patience_ms = holdfast::timing::deadline / std::chrono::milliseconds(1)) {
     while (read.find('\n') == std::string::npos) {
       pollfd wait{from.get(), POLLIN, 0};
       std::array<char, 4096> piece{};
@@ -57,7 +58,7 @@ std::string numbered_line(std::uint64_t number) {
 }
 
 constexpr std::size_t small_queue = 64 << 10;
-constexpr std::chrono::seconds long_patience{30};
+constexpr std::chrono::seconds long_patience = holdfast::timing::deadline;
 
 } // namespace
 

@@ -4,6 +4,7 @@
 
 #include "net/tls/signature.hpp"
 #include "net_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <list>
 
@@ -64,9 +65,9 @@ struct shown_world {
     where.host = at.ip;
     where.port = at.port;
     where.own_certificate = own_certificate;
-    within(io, 10s, [&]() -> asio::awaitable<void> {
+    within(io, [&]() -> asio::awaitable<void> {
       const client_request request;
-      const auto answer = co_await client.send(where, request, 5s, 1000);
+      const auto answer = co_await client.send(where, request, timing::deadline, 1000);
       CHECK(answer.status == 200);
     });
     return client.last_fingerprint();

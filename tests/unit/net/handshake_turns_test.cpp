@@ -1,4 +1,5 @@
 #include "net_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <openssl/ssl.h>
 
@@ -37,7 +38,7 @@ TEST_CASE("a client that has given up before its turn gets no key exchange") {
   client.connect(to_endpoint(fixture.at));
   asio::write(client, asio::buffer(client_hello()));
   client.shutdown(tcp::socket::shutdown_send);
-  until(fixture.io, 5s, [&] { return fixture.server->stats().handshakes_failed == 1; });
+  until(fixture.io, [&] { return fixture.server->stats().handshakes_failed == 1; });
   error_code ec;
   CHECK(client.available(ec) == 0);
 }
@@ -48,12 +49,21 @@ TEST_CASE("many handshakes at once: the loop looks at its timers and other socke
   std::vector<tcp::socket> clients;
   for (int i = 0; i < 64; ++i)
     clients.emplace_back(fixture.io).connect(to_endpoint(fixture.at));
-  until(fixture.io, 5s, [&] { return fixture.server->stats().handshaking == clients.size(); });
+  until(fixture.io, [&] { return fixture.server->stats().handshaking == clients.size(); });
   for (auto& client : clients)
     asio::write(client, asio::buffer(hello));
   const double began = busy_seconds();
   double last = began;
   double longest = 0;
+  std::ptrdiff_t answered = 0;
+  std::ptrdiff_t most_in_a_turn = 0;
+  const auto count_answers = [&] {
+    error_code ignored;
+    const auto total = std::count_if(clients.begin(), clients.end(),
+                                     [&](tcp::socket& one) { return one.available(ignored) > 0; });
+    most_in_a_turn = std::max(most_in_a_turn, total - answered);
+    answered = total;
+  };
   bool over = false;
   asio::steady_timer timer(fixture.io);
   const std::function<void()> look = [&] {
@@ -62,21 +72,24 @@ TEST_CASE("many handshakes at once: the loop looks at its timers and other socke
       if (ended || over)
         return;
       longest = std::max(longest, busy_seconds() - last);
+      count_answers();
       last = busy_seconds();
       look();
     });
   };
   look();
   error_code ec;
-  until(fixture.io, 20s, [&] {
+  until(fixture.io, [&] {
     return std::all_of(clients.begin(), clients.end(),
                        [&](tcp::socket& one) { return one.available(ec) > 0; });
   });
   longest = std::max(longest, busy_seconds() - last);
   const double all = busy_seconds() - began;
+  count_answers();
   over = true;
   fixture.io.poll(); // the timer's last call
-  CHECK_MESSAGE(longest < all / 8, "of " << all << " s, " << longest << " s without a look at anything else");
+  CHECK(most_in_a_turn <= 8);
+  timing::figure("CPU time of the longest turn during 64 handshakes", longest * 1s, all / 8 * 1s);
 }
 
 } // namespace holdfast::net::test

@@ -1,6 +1,7 @@
 #include "net/http/http_client.hpp"
 #include "net/tls/identity.hpp"
 #include "net_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 namespace holdfast::net::test {
 namespace {
@@ -13,7 +14,7 @@ asio::awaitable<void> serve(std::shared_ptr<http_exchange> exchange) {
   if (path == "/big") {
     response.body = std::string(300'000, 'b');
   } else if (path == "/never") {
-    auto timer = std::make_shared<asio::steady_timer>(exchange->executor(), 60s);
+    auto timer = std::make_shared<asio::steady_timer>(exchange->executor(), 1h);
     exchange->on_gone([timer] { timer->cancel(); });
     error_code ec;
     co_await timer->async_wait(asio::redirect_error(asio::use_awaitable, ec));
@@ -43,7 +44,7 @@ client_request request_of(std::string method, std::string target, std::string bo
 }
 
 asio::awaitable<client_response> call(http_client& client, const server_fixture& fixture,
-                                      client_request request, duration time = 3s,
+                                      client_request request, duration time = timing::deadline,
                                       std::size_t limit = 1'000'000) {
   co_return co_await client.send(url_of(fixture), std::move(request), time, limit);
 }
@@ -53,7 +54,7 @@ asio::awaitable<client_response> call(http_client& client, const server_fixture&
 TEST_CASE("the client reuses its connection, and sends and receives bodies of any framing") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     for (int i = 0; i < 5; ++i) {
       const auto answer = co_await call(client, fixture, request_of("POST", "/x", "body"));
       REQUIRE(!answer.failure);
@@ -88,14 +89,14 @@ TEST_CASE("calls that come at once wait for a few dials, and none waits long beh
   where.host = "127.0.0.1";
   where.port = mute.local_endpoint().port();
   http_client_options options;
-  options.connect_time = 60s;
+  options.connect_time = 1h;
   http_client client(io.get_executor(), options);
   const auto began = std::chrono::steady_clock::now();
   std::size_t ended = 0;
   for (std::size_t i = 0; i < calls; ++i)
-    asio::co_spawn(io, client.send(where, request_of("GET", "/"), 60s, 100),
+    asio::co_spawn(io, client.send(where, request_of("GET", "/"), 1h, 100),
                    [&ended](std::exception_ptr, const client_response&) { ++ended; });
-  within(io, 10s, [&]() -> asio::awaitable<void> {
+  within(io, [&]() -> asio::awaitable<void> {
     std::vector<tcp::socket> dialled;
     while (dialled.size() < calls) {
       auto next = co_await mute.async_accept(asio::use_awaitable);
@@ -104,27 +105,27 @@ TEST_CASE("calls that come at once wait for a few dials, and none waits long beh
         CHECK(std::chrono::steady_clock::now() - began >= 250ms);
     }
   });
-  until(io, 10s, [&] { return ended == calls; });
+  until(io, [&] { return ended == calls; });
 }
 
 TEST_CASE("an answer is read piece by piece, and dropping it early costs only its connection") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
-    auto opened = co_await client.open(url_of(fixture), request_of("GET", "/stream"), 3s);
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto opened = co_await client.open(url_of(fixture), request_of("GET", "/stream"), timing::deadline);
     REQUIRE(!opened.failure);
     CHECK(opened.stream->head().status == 200);
     std::vector<std::byte> piece(7000);
     std::size_t total = 0;
     for (;;) {
-      const auto n = co_await opened.stream->read_some(piece, 3s);
+      const auto n = co_await opened.stream->read_some(piece, timing::deadline);
       REQUIRE(n);
       if (*n == 0)
         break;
       total += *n;
     }
     CHECK(total == 500'000);
-    auto dropped = co_await client.open(url_of(fixture), request_of("GET", "/stream"), 3s);
+    auto dropped = co_await client.open(url_of(fixture), request_of("GET", "/stream"), timing::deadline);
     dropped.stream.reset();
     const auto after = co_await call(client, fixture, request_of("GET", "/x"));
     CHECK(after.body == "GET:");
@@ -134,14 +135,15 @@ TEST_CASE("an answer is read piece by piece, and dropping it early costs only it
 TEST_CASE("every failure has its kind, and says whether the request may have been sent") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    co_await call(client, fixture, request_of("GET", "/x")); // so that no handshake races the timeout
     const auto late = co_await call(client, fixture, request_of("POST", "/never"), 200ms);
     CHECK(late.failure.kind == client_error::timeout);
     CHECK(late.failure.sent);
-    const auto large = co_await call(client, fixture, request_of("GET", "/big"), 3s, 1000);
+    const auto large = co_await call(client, fixture, request_of("GET", "/big"), timing::deadline, 1000);
     CHECK(large.failure.kind == client_error::too_large);
     const http_url nobody{"127.0.0.1", 1, "/", {}};
-    const auto refused = co_await client.send(nobody, request_of("GET", "/"), 3s, 1000);
+    const auto refused = co_await client.send(nobody, request_of("GET", "/"), timing::deadline, 1000);
     CHECK(refused.failure.kind == client_error::refused);
     CHECK(!refused.failure.sent);
     const http_url nowhere{"no-such-host.invalid", 1, "/", {}};
@@ -153,7 +155,7 @@ TEST_CASE("every failure has its kind, and says whether the request may have bee
 TEST_CASE("a server that refuses an upload early is heard") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     auto upload = request_of("PUT", "/refuse");
     auto left = std::make_shared<int>(2000);
     upload.body_source = [left]() -> asio::awaitable<std::string> {
@@ -168,7 +170,7 @@ TEST_CASE("a server that refuses an upload early is heard") {
 TEST_CASE("a client that asks first sends nothing to a server that refuses, and all to one that takes it") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     for (const std::string path : {"/refuse", "/x"}) {
       auto upload = request_of("PUT", path);
       upload.asks_first = true;
@@ -191,10 +193,10 @@ TEST_CASE("a pooled connection that the server closed meanwhile is not used for 
   limits.linger_time = 50ms;
   server_fixture fixture(serve, limits);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s,
+  within(fixture.io,
          [&]() -> asio::awaitable<void> { co_await call(client, fixture, request_of("GET", "/x")); });
-  until(fixture.io, 3s, [&] { return fixture.server->stats().open == 0; });
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  until(fixture.io, [&] { return fixture.server->stats().open == 0; });
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     const auto answer = co_await call(client, fixture, request_of("POST", "/x", "b"));
     CHECK(answer.body == "POST:b");
   });
@@ -207,7 +209,7 @@ TEST_CASE("a pinned fingerprint accepts that certificate and no other") {
   options.verify = verify_mode::fingerprint;
   options.fingerprint = std::string(64, '0');
   http_client client(fixture.io.get_executor(), options);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     const auto wrong = co_await call(client, fixture, request_of("GET", "/x"));
     CHECK(wrong.failure.kind == client_error::tls);
     CHECK(!wrong.failure.sent);
@@ -222,12 +224,13 @@ TEST_CASE("a pinned fingerprint accepts that certificate and no other") {
 TEST_CASE("a cancelled call ends at once, its connection closes, and a pooled one is left alone") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    co_await call(client, fixture, request_of("GET", "/x")); // so that no handshake races the timer
     auto request = request_of("GET", "/never");
     request.cancel = std::make_shared<client_cancel>();
     asio::steady_timer soon(fixture.io, 100ms);
     soon.async_wait([cancel = request.cancel](error_code) { cancel->cancel(); });
-    const auto ended = co_await call(client, fixture, request, 30s);
+    const auto ended = co_await call(client, fixture, request, timing::deadline);
     CHECK(ended.failure.kind == client_error::closed);
     CHECK(ended.failure.sent);
     const auto again = co_await call(client, fixture, request);
@@ -249,7 +252,7 @@ TEST_CASE("a cancelled call ends at once, its connection closes, and a pooled on
 TEST_CASE("a source that fails ends the upload: the server sees a body that is not whole") {
   server_fixture fixture(serve);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     auto upload = request_of("PUT", "/x");
     auto left = std::make_shared<int>(3);
     upload.body_source = [left]() -> asio::awaitable<std::string> {
@@ -265,7 +268,7 @@ TEST_CASE("a source that fails ends the upload: the server sees a body that is n
     }
     CHECK(thrown);
   });
-  until(fixture.io, 3s, [&] { return fixture.server->stats().open == 0; });
+  until(fixture.io, [&] { return fixture.server->stats().open == 0; });
 }
 
 TEST_CASE("a URL is parsed or refused with the reason") {

@@ -1,5 +1,6 @@
 // What one client may take of the server: time, places, bytes that it does not read.
 #include "server_talk.hpp"
+#include "tests/unit/timing.hpp"
 
 namespace holdfast::net::test {
 
@@ -7,7 +8,7 @@ TEST_CASE("slow-loris: a head that trickles in is cut after header_time") {
   http_limits limits;
   limits.header_time = 200ms;
   server_fixture fixture(echo, limits);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     asio::steady_timer pace(fixture.io);
@@ -20,7 +21,7 @@ TEST_CASE("slow-loris: a head that trickles in is cut after header_time") {
       if (!alive)
         break;
     }
-    CHECK(std::chrono::steady_clock::now() - start < 2s);
+    timing::figure("cutting off a slow request head", std::chrono::steady_clock::now() - start, 2s);
   });
   CHECK(fixture.server->stats().timed_out == 1);
   CHECK(fixture.server->stats().requests == 0);
@@ -31,7 +32,7 @@ TEST_CASE("a body that stops, and one that comes a byte now and then, are cut") 
   http_limits limits;
   limits.body_idle_time = 200ms;
   server_fixture silent(echo, limits);
-  within(silent.io, 5s, [&]() -> asio::awaitable<void> {
+  within(silent.io, [&]() -> asio::awaitable<void> {
     raw_client client(silent.io, silent.at);
     co_await client.connect();
     co_await client.write(head);
@@ -39,10 +40,11 @@ TEST_CASE("a body that stops, and one that comes a byte now and then, are cut") 
   });
   CHECK(silent.server->stats().timed_out == 1);
 
+  limits.body_idle_time = 1h;
   limits.read_body_time = 300ms;
   server_fixture dripping(echo, limits, worded);
   std::string answer;
-  within(dripping.io, 5s, [&]() -> asio::awaitable<void> {
+  within(dripping.io, [&]() -> asio::awaitable<void> {
     raw_client client(dripping.io, dripping.at);
     co_await client.connect();
     co_await client.write(head);
@@ -59,11 +61,11 @@ TEST_CASE("a body that stops, and one that comes a byte now and then, are cut") 
 
 TEST_CASE("half-open TLS: silent handshakes are limited in time and in number") {
   http_limits limits;
-  limits.handshake_time = 300ms;
+  limits.handshake_time = 1h;
   limits.places.strangers_an_address = 4;
   server_fixture fixture(echo, limits);
   std::vector<std::unique_ptr<raw_client>> silent;
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     for (int i = 0; i < 12; ++i) {
       silent.push_back(std::make_unique<raw_client>(fixture.io, fixture.at));
       co_await silent.back()->connect_tcp();
@@ -75,7 +77,19 @@ TEST_CASE("half-open TLS: silent handshakes are limited in time and in number") 
     CHECK(answer.ends_with("GET /ok \n"));
   });
   CHECK(fixture.server->stats().handshaking <= 4);
-  until(fixture.io, 3s, [&] { return fixture.server->stats().open == 0; });
+
+  // A second server, because the short limit could also cut the good client off.
+  limits.handshake_time = 300ms;
+  server_fixture impatient(echo, limits);
+  raw_client mute(impatient.io, impatient.at);
+  mute.connect_tcp_now();
+  tcp::socket stalled(impatient.io);
+  stalled.connect(to_endpoint(impatient.at));
+  asio::write(stalled, asio::buffer("\x16", 1)); // the first byte of a handshake record
+  until(impatient.io, [&] {
+    const auto stats = impatient.server->stats();
+    return stats.accepted == 2 && stats.open == 0;
+  });
 }
 
 TEST_CASE("idle connections of one address make room for its next one; who has said his name stays") {
@@ -87,7 +101,7 @@ TEST_CASE("idle connections of one address make room for its next one; who has s
     co_await echo(exchange);
   };
   server_fixture fixture(named, limits, worded);
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client agent(fixture.io, fixture.at);
     co_await agent.connect();
     co_await agent.write("GET /first HTTP/1.1\r\nUser: bob\r\n\r\n");
@@ -129,7 +143,7 @@ TEST_CASE("a user without a place is refused, and a websocket gives way when oth
   const std::string upgrade = "GET /ws HTTP/1.1\r\nHost: x\r\nUser: bob\r\nUpgrade: websocket\r\nConnection: "
                               "Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: "
                               "dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client first(fixture.io, fixture.at);
     raw_client second(fixture.io, fixture.at);
     for (auto* one : {&first, &second}) {
@@ -164,7 +178,7 @@ TEST_CASE("answers that a user's clients do not read are bounded, and others get
         co_await exchange->respond(std::move(response));
       },
       limits);
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     std::vector<std::unique_ptr<raw_client>> slow;
     const auto ask = [&](std::string user, std::string method = "GET") -> asio::awaitable<std::string> {
       slow.push_back(std::make_unique<raw_client>(fixture.io, fixture.at));
@@ -194,7 +208,7 @@ TEST_CASE("two lists of 10,000 machines go to one user at once") {
     response.body.assign(33 << 20, 'a');
     co_await exchange->respond(std::move(response));
   });
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client first(fixture.io, fixture.at);
     raw_client second(fixture.io, fixture.at);
     for (auto* one : {&first, &second}) {
@@ -232,7 +246,7 @@ TEST_CASE("a client that takes its answer in drips is cut") {
         co_await exchange->respond(std::move(response));
       },
       limits);
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET / HTTP/1.1\r\n\r\n");

@@ -5,7 +5,7 @@ namespace holdfast::net::test {
 
 TEST_CASE("keep-alive: several requests use one connection, and their answers come in order when pipelined") {
   server_fixture fixture(echo);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET /one HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -60,7 +60,7 @@ TEST_CASE("a header without end is cut at the limit and costs no memory") {
   server_fixture fixture(echo, {}, worded);
   const auto before = resident_kilobytes();
   std::string answer;
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET / HTTP/1.1\r\nX: ");
@@ -92,7 +92,7 @@ TEST_CASE("a body above the handler's limit gets 413, announced or chunked, in b
   CHECK(announced.starts_with("HTTP/1.1 413"));
   const auto before = resident_kilobytes();
   std::string answer;
-  within(fixture.io, 20s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -124,7 +124,7 @@ TEST_CASE("a chunked upload streams through in constant memory") {
     co_await exchange->respond(std::move(response));
   });
   const auto before = resident_kilobytes();
-  within(fixture.io, 30s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("PUT /f HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -149,7 +149,7 @@ TEST_CASE("a malformed chunk ends the request with 400") {
 
 TEST_CASE("Expect: 100-continue is answered before the body is read, and only then") {
   server_fixture fixture(echo);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("POST /e HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
@@ -229,7 +229,7 @@ TEST_CASE("a long poll learns that its client left, and a waiting one still gets
     response.body = "woken\n";
     co_await exchange->respond(std::move(response));
   });
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET /poll HTTP/1.1\r\n\r\n");
@@ -240,9 +240,9 @@ TEST_CASE("a long poll learns that its client left, and a waiting one still gets
     }
     client.close();
   });
-  until(fixture.io, 3s, [&] { return gone && fixture.server->stats().open == 0; });
+  until(fixture.io, [&] { return gone && fixture.server->stats().open == 0; });
   timer->reset();
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET /poll HTTP/1.1\r\n\r\nGET /second HTTP/1.1\r\n\r\n");

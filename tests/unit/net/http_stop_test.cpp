@@ -9,7 +9,7 @@ namespace holdfast::net::test {
 TEST_CASE("a graceful stop lets a running request finish and then lets nobody in") {
   auto release = std::make_shared<std::optional<asio::steady_timer>>();
   server_fixture fixture([release](std::shared_ptr<http_exchange> exchange) -> asio::awaitable<void> {
-    release->emplace(exchange->executor(), 10s);
+    release->emplace(exchange->executor(), 1h);
     error_code ec;
     co_await (*release)->async_wait(asio::redirect_error(asio::use_awaitable, ec));
     http_response response;
@@ -18,7 +18,7 @@ TEST_CASE("a graceful stop lets a running request finish and then lets nobody in
   });
   std::string answer;
   bool stopped = false;
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     raw_client idle(fixture.io, fixture.at);
     co_await idle.connect();
@@ -29,7 +29,7 @@ TEST_CASE("a graceful stop lets a running request finish and then lets nobody in
       tick.expires_after(1ms);
       co_await tick.async_wait(asio::use_awaitable);
     }
-    asio::co_spawn(fixture.io, fixture.server->stop(3s), [&](std::exception_ptr) { stopped = true; });
+    asio::co_spawn(fixture.io, fixture.server->stop(1h), [&](std::exception_ptr) { stopped = true; });
     tick.expires_after(1ms);
     co_await tick.async_wait(asio::use_awaitable);
     (*release)->cancel();
@@ -39,7 +39,7 @@ TEST_CASE("a graceful stop lets a running request finish and then lets nobody in
     CHECK(nothing.empty());
   });
   CHECK(answer.ends_with("finished"));
-  until(fixture.io, 3s, [&] { return stopped; });
+  until(fixture.io, [&] { return stopped; });
   raw_client late(fixture.io, fixture.at);
   CHECK_THROWS_AS(late.connect_tcp_now(), boost::system::system_error);
 }
@@ -48,9 +48,10 @@ TEST_CASE("a stop resets nobody: what was asked is answered, who waits in the qu
           "an end") {
   http_limits limits;
   limits.stop_grace = 0ms;
+  limits.stop_linger = 1h;
   server_fixture fixture(echo, limits);
   bool stopped = false;
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client idle(fixture.io, fixture.at);
     raw_client asking(fixture.io, fixture.at);
     raw_client waiting(fixture.io, fixture.at);
@@ -63,7 +64,7 @@ TEST_CASE("a stop resets nobody: what was asked is answered, who waits in the qu
     co_await turn.async_wait(asio::use_awaitable);
     co_await asking.write("GET /last HTTP/1.1\r\nHost: x\r\n\r\n");
     waiting.connect_tcp_now();
-    asio::co_spawn(fixture.io, fixture.server->stop(3s), [&](std::exception_ptr) { stopped = true; });
+    asio::co_spawn(fixture.io, fixture.server->stop(1h), [&](std::exception_ptr) { stopped = true; });
     co_await waiting.shake_hands();
     co_await waiting.write("GET /queued HTTP/1.1\r\nHost: x\r\n\r\n");
     for (auto* client : std::array{&asking, &waiting}) {
@@ -78,20 +79,20 @@ TEST_CASE("a stop resets nobody: what was asked is answered, who waits in the qu
     CHECK(nothing.empty());
     CHECK(idle.ended() == asio::error::eof);
   });
-  until(fixture.io, 2s, [&] { return stopped; });
+  until(fixture.io, [&] { return stopped; });
 }
 
 TEST_CASE("a stopping server tells busy clients first, and is done as soon as nobody is there") {
   http_limits limits;
-  limits.stop_grace = 2s;
+  limits.stop_grace = 1h;
   server_fixture fixture(echo, limits);
   bool stopped = false;
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client busy(fixture.io, fixture.at);
     co_await busy.connect();
     co_await busy.write("GET /first HTTP/1.1\r\nHost: x\r\n\r\n");
     co_await busy.read_to("/first \n");
-    asio::co_spawn(fixture.io, fixture.server->stop(3s), [&](std::exception_ptr) { stopped = true; });
+    asio::co_spawn(fixture.io, fixture.server->stop(1h), [&](std::exception_ptr) { stopped = true; });
     asio::steady_timer turn(fixture.io, 5ms);
     co_await turn.async_wait(asio::use_awaitable);
     raw_client fresh(fixture.io, fixture.at);
@@ -104,7 +105,7 @@ TEST_CASE("a stopping server tells busy clients first, and is done as soon as no
       client->close();
     }
   });
-  until(fixture.io, 1s, [&] { return stopped; });
+  until(fixture.io, [&] { return stopped; });
 }
 
 TEST_CASE("VER-01 a stop that begins within an answer keeps the connection that this answer left open") {
@@ -128,7 +129,7 @@ TEST_CASE("VER-01 a stop that begins within an answer keeps the connection that 
         co_await turn.async_wait(asio::use_awaitable);
       },
       limits);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET /first HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -141,7 +142,7 @@ TEST_CASE("VER-01 a stop that begins within an answer keeps the connection that 
     CHECK((rest.find("Connection: close\r\n") != std::string::npos) == asks_again);
     client.close();
   });
-  until(fixture.io, 5s, [&] { return stopped; });
+  until(fixture.io, [&] { return stopped; });
 }
 
 TEST_CASE("VER-05 a stopping server sends many busy clients away in turn, and serves the others meanwhile") {
@@ -158,7 +159,7 @@ TEST_CASE("VER-05 a stopping server sends many busy clients away in turn, and se
     CHECK(answer.starts_with("HTTP/1.1 200 OK\r\n"));
     co_return answer.find("Connection: close\r\n") != std::string::npos;
   };
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     std::list<raw_client> busy;
     for (int i = 0; i < 4; ++i)
       co_await busy.emplace_back(fixture.io, fixture.at).connect();
@@ -187,7 +188,7 @@ TEST_CASE("VER-05 a stopping server sends many busy clients away in turn, and se
       client.close();
     }
   });
-  until(fixture.io, 5s, [&] { return stopped; });
+  until(fixture.io, [&] { return stopped; });
 }
 
 TEST_CASE("VER-05 many idle connections do not hold a stop up") {
@@ -196,7 +197,7 @@ TEST_CASE("VER-05 many idle connections do not hold a stop up") {
   limits.stop_spread = 1h;
   limits.stop_grace = 10ms;
   server_fixture fixture(echo, limits);
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     std::list<raw_client> idle;
     for (int i = 0; i < 3; ++i)
       co_await idle.emplace_back(fixture.io, fixture.at).connect();
@@ -206,7 +207,7 @@ TEST_CASE("VER-05 many idle connections do not hold a stop up") {
 
 TEST_CASE("a swapped certificate is shown to new connections while the old ones go on") {
   server_fixture fixture(echo);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client old(fixture.io, fixture.at);
     co_await old.connect();
     certificate_names names;

@@ -5,6 +5,7 @@
 #include "net/http/http_server.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/tls_stream.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
@@ -25,8 +26,7 @@ using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
 /// Runs the coroutine on the loop; the test fails when it is not done in time.
-inline void within(asio::io_context& io, milliseconds limit,
-                   const std::function<asio::awaitable<void>()>& work) {
+inline void within(asio::io_context& io, const std::function<asio::awaitable<void>()>& work) {
   bool done = false;
   std::exception_ptr thrown;
   asio::cancellation_signal stop;
@@ -42,7 +42,7 @@ inline void within(asio::io_context& io, milliseconds limit,
       io.run_one_for(10ms);
     return done;
   };
-  if (!run(limit)) { // it refers to what the test has on its stack: ended before that goes
+  if (!run(timing::deadline)) { // it refers to what the test has on its stack: ended before that goes
     stop.emit(asio::cancellation_type::terminal);
     run(1s);
     FAIL("not done in time");
@@ -52,8 +52,8 @@ inline void within(asio::io_context& io, milliseconds limit,
 }
 
 /// Lets the loop run until the condition holds.
-inline void until(asio::io_context& io, milliseconds limit, const std::function<bool()>& condition) {
-  const auto end = std::chrono::steady_clock::now() + limit;
+inline void until(asio::io_context& io, const std::function<bool()>& condition) {
+  const auto end = std::chrono::steady_clock::now() + timing::deadline;
   io.restart();
   while (!condition() && std::chrono::steady_clock::now() < end)
     io.run_one_for(10ms);

@@ -4,6 +4,7 @@
 #include "net/peer/peer_link.hpp"
 #include "net/peer/peer_state.hpp"
 #include "net_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <openssl/ssl.h>
 
@@ -67,7 +68,7 @@ inline peer_settings settings_of(const std::string& id, const std::string& ip) {
   settings.own = {ip, 0};
   settings.limits.backoff_first = 10ms;
   settings.limits.backoff_max = 40ms;
-  settings.limits.handshake_time = 2s;
+  settings.limits.handshake_time = timing::deadline;
   return settings;
 }
 
@@ -106,7 +107,7 @@ inline failed_dial refused_with(peer_credentials credentials, const std::string&
   settings.oldest_protocol = protocol;
   member caller(fixture.io, settings, std::move(credentials));
   const auto dialler = caller.net->dial(receiver, fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] {
+  until(fixture.io, [&] {
     const auto stats = fixture.a.net->stats();
     return !caller.seen.failed.empty() && stats.handshakes_refused + stats.hellos_refused > 0;
   });

@@ -1,6 +1,7 @@
 // Links between members: frames, queues, limits, redials.
 #include "net/http/http_client.hpp"
 #include "peer_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 namespace holdfast::net::test {
 
@@ -8,7 +9,7 @@ TEST_CASE("TLS-01 two members link up, mutually authenticated, and frames go bot
   pair_fixture fixture;
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
   CHECK(dialler->link() == nullptr);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
   const auto link = fixture.b.seen.up[0];
   CHECK(link == dialler->link());
   CHECK(link->peer_id() == "a");
@@ -22,12 +23,11 @@ TEST_CASE("TLS-01 two members link up, mutually authenticated, and frames go bot
   CHECK(link->send(2, 7, "one"));
   CHECK(link->send(3, 0, ""));
   CHECK(back->send(255, 255, "two"));
-  until(fixture.io, 5s,
-        [&] { return fixture.a.seen.frames.size() == 2 && fixture.b.seen.frames.size() == 1; });
+  until(fixture.io, [&] { return fixture.a.seen.frames.size() == 2 && fixture.b.seen.frames.size() == 1; });
   CHECK(fixture.a.seen.frames == std::vector<std::string>{"2/7 one", "3/0 "});
   CHECK(fixture.b.seen.frames == std::vector<std::string>{"255/255 two"});
   link->close("enough");
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.down.empty() && !fixture.b.seen.down.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.down.empty() && !fixture.b.seen.down.empty(); });
   CHECK(fixture.b.seen.down[0] == "enough");
   CHECK(fixture.a.seen.down[0] == "the other side closed the link");
 }
@@ -36,14 +36,14 @@ TEST_CASE("a refused connection is an event at once, and the redial after a loss
   asio::io_context io{1};
   auto a = std::make_unique<member>(io, "a", "127.0.0.2");
   auto settings = settings_of("b", "127.0.0.3");
-  settings.limits.backoff_first = 30s; // nothing but the immediate redial can happen within this test
-  settings.limits.backoff_max = 30s;
+  settings.limits.backoff_first = 1h; // nothing but the immediate redial can happen within this test
+  settings.limits.backoff_max = 1h;
   member b(io, settings, credentials_of("b", "127.0.0.3"));
   const auto at = a->net->listen();
   const auto dialler = b.net->dial("a", at, link_purpose::raft);
-  until(io, 5s, [&] { return !b.seen.up.empty(); });
+  until(io, [&] { return !b.seen.up.empty(); });
   a.reset(); // closes the listener and the link, as a killed process does
-  until(io, 5s, [&] { return !b.seen.failed.empty(); });
+  until(io, [&] { return !b.seen.failed.empty(); });
   CHECK(b.seen.down.size() == 1);
   CHECK(b.seen.failed[0].trouble == dial_trouble::refused);
   auto again = settings_of("a", "127.0.0.2");
@@ -51,14 +51,14 @@ TEST_CASE("a refused connection is an event at once, and the redial after a loss
   a = std::make_unique<member>(io, again, credentials_of("a", "127.0.0.2"));
   a->net->listen();
   dialler->dial_now(); // cuts the back-off short
-  until(io, 5s, [&] { return b.seen.up.size() == 2; });
+  until(io, [&] { return b.seen.up.size() == 2; });
 }
 
 TEST_CASE("LOG-06 a dead peer makes events for every dial but one log line a minute") {
   asio::io_context io{1};
   member b(io, "b", "127.0.0.3");
   const auto dialler = b.net->dial("a", {"127.0.0.2", 1}, link_purpose::raft);
-  until(io, 10s, [&] { return b.seen.failed.size() >= 10; });
+  until(io, [&] { return b.seen.failed.size() >= 10; });
   CHECK(b.net->stats().log_lines_held >= 9);
   log_limiter limiter(60s);
   const auto start = std::chrono::steady_clock::now();
@@ -90,14 +90,14 @@ TEST_CASE("the send queue is bounded, says so, and tells when there is room agai
   member b(io, settings, credentials_of("b", "127.0.0.3"));
   const auto at = a.net->listen();
   const auto dialler = b.net->dial("a", at, link_purpose::bulk);
-  until(io, 5s, [&] { return !b.seen.up.empty() && !a.seen.up.empty(); });
+  until(io, [&] { return !b.seen.up.empty() && !a.seen.up.empty(); });
   a.seen.up[0]->pause();
   const auto link = b.seen.up[0];
   bool drained = false;
   link->on_drained([&] { drained = true; });
   const std::string body(100'000, 'q');
   std::size_t sent = 0;
-  until(io, 10s, [&] {
+  until(io, [&] {
     while (link->send(2, 0, body))
       ++sent;
     return b.net->stats().frames_dropped >= 3;
@@ -106,16 +106,16 @@ TEST_CASE("the send queue is bounded, says so, and tells when there is room agai
   const auto at_pause = a.seen.bytes;
   CHECK(at_pause < sent * body.size());
   a.seen.up[0]->resume();
-  until(io, 10s, [&] { return drained && a.seen.bytes == sent * body.size(); });
+  until(io, [&] { return drained && a.seen.bytes == sent * body.size(); });
 }
 
 TEST_CASE("what is queued while a write is on its way leaves together") {
   pair_fixture fixture;
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
   for (int i = 0; i < 200; ++i)
     CHECK(fixture.b.seen.up[0]->send(2, 0, "small"));
-  until(fixture.io, 5s, [&] { return fixture.a.seen.frames.size() == 200; });
+  until(fixture.io, [&] { return fixture.a.seen.frames.size() == 200; });
   CHECK(fixture.b.net->stats().writes <= 3);
 }
 
@@ -126,14 +126,14 @@ TEST_CASE("a frame above the limit or an exception in the user closes the link w
   member a(io, settings, credentials_of("a", "127.0.0.2"));
   member b(io, "b", "127.0.0.3");
   const auto dialler = b.net->dial("a", a.net->listen(), link_purpose::raft);
-  until(io, 5s, [&] { return !b.seen.up.empty() && !a.seen.up.empty(); });
+  until(io, [&] { return !b.seen.up.empty() && !a.seen.up.empty(); });
   b.seen.up[0]->send(2, 0, std::string(1001, 'x'));
-  until(io, 5s, [&] { return a.seen.down.size() == 1; });
+  until(io, [&] { return a.seen.down.size() == 1; });
   CHECK(a.seen.down[0] == "a frame above the limit");
   a.seen.on_each_frame = [](peer_link&, const peer_frame&) { throw std::runtime_error("bad term"); };
-  until(io, 5s, [&] { return b.seen.up.size() == 2; });
+  until(io, [&] { return b.seen.up.size() == 2; });
   b.seen.up[1]->send(2, 0, "x");
-  until(io, 5s, [&] { return a.seen.down.size() == 2; });
+  until(io, [&] { return a.seen.down.size() == 2; });
   CHECK(a.seen.down[1] == "a frame could not be handled: bad term");
 }
 
@@ -142,9 +142,9 @@ TEST_CASE(
   pair_fixture fixture;
   const auto raft = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
   const auto bulk = fixture.b.net->dial("a", fixture.at, link_purpose::bulk);
-  until(fixture.io, 5s, [&] { return fixture.a.net->stats().links == 2; });
+  until(fixture.io, [&] { return fixture.a.net->stats().links == 2; });
   const auto again = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.down.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.down.empty(); });
   CHECK(fixture.a.seen.down[0] == "replaced by a newer link");
   CHECK(bulk->link() != nullptr);
 }
@@ -156,54 +156,50 @@ TEST_CASE("a silent listener, or one that accepts nothing, is a timeout") {
   settings.limits.handshake_time = 100ms;
   member b(io, settings, credentials_of("b", "127.0.0.3"));
   const auto dialler = b.net->dial("a", from_endpoint(mute.local_endpoint()), link_purpose::raft);
-  until(io, 5s, [&] { return !b.seen.failed.empty(); });
+  until(io, [&] { return !b.seen.failed.empty(); });
   CHECK(b.seen.failed[0].trouble == dial_trouble::timeout);
 }
 
 TEST_CASE("half-open callers are limited in time and number") {
   asio::io_context io{1};
   auto settings = settings_of("a", "127.0.0.2");
-  settings.limits.handshake_time = 200ms;
+  settings.limits.handshake_time = 2s;
   settings.limits.max_incoming = 3;
   member a(io, settings, credentials_of("a", "127.0.0.2"));
   const auto at = a.net->listen();
   std::vector<tcp::socket> silent;
-  within(io, 5s, [&]() -> asio::awaitable<void> {
-    for (int i = 0; i < 8; ++i) {
-      silent.emplace_back(io);
-      co_await silent.back().async_connect(to_endpoint(at), asio::use_awaitable);
-    }
-  });
-  until(io, 5s, [&] { return a.net->stats().handshakes_refused == 3; });
+  for (int i = 0; i < 8; ++i) // all are queued before the first timeout starts
+    silent.emplace_back(io).connect(to_endpoint(at));
+  until(io, [&] { return a.net->stats().handshakes_refused == 3; });
   CHECK(a.net->stats().accepted == 3);
   member b(io, "b", "127.0.0.3");
   const auto dialler = b.net->dial("a", at, link_purpose::raft);
-  until(io, 5s, [&] { return a.seen.up.size() == 1; });
+  until(io, [&] { return a.seen.up.size() == 1; });
 }
 
 TEST_CASE("strangers that say nothing keep no member out, known or not") {
   asio::io_context io{1};
   auto settings = settings_of("a", "127.0.0.2");
-  settings.limits.handshake_time = 60s;
+  settings.limits.handshake_time = 1h;
   settings.limits.max_incoming = 20;
   settings.limits.max_half_open = 8;
   member a(io, settings, credentials_of("a", "127.0.0.2"));
   const auto at = a.net->listen();
   member b(io, "b", "127.0.0.3");
   const auto known = a.net->dial("b", b.net->listen(), link_purpose::raft);
-  until(io, 10s, [&] { return a.seen.up.size() == 1; });
+  until(io, [&] { return a.seen.up.size() == 1; });
   std::vector<tcp::socket> silent;
-  within(io, 10s, [&]() -> asio::awaitable<void> {
+  within(io, [&]() -> asio::awaitable<void> {
     for (int i = 0; i < 60; ++i) {
       silent.emplace_back(io);
       co_await silent.back().async_connect(to_endpoint(at), asio::use_awaitable);
     }
   });
   const auto from_known = b.net->dial("a", at, link_purpose::raft);
-  until(io, 10s, [&] { return a.seen.up.size() == 2; });
+  until(io, [&] { return a.seen.up.size() == 2; });
   member c(io, "c", "127.0.0.4");
   const auto from_new = c.net->dial("a", at, link_purpose::raft);
-  until(io, 10s, [&] { return a.seen.up.size() == 3; });
+  until(io, [&] { return a.seen.up.size() == 3; });
 }
 
 TEST_CASE("a member reaches the API of another under the cluster's credentials and is known by its node id") {
@@ -230,9 +226,9 @@ TEST_CASE("a member reaches the API of another under the cluster's credentials a
     where.port = at.port;
     where.node = node;
     client_request request;
-    co_return co_await client.send(where, request, 3s, 1000);
+    co_return co_await client.send(where, request, timing::deadline, 1000);
   };
-  within(io, 10s, [&]() -> asio::awaitable<void> {
+  within(io, [&]() -> asio::awaitable<void> {
     const auto too_early = co_await ask(member_client, "");
     CHECK(too_early.failure.kind == client_error::tls);
     cluster->set(make_peer_context(credentials_of("a", "127.0.0.2")));
@@ -294,12 +290,12 @@ TEST_CASE("TLS-06 a proven connection to a member outlives a new root, but no ch
   options.bind_ip = "127.0.0.3";
   http_client client(io.get_executor(), options);
   const auto connections = [&]() {
-    within(io, 10s, [&]() -> asio::awaitable<void> {
+    within(io, [&]() -> asio::awaitable<void> {
       http_url where;
       where.host = at.ip;
       where.port = at.port;
       const client_request request;
-      const auto answer = co_await client.send(where, request, 3s, 1000);
+      const auto answer = co_await client.send(where, request, timing::deadline, 1000);
       CHECK(answer.status == 200);
     });
     return server.stats().accepted;

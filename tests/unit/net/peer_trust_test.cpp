@@ -28,7 +28,7 @@ TEST_CASE("TLS-10 an expired certificate, and one for another IP, are refused") 
   member expired(fixture.io, settings_of("b", "127.0.0.3"),
                  credentials_of("b", "127.0.0.3", old_root, both, system_clock::now() - 48h));
   const auto first = expired.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !expired.seen.failed.empty(); });
+  until(fixture.io, [&] { return !expired.seen.failed.empty(); });
   CAPTURE(expired.seen.failed[0].message);
   CHECK(has(expired.seen.failed[0].message, "expired"));
   CHECK(expired.seen.failed[0].trouble == dial_trouble::tls);
@@ -37,7 +37,7 @@ TEST_CASE("TLS-10 an expired certificate, and one for another IP, are refused") 
   pair_fixture other; // and the caller checks the listener's address
   other.a.net->set_credentials(credentials_of("a", "127.0.0.77"));
   const auto dialler = other.b.net->dial("a", other.at, link_purpose::raft);
-  until(other.io, 5s, [&] { return !other.b.seen.failed.empty(); });
+  until(other.io, [&] { return !other.b.seen.failed.empty(); });
   CHECK(has(other.b.seen.failed[0].message, "is for 127.0.0.77"));
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("TLS-12 a certificate from the future names the clocks") {
   fixture.a.net->set_credentials(
       credentials_of("a", "127.0.0.2", root_one(), {root_one().cert}, system_clock::now() + 25h));
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.b.seen.failed.empty(); });
+  until(fixture.io, [&] { return !fixture.b.seen.failed.empty(); });
   CAPTURE(fixture.b.seen.failed[0].message);
   CHECK(has(fixture.b.seen.failed[0].message, "clocks of the two hosts differ"));
 }
@@ -64,7 +64,7 @@ TEST_CASE(
   fixture.a.net->set_credentials(credentials_of("a", "127.0.0.2", old_root, only, system_clock::now() + 23h));
   fixture.b.net->set_credentials(credentials_of("b", "127.0.0.3", old_root, only, system_clock::now() - 47h));
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
   CHECK(fixture.a.seen.up[0]->root_fingerprint() == old_root.cert.info().fingerprint);
 }
 
@@ -79,19 +79,19 @@ TEST_CASE(
   fixture.a.net->set_credentials(of_a);
   fixture.b.net->set_credentials(credentials_of("b", "127.0.0.3")); // another key under the same root
   const auto forged = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s,
+  until(fixture.io,
         [&] { return fixture.a.net->stats().handshakes_refused > 0 && !fixture.b.seen.failed.empty(); });
   CHECK(fixture.a.seen.up.empty());
   CHECK(fixture.b.seen.up.empty());
   CHECK(has(fixture.b.seen.failed[0].message, "holdfast system ha enroll")); // TLS-08: it may be that member
   fixture.b.net->set_credentials(of_b);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
 
   pair_fixture other; // and the caller looks at the listener's key
   other.a.net->set_credentials(credentials_of("a", "127.0.0.2"));
   other.b.net->set_credentials(of_b);
   const auto dialler = other.b.net->dial("a", other.at, link_purpose::raft);
-  until(other.io, 5s, [&] { return !other.b.seen.failed.empty(); });
+  until(other.io, [&] { return !other.b.seen.failed.empty(); });
   CHECK(has(other.b.seen.failed[0].message, "has another key than that member"));
   CHECK(other.b.seen.up.empty());
 }
@@ -103,7 +103,7 @@ TEST_CASE("where addresses do not count, a node behind NAT is believed by its ce
   fixture.a.net->set_credentials(of_a);
   fixture.b.net->set_credentials(credentials_of("b", "127.0.0.9"));
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
 }
 
 TEST_CASE("REM-07 whoever calls in a member's name without its key is noted once, however often he calls") {
@@ -115,7 +115,7 @@ TEST_CASE("REM-07 whoever calls in a member's name without its key is noted once
   pair_fixture fixture;
   fixture.a.net->set_credentials(of_a);
   const auto forged = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return of_a.refusals->count_of(refusal::wrong_key) > 2; });
+  until(fixture.io, [&] { return of_a.refusals->count_of(refusal::wrong_key) > 2; });
   const auto noted = of_a.refusals->take();
   REQUIRE(noted.size() == 1);
   CHECK(noted[0].node_id == "b");
@@ -124,7 +124,7 @@ TEST_CASE("REM-07 whoever calls in a member's name without its key is noted once
 TEST_CASE("TLS-01 neither TLS 1.2 nor a caller without a certificate gets in") {
   pair_fixture fixture;
   for (const bool old : {true, false}) {
-    within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+    within(fixture.io, [&]() -> asio::awaitable<void> {
       asio::ssl::context context(asio::ssl::context::tls_client);
       if (old)
         SSL_CTX_set_max_proto_version(context.native_handle(), TLS1_2_VERSION);
@@ -141,7 +141,7 @@ TEST_CASE("TLS-01 neither TLS 1.2 nor a caller without a certificate gets in") {
       CHECK(has(ec.message(), "certificate required"));
     });
   }
-  until(fixture.io, 5s, [&] { return fixture.a.net->stats().handshakes_refused == 2; });
+  until(fixture.io, [&] { return fixture.a.net->stats().handshakes_refused == 2; });
 }
 
 TEST_CASE("a hello that does not fit is refused by name and counted, before any frame is looked at") {
@@ -164,12 +164,12 @@ TEST_CASE(
     "TLS-11 the admission policy refuses with its own words, and live links of the removed can be closed") {
   pair_fixture fixture;
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
   fixture.a.net->set_admission([](const std::string& id, link_purpose) -> std::optional<std::string> {
     return id == "b" ? std::optional<std::string>("you were removed") : std::nullopt;
   });
   fixture.a.net->close_links([](const peer_link& link) { return link.peer_id() == "b"; }, "removed");
-  until(fixture.io, 5s, [&] { return !fixture.b.seen.failed.empty(); });
+  until(fixture.io, [&] { return !fixture.b.seen.failed.empty(); });
   CHECK(fixture.a.seen.down.at(0) == "removed");
   CHECK(has(fixture.b.seen.failed[0].message, "not admitted: you were removed"));
 }
@@ -177,18 +177,18 @@ TEST_CASE(
 TEST_CASE("TLS-06 a swap of credentials leaves live links alone and rules the next handshake") {
   pair_fixture fixture;
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.up.empty() && !fixture.b.seen.up.empty(); });
   fixture.a.net->set_credentials(credentials_of("a", "127.0.0.2", root_two(), {root_two().cert}));
   fixture.b.seen.up[0]->send(2, 0, "still here");
-  until(fixture.io, 5s, [&] { return !fixture.a.seen.frames.empty(); });
+  until(fixture.io, [&] { return !fixture.a.seen.frames.empty(); });
   fixture.a.net->close_links(
       [](const peer_link& link) { return link.root_fingerprint() == root_one().cert.info().fingerprint; },
       "its root is gone");
-  until(fixture.io, 5s, [&] { return !fixture.b.seen.failed.empty(); });
+  until(fixture.io, [&] { return !fixture.b.seen.failed.empty(); });
   CHECK(fixture.b.seen.failed[0].trouble == dial_trouble::tls);
   fixture.b.net->set_credentials(
       credentials_of("b", "127.0.0.3", root_two(), {root_one().cert, root_two().cert}));
-  until(fixture.io, 5s, [&] { return fixture.b.seen.up.size() == 2; });
+  until(fixture.io, [&] { return fixture.b.seen.up.size() == 2; });
   CHECK(fixture.b.seen.up[1]->root_fingerprint() == root_two().cert.info().fingerprint);
   CHECK_THROWS_AS(
       fixture.b.net->set_credentials(credentials_of("b", "127.0.0.3", root_one(), {root_two().cert})),

@@ -27,7 +27,7 @@ inline http_response worded(unsigned status, std::string_view message, const htt
 /// Sends the bytes on a fresh connection and returns everything that comes back until the server closes.
 inline std::string talk(server_fixture& fixture, std::string bytes) {
   std::string answer;
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write(bytes);

@@ -1,6 +1,7 @@
 // Websockets of the server and the client: frames, closing, and what a client that does not read may cost.
 #include "net/http/stream_socket.hpp"
 #include "net_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 namespace holdfast::net::test {
 namespace {
@@ -51,9 +52,9 @@ asio::awaitable<void> serve_socket(std::shared_ptr<http_exchange> exchange) {
 TEST_CASE("a websocket echoes, closes in good order, and may be declined") {
   server_fixture fixture(serve_socket);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     const std::vector<std::pair<std::string, std::string>> headers{{"Authorization", "Basic x"}};
-    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), headers, 3s);
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), headers, timing::deadline);
     REQUIRE(opened.socket);
     for (int i = 0; i < 10; ++i)
       opened.socket->send("m" + std::to_string(i));
@@ -65,20 +66,21 @@ TEST_CASE("a websocket echoes, closes in good order, and may be declined") {
     opened.socket->send("bye");
     const auto last = co_await opened.socket->receive();
     CHECK(!last);
-    const auto declined = co_await client.connect_websocket(url_of(fixture, "/declined"), headers, 3s);
+    const auto declined =
+        co_await client.connect_websocket(url_of(fixture, "/declined"), headers, timing::deadline);
     CHECK(!declined.socket);
     CHECK(declined.status == 403);
     CHECK(declined.body == "not you");
   });
-  until(fixture.io, 3s, [&] { return fixture.server->stats().websockets == 0; });
+  until(fixture.io, [&] { return fixture.server->stats().websockets == 0; });
 }
 
 TEST_CASE("texts that leave together arrive one by one, in their order, and before the close frame") {
   server_fixture fixture(serve_socket);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     const std::vector<std::pair<std::string, std::string>> headers;
-    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), headers, 3s);
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), headers, timing::deadline);
     REQUIRE(opened.socket);
     opened.socket->send("burst");
     for (std::size_t i = 0; i < burst_texts; ++i) {
@@ -106,20 +108,20 @@ TEST_CASE("the code of a close frame is heard on the other side") {
     }
   });
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
-    auto asks = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto asks = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
     REQUIRE(asks.socket);
     asks.socket->send("x");
     const auto nothing = co_await asks.socket->receive();
     CHECK(!nothing);
     CHECK(asks.socket->goodbye().code == 4007);
     CHECK(asks.socket->goodbye().reason == "server's word");
-    auto says = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+    auto says = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
     REQUIRE(says.socket);
     says.socket->close_with(4001, "client's word");
     co_await says.socket->receive();
   });
-  until(fixture.io, 3s, [&] { return heard.has_value(); });
+  until(fixture.io, [&] { return heard.has_value(); });
   CHECK(heard->code == 4001);
   CHECK(heard->reason == "client's word");
 }
@@ -132,26 +134,26 @@ TEST_CASE("a binary frame on a websocket that is being closed ends that socket a
     ended = !co_await socket->receive();
   });
   raw_client client(fixture.io, fixture.at);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     co_await client.connect();
     co_await client.write("GET /ws HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                           "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n");
     co_await client.read_to("\r\n\r\n");
   });
-  until(fixture.io, 3s, [&] { return socket != nullptr; });
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  until(fixture.io, [&] { return socket != nullptr; });
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     co_await client.write(std::string("\x82\x82\0\0\0\0x", 7)); // the frame begins …
   });
   fixture.io.run_for(
       100ms); // … and is being read: nothing outside tells when; too short a while only proves less
   socket->close_with(1012, "restarting");
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     co_await client.write("y");
     co_await client.read_to("restarting");
   });
-  until(fixture.io, 5s, [&] { return ended; });
+  until(fixture.io, [&] { return ended; });
   socket.reset();
-  until(fixture.io, 5s, [&] { return fixture.server->stats().websockets == 0; });
+  until(fixture.io, [&] { return fixture.server->stats().websockets == 0; });
 }
 
 TEST_CASE("PRE-03 frames of the log's stream pass both ways, the longest entry too") {
@@ -170,8 +172,8 @@ TEST_CASE("PRE-03 frames of the log's stream pass both ways, the longest entry t
     co_await stream->receive();
   });
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
-    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
     REQUIRE(opened.socket);
     const auto stream = make_stream_socket(opened.socket, "there->here");
     msg::stream_frame hello = msg::stream::hello{};
@@ -191,8 +193,8 @@ TEST_CASE("a websocket message above the limit ends the socket") {
   limits.websocket_message = 1000;
   server_fixture fixture(serve_socket, limits);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
-    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
     REQUIRE(opened.socket);
     opened.socket->send(std::string(5000, 'x'));
     const auto answer = co_await opened.socket->receive();
@@ -206,8 +208,8 @@ TEST_CASE("a websocket client that does not read fills a bounded queue and is le
   limits.linger_time = 200ms;
   server_fixture fixture(serve_socket, limits);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
-    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
     REQUIRE(opened.socket);
     opened.socket->send("flood");
     asio::steady_timer tick(fixture.io);
@@ -224,11 +226,11 @@ TEST_CASE("websockets that nobody reads are bounded together: the one that takes
   limits.unread_events = 21'000'000; // two fit
   server_fixture fixture(serve_socket, limits);
   http_client client(fixture.io.get_executor());
-  within(fixture.io, 10s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     std::vector<std::shared_ptr<websocket>> sockets;
     std::vector<int> got;
     for (int i = 0; i < 3; ++i) {
-      auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, 3s);
+      auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
       REQUIRE(opened.socket);
       sockets.push_back(opened.socket);
       opened.socket->send("fill");
@@ -259,7 +261,7 @@ TEST_CASE("messages are passed on in parts of a bounded size, and whoever does n
   // On the loop of the source, as all of a node's sockets are on one.
   auto slot = std::make_shared<tls_slot>(make_api_context(test_pem()));
   const auto relay = [&](std::shared_ptr<http_exchange> exchange) -> asio::awaitable<void> {
-    const auto from = co_await inner.connect_websocket(url_of(source, "/ws"), {}, 3s);
+    const auto from = co_await inner.connect_websocket(url_of(source, "/ws"), {}, timing::deadline);
     const auto to = co_await exchange->upgrade();
     REQUIRE(to);
     const auto order = co_await to->receive();
@@ -280,8 +282,8 @@ TEST_CASE("messages are passed on in parts of a bounded size, and whoever does n
   http_client client(source.io.get_executor());
   std::string why;
   const auto url = parse_url("https://" + at.text() + "/ws", 443, why);
-  within(source.io, 10s, [&]() -> asio::awaitable<void> {
-    auto reads = co_await client.connect_websocket(*url, {}, 3s);
+  within(source.io, [&]() -> asio::awaitable<void> {
+    auto reads = co_await client.connect_websocket(*url, {}, timing::deadline);
     REQUIRE(reads.socket);
     const std::string large(60'000, 'l');
     reads.socket->send(large);
@@ -290,8 +292,8 @@ TEST_CASE("messages are passed on in parts of a bounded size, and whoever does n
     reads.socket->close("enough");
   });
   taken = 0;
-  within(source.io, 10s, [&]() -> asio::awaitable<void> {
-    auto sleeps = co_await client.connect_websocket(*url, {}, 3s);
+  within(source.io, [&]() -> asio::awaitable<void> {
+    auto sleeps = co_await client.connect_websocket(*url, {}, timing::deadline);
     REQUIRE(sleeps.socket);
     sleeps.socket->send("fill");
     asio::steady_timer tick(source.io);
@@ -307,7 +309,7 @@ TEST_CASE("a silent websocket is cut after its idle time") {
   http_limits limits;
   limits.websocket_idle = 200ms;
   server_fixture fixture(serve_socket, limits);
-  within(fixture.io, 5s, [&]() -> asio::awaitable<void> {
+  within(fixture.io, [&]() -> asio::awaitable<void> {
     raw_client client(fixture.io, fixture.at);
     co_await client.connect();
     co_await client.write("GET /ws HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: upgrade\r\n"
@@ -315,7 +317,7 @@ TEST_CASE("a silent websocket is cut after its idle time") {
     const auto all = co_await client.read_all();
     CHECK(all.starts_with("HTTP/1.1 101"));
   });
-  until(fixture.io, 3s, [&] { return fixture.server->stats().websockets == 0; });
+  until(fixture.io, [&] { return fixture.server->stats().websockets == 0; });
 }
 
 } // namespace holdfast::net::test

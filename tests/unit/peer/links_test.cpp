@@ -1,5 +1,6 @@
 #include "../runtime/loop_fixture.hpp"
 #include "actors/peer/links_actor.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -115,7 +116,8 @@ struct member {
     CHECK(set_up(nullptr) == "");
   }
   std::string set_up(const msg::links_setup_ptr& setup) {
-    const auto answer = loop.run(loop.host.ask().ask(links, 5s, msg::setup_atom::value, setup));
+    const auto answer =
+        loop.run(loop.host.ask().ask(links, holdfast::timing::deadline, msg::setup_atom::value, setup));
     return answer ? *answer.value : answer.error;
   }
   void knows(const std::vector<const member*>& members, const std::vector<const member*>& gone = {}) {
@@ -128,7 +130,8 @@ struct member {
     caf::anon_send(links, msg::members_atom::value, msg::members_ptr(info));
   }
   std::vector<msg::link_row> rows() {
-    const auto answer = loop.run(loop.host.ask().ask(links, 5s, msg::status_atom::value));
+    const auto answer =
+        loop.run(loop.host.ask().ask(links, holdfast::timing::deadline, msg::status_atom::value));
     return answer ? *answer.value : std::vector<msg::link_row>{};
   }
   bool has_face() {

@@ -2,6 +2,7 @@
 #include "loop_fixture.hpp"
 #include "runtime/door.hpp"
 #include "sample_actor.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -27,7 +28,7 @@ public:
     actor = host.system().spawn<sample_impl>(directory.open("core", "node"));
   }
   ~two_loops() {
-    CHECK(host.end_actors(caf::actor_cast<caf::actor>(actor), 10s));
+    CHECK(host.end_actors(caf::actor_cast<caf::actor>(actor), holdfast::timing::deadline));
     io.stop();
     core_io.stop();
     loop.join();
@@ -41,7 +42,7 @@ public:
   }
   /// Until the core's loop has done what it was given, and has given the token back.
   void settle() {
-    REQUIRE(begin(host.ask().ask(actor, 10s, add_atom::value, 0)).get());
+    REQUIRE(begin(host.ask().ask(actor, holdfast::timing::deadline, add_atom::value, 0)).get());
     boost::asio::post(core_io, boost::asio::use_future).wait();
   }
   /// Holds the request loop until the promise ends.
@@ -81,7 +82,7 @@ TEST_CASE("an actor runs in its own lane, whoever sends to it, and children take
   const auto child = two.host.system().spawn<sample_impl>(two.directory.open("child", "core"));
   const auto other = two.host.system().spawn<sample_impl>(two.directory.open("other", "node"));
   const auto where = [&two](const sample& who) {
-    return two.begin(two.host.ask().ask(who, 10s, where_atom::value)).get().value;
+    return two.begin(two.host.ask().ask(who, holdfast::timing::deadline, where_atom::value)).get().value;
   };
   CHECK(where(two.actor) == name_of_thread(two.core_loop.get_id()));
   CHECK(where(child) == name_of_thread(two.core_loop.get_id()));
@@ -111,12 +112,12 @@ TEST_CASE("a door runs a single message on the spot, and leaves several to the c
   two_loops two;
   const auto door = make_door(two.io, two.core(), two.actor);
   two.settle();
-  CHECK(two.begin(two.host.ask().ask(door, 10s, where_atom::value)).get().value ==
+  CHECK(two.begin(two.host.ask().ask(door, holdfast::timing::deadline, where_atom::value)).get().value ==
         name_of_thread(two.loop.get_id()));
   auto held = two.hold_requests();
-  auto first = two.begin(two.host.ask().ask(door, 10s, add_atom::value, 1));
-  auto second = two.begin(two.host.ask().ask(door, 10s, add_atom::value, 10));
-  auto where = two.begin(two.host.ask().ask(door, 10s, where_atom::value));
+  auto first = two.begin(two.host.ask().ask(door, holdfast::timing::deadline, add_atom::value, 1));
+  auto second = two.begin(two.host.ask().ask(door, holdfast::timing::deadline, add_atom::value, 10));
+  auto where = two.begin(two.host.ask().ask(door, holdfast::timing::deadline, where_atom::value));
   held.set_value();
   CHECK(first.get().value == 1);
   CHECK(second.get().value == 11);

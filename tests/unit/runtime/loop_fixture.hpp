@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/actor_host.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
@@ -29,19 +30,19 @@ public:
   template <class T>
   T run(boost::asio::awaitable<T> coroutine) {
     auto future = boost::asio::co_spawn(io, std::move(coroutine), boost::asio::use_future);
-    if (future.wait_for(std::chrono::seconds(10)) != std::future_status::ready) {
+    if (future.wait_for(timing::deadline) != std::future_status::ready) {
       throw std::runtime_error("the coroutine did not end");
     }
     return future.get();
   }
 
-  /// Waits until the condition holds; false after ten seconds.
+  /// Waits until the condition holds; false at the deadline.
   static bool eventually(const std::function<bool()>& condition) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + timing::deadline;
     while (!condition()) {
       if (std::chrono::steady_clock::now() > deadline)
         return false;
-      std::this_thread::yield();
+      std::this_thread::sleep_for(std::chrono::microseconds(200));
     }
     return true;
   }

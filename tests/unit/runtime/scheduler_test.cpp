@@ -2,6 +2,7 @@
 #include "runtime/relay.hpp"
 #include "runtime/test_world.hpp"
 #include "sample_actor.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -15,7 +16,7 @@ TEST_CASE("an actor that keeps itself busy for ever starves neither other actors
   auto other = loop.host.system().spawn<sample_impl>(directory.open("other", "node"));
   caf::anon_send(busy, add_atom::value);
   CHECK(loop_fixture::eventually([&] { return directory.find("busy")->row().messages > 1000; }));
-  CHECK(loop.run(loop.host.ask().ask(other, 5s, add_atom::value, 1)));
+  CHECK(loop.run(loop.host.ask().ask(other, holdfast::timing::deadline, add_atom::value, 1)));
   caf::scoped_actor self{loop.host.system()};
   self->delayed_send(other, 5ms, add_atom::value, 1);
   CHECK(loop_fixture::eventually([&] { return directory.find("other")->row().messages == 2; }));
@@ -34,11 +35,16 @@ TEST_CASE("delayed messages arrive in order of their time, from any thread") {
     }};
   });
   caf::scoped_actor self{loop.host.system()};
-  self->delayed_send(actor, 40ms, 3);
+  const auto began = std::chrono::steady_clock::now();
+  self->delayed_send(actor, 400ms, 3);
   self->delayed_send(actor, 5ms, 1);
-  self->delayed_send(actor, 20ms, 2);
+  self->delayed_send(actor, 200ms, 2);
+  // Each delay counts from its own call, so a stall between the calls changes which is due first.
+  const bool stalled = std::chrono::steady_clock::now() - began >= 200ms;
   CHECK(loop_fixture::eventually([&] { return count == 3; }));
-  CHECK(seen == std::vector<int>{1, 2, 3});
+  if (stalled)
+    std::erase(seen, 3);
+  CHECK(seen == (stalled ? std::vector<int>{1, 2} : std::vector<int>{1, 2, 3}));
   caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
 }
 
@@ -47,13 +53,13 @@ TEST_CASE("a suspended actor keeps its messages and handles them, in order, once
   actor_directory directory;
   auto card = directory.open("sample", "node");
   auto actor = loop.host.system().spawn<sample_impl>(card);
-  CHECK(loop.run(loop.host.ask().ask(actor, 5s, add_atom::value, 1)));
+  CHECK(loop.run(loop.host.ask().ask(actor, holdfast::timing::deadline, add_atom::value, 1)));
   card->suspend(true);
   CHECK(card->row().state == "suspended");
   CHECK(loop.run(loop.host.ask().ask(actor, 60ms, add_atom::value, 10)).status == ask_status::timed_out);
   CHECK(card->row().mailbox == 1);
   resume_actor(*card, actor);
-  CHECK(*loop.run(loop.host.ask().ask(actor, 5s, add_atom::value, 100)).value == 111);
+  CHECK(*loop.run(loop.host.ask().ask(actor, holdfast::timing::deadline, add_atom::value, 100)).value == 111);
   CHECK(card->row().state == "running");
   card->suspend(true); // an exit reaches it all the same
   caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
@@ -69,8 +75,9 @@ TEST_CASE("what is sent to a dead life does not count as waiting for the next on
   REQUIRE(loop_fixture::eventually([&] { return card->state() == life_state::stopped; }));
   auto second = loop.host.system().spawn<sample_impl>(card);
   for (int i = 0; i < 3; ++i)
-    CHECK(loop.run(loop.host.ask().ask(first, 5s, add_atom::value, 1)).status != ask_status::answered);
-  CHECK(*loop.run(loop.host.ask().ask(second, 5s, add_atom::value, 1)).value == 1);
+    CHECK(loop.run(loop.host.ask().ask(first, holdfast::timing::deadline, add_atom::value, 1)).status !=
+          ask_status::answered);
+  CHECK(*loop.run(loop.host.ask().ask(second, holdfast::timing::deadline, add_atom::value, 1)).value == 1);
   CHECK(card->row().mailbox == 0);
 }
 
@@ -78,7 +85,9 @@ TEST_CASE("a relay passes requests on to whom it is aimed at, and refuses at onc
   loop_fixture loop;
   actor_directory directory;
   relay<sample> relayed(loop.host.system());
-  const auto ask = [&] { return loop.run(loop.host.ask().ask(relayed.handle(), 5s, add_atom::value, 1)); };
+  const auto ask = [&] {
+    return loop.run(loop.host.ask().ask(relayed.handle(), holdfast::timing::deadline, add_atom::value, 1));
+  };
   CHECK(ask().status == ask_status::dead);
   auto first = loop.host.system().spawn<sample_impl>(directory.open("first", "node"));
   relayed.aim(first);

@@ -1,5 +1,6 @@
 // What the gate of a pair does with what the streams and the disk say. Requirements: SYN-16, D-13.
 #include "gate_keeper_fakes.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +10,7 @@ using gate_test::active_node;
 using namespace std::chrono_literals;
 
 TEST_CASE("SYN-16 a restarted active shows nothing new before its standby has it") {
-  active_node node(10s);
+  active_node node(1h);
   node.restart(10, 15, {"b"});
   CHECK(node.settled([&] { return node.look() == 10 && node.asked > 0; }));
   node.follows("b", 12);
@@ -22,7 +23,7 @@ TEST_CASE("SYN-16 a restarted active shows nothing new before its standby has it
 
 TEST_CASE("a lone entry goes through the door, and more of them are left to the core's thread") {
   std::atomic<int> passed{0};
-  active_node node(10s);
+  active_node node(1h);
   const auto door = node.loop.host.system().spawn([&passed](caf::event_based_actor*) {
     return caf::behavior{[&passed](msg::ceiling_atom) { ++passed; }};
   });
@@ -74,7 +75,7 @@ TEST_CASE("D-13 strict: no writes while nobody is in sync, once there is a stand
 
 TEST_CASE("D-13 a node that was just promoted waits for nobody, and says that it is alone from the first "
           "write on") {
-  active_node node(10s);
+  active_node node(1h);
   node.restart(msg::apply_gate::open, 15, {"a"});
   CHECK(node.gate->rests_here_alone(16));
   CHECK(node.settled([&] { return !node.events().empty(); }));
@@ -85,7 +86,7 @@ TEST_CASE("D-13 a node that was just promoted waits for nobody, and says that it
 TEST_CASE(
     "SYN-16 a standby that lacks content is in sync no more, and strict rules give that content no name") {
   for (const bool strict : {false, true}) {
-    active_node node(10s, strict);
+    active_node node(1h, strict);
     node.restart(10, 15, {"b"});
     node.follows("b", 15);
     CHECK(node.settled([&] { return node.look() == 15; }));
@@ -100,7 +101,7 @@ TEST_CASE(
 }
 
 TEST_CASE("D-13 a write that waits when the role is given up takes no effect") {
-  active_node node(10s);
+  active_node node(1h);
   node.restart(10, 15, {"b"});
   node.follows("b", 12);
   CHECK(node.settled([&] { return node.look() == 12; }));
@@ -113,17 +114,17 @@ TEST_CASE("D-13 a write that waits when the role is given up takes no effect") {
 }
 
 TEST_CASE("before the role is given up every standby in sync has everything") {
-  active_node node(10s);
+  active_node node(1h);
   node.restart(10, 15, {"b"});
   node.follows("b", 14);
   CHECK(node.settled([&] { return node.look() == 14; }));
   CHECK_FALSE(node.loop.run(node.keeper->all_have_all(50ms)));
   node.follows("b", 15);
-  CHECK(node.loop.run(node.keeper->all_have_all(5s)));
+  CHECK(node.loop.run(node.keeper->all_have_all(timing::deadline)));
 }
 
 TEST_CASE("SYN-07 the role waits for a standby that has the whole log and still fetches a file") {
-  active_node node(10s);
+  active_node node(1h);
   node.restart(msg::apply_gate::open, 15, {"b"});
   CHECK_FALSE(node.loop.run(node.keeper->all_have_all(5s))); // nobody is on the way
   const auto holds_files_up_to = [&](std::uint64_t files) {
@@ -137,8 +138,8 @@ TEST_CASE("SYN-07 the role waits for a standby that has the whole log and still 
     });
   };
   holds_files_up_to(3);
-  auto everywhere =
-      boost::asio::co_spawn(node.loop.io, node.keeper->all_have_all(5s), boost::asio::use_future);
+  auto everywhere = boost::asio::co_spawn(node.loop.io, node.keeper->all_have_all(timing::deadline),
+                                          boost::asio::use_future);
   holds_files_up_to(15);
   CHECK(everywhere.get());
 }
@@ -146,7 +147,7 @@ TEST_CASE("SYN-07 the role waits for a standby that has the whole log and still 
 TEST_CASE(
     "SYN-18 a standby that becomes a member of the cluster is waited for without a break until it votes") {
   const std::string standby = "22222222-2222-4222-8222-222222222222";
-  active_node node(10s);
+  active_node node(1h);
   node.restart(10, 15, {standby});
   node.follows(standby, 15);
   CHECK(node.settled([&] { return node.look() == 15; }));

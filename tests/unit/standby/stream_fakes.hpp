@@ -6,6 +6,7 @@
 #include "messages/cluster_records.hpp"
 #include "net/http/stream_socket.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -25,7 +26,7 @@ using boost::asio::awaitable;
 class memory_socket final : public net::stream_socket {
 public:
   awaitable<std::optional<msg::stream_frame>> receive() override {
-    return next_of(said_, clock::now() + std::chrono::minutes(1));
+    return next_of(said_, clock::now() + timing::deadline);
   }
   awaitable<bool> send(msg::stream_frame frame) override {
     if (!closed_)
@@ -45,9 +46,9 @@ public:
     said_.push_back(std::move(frame));
     news_.set(news_.get() + 1);
   }
-  /// The next frame that is no beat; nothing when the stream has ended, or nothing comes for a second.
-  awaitable<std::optional<msg::stream_frame>> next() {
-    const auto until = clock::now() + std::chrono::seconds(1);
+  /// The next frame that is no beat; nothing when the stream has ended, or nothing comes in time.
+  awaitable<std::optional<msg::stream_frame>> next(std::chrono::seconds patience = timing::deadline) {
+    const auto until = clock::now() + patience;
     for (;;) {
       auto frame = co_await next_of(sent_, until);
       if (!frame || !std::holds_alternative<msg::stream::beat>(*frame))

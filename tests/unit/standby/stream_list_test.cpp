@@ -1,6 +1,7 @@
 // Consumers of the log: who gets what, and what a slow one costs. Requirements: PRE-03, SYN-15.
 #include "actors/standby/streams/stream_window.hpp"
 #include "stream_fakes.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -101,8 +102,11 @@ TEST_CASE("SYN-15 at most 8 MiB are on their way to a standby that acknowledges 
   from.expect<msg::stream::welcome>(to);
   std::uint64_t bytes = 0;
   std::uint64_t last = 0;
-  const auto take_all = [&] {
-    for (auto frame = from.loop.run(to->next()); frame; frame = from.loop.run(to->next())) {
+  const auto take_all = [&](std::uint64_t expected) {
+    const auto next = [&] {
+      return from.loop.run(to->next(bytes < expected ? timing::deadline : std::chrono::seconds(1)));
+    };
+    for (auto frame = next(); frame; frame = next()) {
       const auto* some = std::get_if<msg::stream::entries>(&*frame);
       if (some == nullptr)
         continue;
@@ -110,10 +114,10 @@ TEST_CASE("SYN-15 at most 8 MiB are on their way to a standby that acknowledges 
       last = some->first + some->what.size() - 1;
     }
   };
-  take_all();
+  take_all(msg::most_unacked_bytes);
   CHECK(bytes == msg::most_unacked_bytes);
   from.say(to, msg::stream::ack{{}, last, last, last});
-  take_all();
+  take_all(2 * msg::most_unacked_bytes);
   CHECK(bytes == 2 * msg::most_unacked_bytes);
 }
 
@@ -124,7 +128,7 @@ TEST_CASE("PRE-03 a backup that acknowledges nothing costs one short read of the
   from.expect<msg::stream::welcome>(to);
   const auto first = from.expect<msg::stream::entries>(to);
   CHECK(sent_bytes(first) < 20'000);
-  REQUIRE_FALSE(from.loop.run(to->next()).has_value());
+  REQUIRE_FALSE(from.loop.run(to->next(std::chrono::seconds(1))).has_value());
   CHECK(from.reads == 1);
   const std::uint64_t last = first.what.size();
   from.say(to, msg::stream::ack{{}, last, last, last});
@@ -168,7 +172,7 @@ TEST_CASE("a standby is in sync once it has acknowledged the end, and content is
 
   const msg::blob wanted{{}, 5};
   const std::set<std::string> both{"passive", "gone"};
-  auto held = boost::asio::co_spawn(from.loop.io, from.streams->fetch(wanted, both, std::chrono::seconds(5)),
+  auto held = boost::asio::co_spawn(from.loop.io, from.streams->fetch(wanted, both, timing::deadline),
                                     boost::asio::use_future);
   CHECK(from.expect<msg::stream::fetch>(to).what == wanted);
   from.say(to, msg::stream::held{wanted.id});

@@ -250,8 +250,8 @@ TEST_CASE("only what is at or below the path is taken in") {
 
 TEST_CASE("a file that was written just now is waited for") {
   tree_world world;
-  world.put_by_hand("files/a", "fresh", false);
   const auto began = std::chrono::steady_clock::now();
+  world.put_by_hand("files/a", "fresh", false);
   CHECK(world.loop.run(world.keeper.adopt("files/a")) == "");
   CHECK(std::chrono::steady_clock::now() - began >= std::chrono::seconds(2));
   CHECK(world.store->now()->get(msg::files_prefix, "a"));

@@ -5,6 +5,7 @@
 #include "../runtime/loop_fixture.hpp"
 #include "messages/wall_clock.hpp"
 #include "pull_fakes.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -58,7 +59,7 @@ public:
     const auto place = std::make_shared<std::promise<Answer>>();
     auto answer = place->get_future();
     call([place](Answer got) { place->set_value(std::move(got)); });
-    if (answer.wait_for(10s) != std::future_status::ready)
+    if (answer.wait_for(holdfast::timing::deadline) != std::future_status::ready)
       throw std::runtime_error("no answer");
     return answer.get();
   }
@@ -230,7 +231,7 @@ TEST_CASE("in a cluster the end of an upload waits until a majority holds it") {
   to.to->finish([&](msg::landed got) { place.set_value(std::move(got)); });
   CHECK(answer.wait_for(200ms) == std::future_status::timeout);
   boost::asio::post(here.loop.io, [&] { here.links.take("c", frames::held{{blob_of("holdfast").id}}); });
-  REQUIRE(answer.wait_for(5s) == std::future_status::ready);
+  REQUIRE(answer.wait_for(holdfast::timing::deadline) == std::future_status::ready);
   const auto got = answer.get();
   CHECK_FALSE(got.why);
   CHECK(got.holders == std::vector<std::string>{"a", "c"});
@@ -248,7 +249,7 @@ TEST_CASE("a client that was lost while its upload waited for a majority need no
   const auto state = here.loop.run(here.book.state_of("one"));
   CHECK_FALSE(state.why);
   CHECK(state.offset == 8);
-  REQUIRE(first.wait_for(5s) == std::future_status::ready);
+  REQUIRE(first.wait_for(holdfast::timing::deadline) == std::future_status::ready);
   CHECK(first.get().why.status == 409);
   auto again = here.begin("one", 8, true);
   REQUIRE(again.to);

@@ -7,6 +7,7 @@
 #include "actors/vip/guard/netlink.hpp"
 #include "actors/vip/guard/script_runner.hpp"
 #include "net/unique_fd.hpp"
+#include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
 
@@ -14,6 +15,7 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
+#include <linux/rtnetlink.h>
 #include <map>
 #include <optional>
 #include <poll.h>
@@ -33,14 +35,22 @@ inline void shell(const std::string& command) {
     throw std::runtime_error{"failed: " + command};
 }
 
+/// A lease that does not lapse during a test. The guard accepts at most 60 s.
+inline constexpr mono_ns long_lease = 59'000 * ms;
+
+/// `target` is what an idle machine should need at most. A longer wait is reported as a figure.
 template <class Condition>
-mono_ns until(Condition holds, mono_ns limit, const char* what) {
+mono_ns until(Condition holds, mono_ns target, const char* what) {
   const mono_ns began = mono_now();
   while (!holds()) {
-    REQUIRE_MESSAGE(mono_now() - began < limit, std::string{what});
+    REQUIRE_MESSAGE(std::chrono::nanoseconds{mono_now() - began} < timing::deadline, std::string{what});
     ::poll(nullptr, 0, 1);
   }
-  return mono_now() - began;
+  const mono_ns took = mono_now() - began;
+  if (took > target)
+    timing::figure(std::string{"guard: wait for "} + what, std::chrono::nanoseconds{took},
+                   std::chrono::nanoseconds{target});
+  return took;
 }
 
 inline bool standing() {
@@ -58,6 +68,32 @@ void never(Condition holds, mono_ns limit, const char* what) {
     ::poll(nullptr, 0, 5);
   }
 }
+
+/// Tells a removal by a process from the end of the address's lifetime, which would hide a guard that does
+/// nothing. The kernel's notification carries the requester's port, and 0 for an expiry.
+class requested_removal {
+public:
+  requested_removal() : socket_(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)) {
+    sockaddr_nl at{};
+    at.nl_family = AF_NETLINK;
+    at.nl_groups = RTMGRP_IPV4_IFADDR;
+    REQUIRE(::bind(socket_.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
+  }
+  mono_ns wait(mono_ns target, const char* what) {
+    return until([this] { return seen() && !standing(); }, target, what);
+  }
+
+private:
+  bool seen() {
+    nlmsghdr head{};
+    while (::recv(socket_.get(), &head, sizeof head, MSG_DONTWAIT) > 0)
+      seen_ = seen_ || (head.nlmsg_type == RTM_DELADDR && head.nlmsg_pid != 0);
+    return seen_;
+  }
+
+  net::unique_fd socket_;
+  bool seen_ = false;
+};
 
 inline void say(const guard_handle::worker& to, const to_guard::message& m) {
   const auto packet = encode(m);

@@ -1,6 +1,7 @@
 // The guard and a kernel that refuses, drops events or has frames of others for it. Real processes on a real
 // interface (VIP-04, VIP-15).
 #include "tests/unit/vip/refusing_kernel.hpp"
+#include "tests/unit/vip/script_fixture.hpp"
 
 #include "actors/vip/guard/claim_frame.hpp"
 
@@ -18,7 +19,7 @@ constexpr mac_address stranger{{2, 0, 0, 0, 0, 99}};
 
 void hold(guard_voice& guard) {
   guard.tell(to_guard::configure{vip_text, "v0", ""});
-  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1});
+  guard.tell(to_guard::hold{mono_now() + long_lease, 1});
   until([&] { return guard.heard(guard_note::held); }, 1000 * ms, "the address to be held");
 }
 
@@ -49,7 +50,7 @@ TEST_CASE("VIP-03 a note names the last order that the guard has taken") {
   };
   guard.tell(to_guard::configure{vip_text, "v0", ""});
   tell_until(to_guard::configure{vip_text, "v0", ""}, 0);
-  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1, 41});
+  guard.tell(to_guard::hold{mono_now() + long_lease, 1, 41});
   tell_until(to_guard::release{42}, 42);
   tell_until(to_guard::configure{vip_text, "v0", ""}, 42);
 }
@@ -96,12 +97,13 @@ TEST_CASE(
   guard.tell(to_guard::ping{1});
   until([&] { return guard.listen(), guard.answered == 1; }, 1000 * ms, "the guard");
   ::kill(guard.worker.pid, SIGSTOP);
+  const own_folder folder;
   {
-    std::ofstream many{"/tmp/guard-burst"};
+    std::ofstream many{folder.file("batch")};
     for (int i = 0; i < 1500; ++i)
       many << "addr add 10.98." << i / 250 << '.' << i % 250 + 1 << "/32 dev v0\n";
   }
-  shell("ip -batch /tmp/guard-burst && rm /tmp/guard-burst && ip addr add 10.99.0.9/32 dev v0");
+  shell("ip -batch " + folder.file("batch").string() + " && ip addr add 10.99.0.9/32 dev v0");
   ::kill(guard.worker.pid, SIGCONT);
   until([] { return !standing(); }, 1000 * ms, "the address to go");
   until([&] { return guard.heard(guard_note::stray); }, 1000 * ms, "it to be told");

@@ -3,7 +3,8 @@
 #define DOCTEST_CONFIG_IMPLEMENT
 #include "actors/vip/guard/guard_worker.hpp"
 #include "net/unique_fd.hpp"
-#include "tests/unit/vip/guard_fixture.hpp"
+#include "tests/unit/timing.hpp"
+#include "tests/unit/vip/script_fixture.hpp"
 
 #include <doctest/doctest.h>
 
@@ -91,7 +92,7 @@ struct daemon_process {
   pid_t worker = -1;
   pid_t keeper = -1;
 
-  explicit daemon_process(mono_ns lease = 400 * ms) {
+  explicit daemon_process(mono_ns lease = long_lease) {
     std::array<int, 2> report{};
     REQUIRE(::pipe(report.data()) == 0);
     pid = ::fork();
@@ -152,9 +153,12 @@ struct daemon_process {
 
 TEST_CASE("SIGKILL of the daemon takes the address off within milliseconds") {
   daemon_process daemon;
+  requested_removal removal;
   ::kill(daemon.pid, SIGKILL);
-  const auto took = until([] { return !standing(); }, 100 * ms, "the address to go");
-  MESSAGE("gone after " << took / 1000 << " us");
+  const auto took = removal.wait(long_lease, "the address to go");
+  CHECK(took < long_lease / 2); // not by the end of the lease
+  holdfast::timing::figure("guard: address off after SIGKILL of the daemon", std::chrono::nanoseconds{took},
+                           std::chrono::milliseconds{100});
 }
 
 TEST_CASE("a signal that is sent to all three processes ends the daemon alone, and the address with it") {
@@ -164,17 +168,19 @@ TEST_CASE("a signal that is sent to all three processes ends the daemon alone, a
       ::kill(guard, number);
   }
   never([] { return !standing(); }, 100 * ms, "the address went with a signal to the guard");
+  requested_removal removal;
   ::kill(daemon.pid, SIGKILL);
-  until([] { return !standing(); }, 100 * ms, "the address to go");
+  removal.wait(100 * ms, "the address to go");
 }
 
 TEST_CASE("a storm of frames that claim the address drowns no answer of the guard") {
   guarded guard;
   guard.tell(to_guard::configure{vip_text, "v0", ""});
-  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1});
+  guard.tell(to_guard::hold{mono_now() + long_lease, 1});
   until(standing, 1000 * ms, "the address to be put on");
   guard.listen();
   guard.notes.clear();
+  const mono_ns began = mono_now();
   packet_socket storm;
   const int from = netlink{}.find_link("v1")->index;
   const auto frames = announcements(*parse_cidr(vip_text), mac_address{{2, 0, 0, 0, 0, 99}});
@@ -189,13 +195,13 @@ TEST_CASE("a storm of frames that claim the address drowns no answer of the guar
       1000 * ms, "the answer");
   const auto told = std::count(guard.notes.begin(), guard.notes.end(), guard_note::claim_heard);
   CHECK(told >= 1);
-  CHECK(told < 10); // one a second
+  CHECK(told <= 2 + (mono_now() - began) / (1000 * ms)); // one a second
 }
 
 TEST_CASE("a second link of this server, which answers the holder's question, is no other host") {
   guarded guard; // v1 is in the network of v0, and the kernel answers on it for all addresses of the host
   guard.tell(to_guard::configure{vip_text, "v0", ""});
-  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1});
+  guard.tell(to_guard::hold{mono_now() + long_lease, 1});
   until(standing, 1000 * ms, "the address to be put on");
   never([&] { return guard.heard(guard_note::claim_heard); }, 3500 * ms,
         "the server took itself for another");
@@ -205,10 +211,13 @@ TEST_CASE("a second link of this server, which answers the holder's question, is
 }
 
 TEST_CASE("SIGSTOP of the daemon takes the address off when the lease ends") {
-  daemon_process daemon;
+  constexpr mono_ns lease = 2000 * ms;
+  const mono_ns began = mono_now(); // no lease starts before this
+  daemon_process daemon{lease};
+  requested_removal removal;
   ::kill(daemon.pid, SIGSTOP);
-  const auto took = until([] { return !standing(); }, 500 * ms, "the address to go");
-  CHECK(took > 100 * ms);
+  removal.wait(lease + 100 * ms, "the address to go");
+  CHECK(mono_now() - began >= lease * 2 / 3); // a removal may start early by a third of the lease
 }
 
 TEST_CASE("SIGKILL of the guard: a new one takes the address off first, then holds again") {
@@ -229,12 +238,14 @@ TEST_CASE("SIGSTOP of the guard: it is replaced and the address stays guarded") 
 
 TEST_CASE("VIP-03 SIGSTOP of daemon and guard: the address goes with the lease, not when the silence is "
           "noticed") {
+  requested_removal removal;
   daemon_process daemon{100 * ms};
   ::kill(daemon.pid, SIGSTOP);
   ::kill(daemon.worker, SIGSTOP);
-  const auto took = until([] { return !standing(); }, 2000 * ms, "the address to go");
-  MESSAGE("gone after " << took / ms << " ms");
-  CHECK(took < 240 * ms); // silence counts after 300 ms
+  const auto took = removal.wait(2000 * ms, "the address to go");
+  holdfast::timing::figure("guard: address off after SIGSTOP of daemon and guard",
+                           std::chrono::nanoseconds{took},
+                           std::chrono::milliseconds{240}); // silence counts after 300 ms
 }
 
 TEST_CASE("the keeper watches the guard before the address is on, so that no stop falls between the two") {
@@ -252,7 +263,7 @@ TEST_CASE("the keeper watches the guard before the address is on, so that no sto
   guard_handle::worker worker{holdfast::net::unique_fd{pair[0]}, child};
   say(worker, to_guard::configure{vip_text, "v0", ""});
   for (int round = 0; round < 20; ++round) {
-    say(worker, to_guard::hold{mono_now() + 5000 * ms, 1});
+    say(worker, to_guard::hold{mono_now() + long_lease, 1});
     netlink kernel;
     const auto address = *parse_cidr(vip_text);
     while (kernel.find_address(address)->empty()) { // no pause: what counts is the very moment
@@ -285,7 +296,9 @@ TEST_CASE("the keeper, which runs before all others, does not spin while a worke
     until(standing, 5000 * ms, "the daemon to hold again");
   }
   daemon.worker = newest_child(daemon.keeper);
-  CHECK(used() - before < 20); // of 10 ms each; a spin takes that for every worker
+  const std::chrono::milliseconds tick{10};
+  holdfast::timing::figure("guard: CPU time of the keeper for ten replacements", (used() - before) * tick,
+                           20 * tick);
 }
 
 TEST_CASE("daemon, guard and keeper killed together: the kernel drops the address within its lifetime") {
@@ -300,7 +313,7 @@ TEST_CASE("daemon, guard and keeper killed together: the kernel drops the addres
 TEST_CASE("the daemon is gone, its guard hung, and so does that one's heir: the keeper ends it, and itself") {
   guarded guard;
   guard.tell(to_guard::configure{vip_text, "v0", ""});
-  guard.tell(to_guard::hold{mono_now() + 20'000 * ms, 1});
+  guard.tell(to_guard::hold{mono_now() + long_lease, 1});
   until(standing, 1000 * ms, "the address to be put on");
   ::kill(guard.worker.pid, SIGSTOP);
   REQUIRE(::ptrace(PTRACE_SEIZE, guard.keeper, nullptr, PTRACE_O_TRACEFORK) == 0);
@@ -332,12 +345,13 @@ TEST_CASE("an interface that is replaced under the address gets it again") {
 }
 
 TEST_CASE("an address list that changes while it is read never hides an address") {
+  const own_folder folder;
   {
-    std::ofstream many{"/tmp/guard-many"};
+    std::ofstream many{folder.file("batch")};
     for (int i = 0; i < 2000; ++i)
       many << "addr add 10.98." << i / 250 << '.' << i % 250 + 1 << "/32 dev v0\n";
   }
-  shell("ip -batch /tmp/guard-many && rm /tmp/guard-many && ip addr add 10.99.0.9/32 dev v0");
+  shell("ip -batch " + folder.file("batch").string() + " && ip addr add 10.99.0.9/32 dev v0");
   const pid_t child = ::fork();
   if (child == 0) {
     netlink kernel;

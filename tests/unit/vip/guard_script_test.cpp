@@ -12,7 +12,7 @@ TEST_CASE("the daemon dies while the script adds: the ticket is sent when the ad
   guarded guard;
   guard.tell(script.configure());
   guard.tell(member.tickets());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return script.has("started"); }, 3000 * ms, "the script to begin");
   guard.die();
   until([&] { return member.heard(); }, 3000 * ms, "the ticket");
@@ -28,7 +28,7 @@ TEST_CASE("the daemon dies and the script takes its time to remove: the ticket w
   guard.tell(script.configure());
   guard.tell(member.tickets());
   until([&] { return script.calls(std::string{"remove "} + vip_text) == 1; }, 3000 * ms, "the first remove");
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   guard.die();
   until([&] { return member.heard(); }, 3000 * ms, "the ticket");
@@ -41,7 +41,7 @@ TEST_CASE("the daemon dies and the script cannot remove: nobody is told that the
   guarded guard;
   guard.tell(script.configure());
   guard.tell(member.tickets());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("refuse")} << "";
   guard.die();
@@ -55,7 +55,7 @@ TEST_CASE("the daemon dies and `remove` always dies of a signal: the guard ends 
   const operator_script script{put_on, "[ ! -e die ] || kill -9 $$; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("die")} << "";
   guard.die();
@@ -66,10 +66,10 @@ TEST_CASE("the daemon dies and `remove` always dies of a signal: the guard ends 
 }
 
 TEST_CASE("the daemon dies, `remove` is killed, the next daemon puts the address on: it keeps it") {
-  const operator_script script{put_on, "[ ! -e die ] || [ -e next ] || kill -9 $$; " + take_off};
+  const operator_script script{put_on, "[ ! -e die ] || kill -9 $$; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("die")} << "";
   guard.die();
@@ -77,8 +77,9 @@ TEST_CASE("the daemon dies, `remove` is killed, the next daemon puts the address
   until(killed, 3000 * ms, "a second try");
   ::poll(nullptr, 0, 15); // between two tries
   shell("ip addr replace 10.99.0.9/24 dev v0");
-  std::ofstream{script.file("next")} << "";
+  const int tries = script.calls(std::string{"remove "} + vip_text);
   until([&] { return guard.ended(); }, 5000 * ms, "the guard to end");
+  CHECK(script.calls(std::string{"remove "} + vip_text) <= tries + 1); // one may have been starting
   CHECK(standing());
   shell("ip addr flush dev v0 to 10.99.0.9");
 }
@@ -87,7 +88,7 @@ TEST_CASE("the script is asked to add once, not for every renewal") {
   const operator_script script{put_on, take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   const auto announced = [&] {
     guard.listen();
     return std::count(guard.notes.begin(), guard.notes.end(), guard_note::announced);
@@ -97,19 +98,19 @@ TEST_CASE("the script is asked to add once, not for every renewal") {
 }
 
 TEST_CASE("a lapse does not wait for a script that still adds") {
-  const operator_script script{put_on + "; sleep 3", take_off};
+  const operator_script script{put_on + "; sleep 9; touch finished", take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(500));
-  until(standing, 3000 * ms, "the address to be put on");
+  until([&] { return guard.tell(for_ms(500)), standing(); }, 3000 * ms, "the address to be put on");
   until([] { return !standing(); }, 2000 * ms, "the address to go though the script had not ended");
+  CHECK_FALSE(script.has("finished"));
 }
 
 TEST_CASE("another address is configured while the script adds the old one: the old one does not stay") {
   const operator_script script{"touch started; sleep 0.4; " + put_on, take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return script.has("started"); }, 3000 * ms, "the script to begin");
   guard.tell(script.configure("10.99.0.10/24"));
   until([&] { return script.calls("remove 10.99.0.10/24") == 1; }, 3000 * ms,
@@ -122,7 +123,7 @@ TEST_CASE("VIP-04 the guard dies: its heir is ready when the script has removed 
   const operator_script script{put_on, "sleep 0.5; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   ::kill(guard.worker.pid, SIGKILL);
   guard.next_worker();
@@ -134,7 +135,7 @@ TEST_CASE("VIP-04 the guard dies while the script adds: the heir ends that scrip
   const operator_script script{"touch started; sleep 0.3; " + put_on, take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return script.has("started"); }, 3000 * ms, "the script to begin");
   ::kill(guard.worker.pid, SIGKILL);
   guard.next_worker();
@@ -146,7 +147,7 @@ TEST_CASE("VIP-10 an heir whose script cannot remove says so, is not ready, answ
   const operator_script script{put_on, "[ ! -e refuse ] || exit 3; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("refuse")} << "";
   ::kill(guard.worker.pid, SIGKILL);
@@ -163,7 +164,7 @@ TEST_CASE(
   const operator_script script{put_on, "[ ! -e slow ] || sleep 0.5; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("slow")} << "";
   guard.notes.clear();
@@ -179,7 +180,7 @@ TEST_CASE("an add that the kernel refuses is told as failed alone; once it works
   {
     guarded guard;
     guard.tell(to_guard::configure{"fd00::9/64", "v2", ""});
-    guard.tell(for_ms(20'000));
+    guard.tell(long_hold());
     const auto failures = [&] {
       guard.listen();
       return std::count(guard.notes.begin(), guard.notes.end(), guard_note::failed);
@@ -198,11 +199,12 @@ TEST_CASE(
     "SIGKILL of the daemon and SIGSTOP of the guard: the keeper's second worker takes the address off") {
   guarded guard;
   guard.tell(to_guard::configure{vip_text, "v0", ""});
-  guard.tell(for_ms(400));
+  guard.tell(long_hold());
   until(standing, 1000 * ms, "the address to be put on");
+  requested_removal removal;
   ::kill(guard.worker.pid, SIGSTOP);
   guard.die();
-  until([] { return !standing(); }, 1500 * ms, "the address to go before the kernel's lifetime ends");
+  removal.wait(1500 * ms, "the address to go before the kernel's lifetime ends");
 }
 
 TEST_CASE("VIP-04 an earlier address whose removal was cut short goes with the heir") {
@@ -210,7 +212,7 @@ TEST_CASE("VIP-04 an earlier address whose removal was cut short goes with the h
       put_on, "[ ! -e hang ] || [ $3 != 10.99.0.9/24 ] || { touch hanging; sleep 20; }; " + take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::ofstream{script.file("hang")} << "";
   guard.tell(script.configure("10.99.0.10/24"));

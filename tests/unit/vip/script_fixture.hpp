@@ -86,6 +86,10 @@ private:
   std::string at_;
 };
 
+inline to_guard::hold long_hold() {
+  return {mono_now() + long_lease, 1};
+}
+
 inline to_guard::hold for_ms(mono_ns count) {
   return {mono_now() + count * ms, 1};
 }

@@ -106,7 +106,7 @@ TEST_CASE(
   const operator_script script{put_on, take_off};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(10'000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::filesystem::permissions(script.file("run"), std::filesystem::perms{0777});
   guard.notes.clear();
@@ -126,7 +126,7 @@ TEST_CASE(
   guarded guard;
   guard.tell(script.configure());
   guard.tell(member.tickets());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   std::filesystem::remove(script.file("removing"));
   guard.die();
@@ -145,7 +145,7 @@ TEST_CASE("a remove that was killed after the daemon's end is repeated") {
   guarded guard;
   guard.tell(script.configure());
   guard.tell(member.tickets());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   script.write("slow", "");
   guard.die();
@@ -160,7 +160,7 @@ TEST_CASE("a remove that was killed is not repeated once a successor has put the
                                            "; [ ! -e slow ] || { rm slow; touch removing; sleep 5; }"};
   guarded guard;
   guard.tell(script.configure());
-  guard.tell(for_ms(5000));
+  guard.tell(long_hold());
   until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
   script.write("slow", "");
   guard.die();
@@ -179,7 +179,7 @@ TEST_CASE(
     const auto path = folder.write("chapter", mended ? "#!" + chapters_example.substr(1) : chapters_example);
     guarded guard;
     guard.tell(to_guard::configure{vip_text, "v0", path});
-    guard.tell(for_ms(10'000)); // while `remove` still runs, which has nothing to remove
+    guard.tell(long_hold()); // while `remove` still runs, which has nothing to remove
     until(standing, 3000 * ms, "the address to be put on");
     never([] { return !standing(); }, 1500 * ms, "the address was off again");
     CHECK_FALSE(guard.heard(guard_note::failed));

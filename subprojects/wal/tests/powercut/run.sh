@@ -42,7 +42,7 @@ mkfs.ext4 -q -F -E lazy_itable_init=0,lazy_journal_init=0 "$scratch/formatted" |
 
 # A file of a process that was killed may stay open for a moment after its end.
 unmount() { # place
-  tries=100
+  tries=1200
   until umount "$1" 2>"$scratch/why"; do
     tries=$((tries - 1))
     [ "$tries" -gt 0 ] || fail "umount: $(cat "$scratch/why")"
