@@ -173,7 +173,7 @@ STAYS = {"SIGKILL guard", "SIGSTOP guard", "address deleted", "interface replace
 
 
 def restart(node):
-    node.process.wait(10)
+    node.wait_end(10)
     wait_for(lambda: node.guard() == (None, None), 10, "the guard of the killed daemon to end")
     node.start()
 

@@ -13,6 +13,7 @@ import time
 
 from cluster_tools import expect
 from harness import Client, client_context, wait_for
+from timing import DEADLINE, sized
 from vip_rig import sh
 
 
@@ -77,7 +78,7 @@ def check_present_at_take_over(cluster):
     failures, done = taker.log_text().count("event=vip_failed "), threading.Event()
 
     def add():
-        while not done.is_set():
+        while not done.wait(sized(0.02, 0)):
             for length in (32, 24):
                 sh(f"ip -n {cluster.rig.ns(taker.k)} addr add {cluster.rig.vip}/{length} dev c0", check=False)
     hand = threading.Thread(target=add)
@@ -115,7 +116,7 @@ def check_open_ports(cluster):
     expect(active.api_port in ports, f"VIP-06: the API is not open on every address: {ports}")
     for port in ports:
         try:
-            socket.create_connection((cluster.rig.vip, port), timeout=3).close()
+            socket.create_connection((cluster.rig.vip, port), timeout=DEADLINE).close()
         except OSError as error:
             raise AssertionError(f"VIP-06: port {port} does not answer at the virtual address: {error}") from error
     print(f"reached through the virtual address: {sorted(ports)}", flush=True)
@@ -123,7 +124,7 @@ def check_open_ports(cluster):
 
 def shown_at(address, port):
     """SHA-256 of the certificate that a new connection gets."""
-    with socket.create_connection((address, port), timeout=3) as plain, client_context().wrap_socket(plain) as stream:
+    with socket.create_connection((address, port), timeout=DEADLINE) as plain, client_context().wrap_socket(plain) as stream:
         return hashlib.sha256(stream.getpeercert(binary_form=True)).hexdigest()
 
 
@@ -131,8 +132,8 @@ def make_pair(folder, name):
     """(Cert, Key, SHA-256) as an operator brings them."""
     cert, key = pathlib.Path(folder) / f"{name}.crt", pathlib.Path(folder) / f"{name}.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "9", "-subj", f"/CN={name}",
-                    "-keyout", str(key), "-out", str(cert)], capture_output=True, check=True, timeout=60)
-    der = subprocess.run(["openssl", "x509", "-in", str(cert), "-outform", "DER"], capture_output=True, check=True, timeout=10)
+                    "-keyout", str(key), "-out", str(cert)], capture_output=True, check=True, timeout=DEADLINE)
+    der = subprocess.run(["openssl", "x509", "-in", str(cert), "-outform", "DER"], capture_output=True, check=True, timeout=DEADLINE)
     return (*(base64.b64encode(file.read_bytes()).decode() for file in (cert, key)), hashlib.sha256(der.stdout).hexdigest())
 
 

@@ -2,6 +2,8 @@
 (VIP-01..07, -09, -15, -16, TRB-03, TRB-04, PRE-11).
 
     vip_faults.py DAEMON [--ipv6 | --script | --guard]      the short sets of tools/test.sh
+    vip_faults.py DAEMON --part faults|recovery|contract    a third of the set that runs without options
+    vip_faults.py DAEMON --network-lock       holds a lock of the whole kernel: no other test may run meanwhile
     vip_faults.py DAEMON --random N               N random faults in a row on five members
     vip_faults.py DAEMON --measure [--guard] [--trials N] [--json FILE]   every fault N times: gaps, how long nobody
                                               or more than one had the address; --guard: of daemon, guard and keeper
@@ -20,6 +22,7 @@ import time
 
 from cluster_tools import expect
 from harness import Workplace, wait_for
+from timing import SOAK, figure, sized
 from vip_actions import FAULTS, GUARD_FAULTS, IPV6_FAULTS, KERNEL_LIFETIME, TWO_FAULTS, trial
 from vip_contract import (AddressChanges, check_after_setup, check_one_certificate, check_open_ports,
                           check_present_at_take_over, check_script_alone)
@@ -32,9 +35,15 @@ from vip_writers import WriterSamples
 # election timeout. The tests do not wait.
 SETTLE = 1.5
 LONGEST_GAP = 2.5  # s without a write: a lease, the longest silence before an election, and one vote that is split
+# In the gate other tests share the CPU, and a stall must not start an election.
+GATE_LEASE_MS = 1600
+GATE_TIMING = ["--heartbeat", "200ms", "--election-timeout", "2s", "--lease", f"{GATE_LEASE_MS}ms"]
+NETWORK_LOCK = "network lock held"
+FLOOD = "20,000 claims/s"
 
 
-def check_never_two(cluster, watch):
+def check_never_two(cluster):
+    watch = cluster.watch
     for name in FAULTS:
         began = time.monotonic()
         gap, overlap, moments, _ = trial(cluster, watch, cluster.writer, name)
@@ -42,19 +51,19 @@ def check_never_two(cluster, watch):
         print(f"{name}: next write after {gap * 1000:.0f} ms, two holders {overlap * 1000:.0f} ms "
               f"({time.monotonic() - began:.1f} s)", flush=True)
         expect(overlap <= limit, f"{name}: two nodes held the address for {overlap:.3f} s: {moments}")
-        expect(gap < LONGEST_GAP, f"{name}: {gap:.2f} s until the next write")
+        figure(f"vip, {name}: until the next write", gap, at_most=LONGEST_GAP)
 
 
-def check_guard(cluster, watch, ipv6=False):
-    """One fault of guard, keeper or kernel: one host at most has the address, and one has it again within two seconds."""
-    for name in IPV6_FAULTS if ipv6 else GUARD_FAULTS:
+def check_guard(cluster, watch, names):
+    """One fault of guard, keeper or kernel: one host at most has the address, and one has it again afterwards."""
+    for name in names:
         began = time.monotonic()
         gap, overlap, moments, _ = trial(cluster, watch, cluster.writer, name)
         unheld = watch.unheld(began)
         print(f"{name}: next write after {gap * 1000:.0f} ms, not on one host alone for {unheld * 1000:.0f} ms "
               f"({time.monotonic() - began:.1f} s)", flush=True)
         expect(overlap == 0, f"{name}: two nodes held the address for {overlap:.3f} s: {moments}")
-        expect(unheld < 2, f"{name}: {unheld:.3f} s until one node alone held the address")
+        figure(f"vip, {name}: until one node alone holds the address", unheld, at_most=2)
 
 
 def check_status(cluster):
@@ -75,7 +84,7 @@ def check_strays(cluster):
     other = next(node for node in cluster.nodes if node is not active)
     sh(f"ip -n {cluster.rig.ns(other.k)} addr add {cluster.rig.cidr} dev c0")
     wait_for(lambda: cluster.rig.holders() == [active.k], 3, "the stray address to be removed")
-    expect(other.vip_status()["Counters"]["Strays"] >= 1, "the stray is counted")
+    wait_for(lambda: other.vip_status()["Counters"]["Strays"] >= 1, 1, "the stray to be counted")
 
 
 def check_actor_killed(cluster):
@@ -128,7 +137,7 @@ def check_guard_given_up(cluster):
         guard, keeper = second.guard()
         for pid in (keeper, guard) if whole else (keeper,):
             os.kill(pid, signal.SIGKILL)
-        expect(second.process.wait(20) == 76, f"exit code {second.process.returncode}")
+        expect(second.wait_end(20) == 76, f"exit code {second.process.returncode}")
         second.start()
     cluster.active()
     overlap, moments = cluster.watch.overlap(since=began)
@@ -145,7 +154,8 @@ def check_late_interface(cluster):
     late.start()
     wait_for(lambda: "interface c0 is missing" in late.vip_status()["Trouble"], 10, "the trouble to be named")
     third.terminate()
-    active.client(timeout=20).call("POST", "profiles", {"Name": "by-two"})  # with its vote alone
+    active = cluster.active()
+    active.client().call("POST", "profiles", {"Name": "by-two"})  # with its vote alone
     own = "/api/v3/profiles/by-two?consistency=local"
     wait_for(lambda: late.client().request("GET", own)[0] == 200, 2, "the member to follow")
     third.start()
@@ -163,7 +173,7 @@ def check_own_address(cluster):
     sh(f"{link} down && {link} up")
     wait_for(lambda: "no address of its own" in bare.vip_status()["Trouble"], 10, "the trouble to be named")
     for _ in range(2):
-        cluster.active().client(timeout=20).call("POST", "system/passive")
+        cluster.active().client().call("POST", "system/passive")
         expect(cluster.active() is not bare, "VIP-15: the role went to a member that cannot answer anybody")
     sh(f"ip -n {cluster.rig.ns(bare.k)} addr add fd77::1{bare.k}/64 dev c0 nodad")
     wait_for(lambda: not bare.vip_status()["Trouble"], 10, "the member to be fit once it has its address")
@@ -173,12 +183,14 @@ def check_all_links_down(cluster):
     """VIP-15: nobody is better off, so nobody hands over (an election for want of heartbeats is no matter)."""
     def handed_over():
         return sum(node.log_text().count("event=hand_over ") for node in cluster.nodes)
-    cluster.active()
+    active = cluster.active()
     before = handed_over()
-    for node in cluster.nodes:
+    # The active member's link goes last and returns first, so that no other is better off in between.
+    nodes = sorted(cluster.nodes, key=lambda node: node is active)
+    for node in nodes:
         cluster.rig.port(node.k, "c0", "down")
     time.sleep(2.5)  # five times what a member takes to hand over when another is better off
-    for node in cluster.nodes:
+    for node in reversed(nodes):
         cluster.rig.port(node.k, "c0", "up")
     cluster.active()
     wait_for(lambda: not any(node.vip_status()["Trouble"] for node in cluster.nodes), 20, "every link to have settled")
@@ -201,14 +213,14 @@ def check_refusals(cluster):
                          ({"VirtInterfaceScript": str(everybodys)}, "can be written by others"),
                          ({"LoadBalanced": True, "VirtAddr": "10.77.0.200"}, "VirtInterface"),
                          ({"LoadBalanced": True, "VirtAddr": "10.77.0.11", "VirtInterface": ""}, "on this host")]:
-        status, _, data = node.client(timeout=30).request("POST", "/api/v3/system/consensus/enroll",
+        status, _, data = node.client().request("POST", "/api/v3/system/consensus/enroll",
                                                           cluster.body(node, **change))
         expect(status == 422 and text in data.decode(), f"{change}: {status} {data[:300]!r}")
     client = cluster.rig.client
     mac = json.loads(sh(f"ip -n {client} -j link show c0"))[0]["address"]
     sh(f"ip -n {client} addr add {cluster.rig.cidr} dev c0")
     try:
-        status, _, data = node.client(timeout=30).request("POST", "/api/v3/system/consensus/enroll", cluster.body(node))
+        status, _, data = node.client().request("POST", "/api/v3/system/consensus/enroll", cluster.body(node))
         expect(status == 422 and mac in data.decode() and "Force" in data.decode(),
                f"an address that another host has: {status} {data[:300]!r}")
         expect((node.root / "ha-state.json").read_bytes() == before, "SEL-07")
@@ -220,7 +232,7 @@ def check_refusals(cluster):
 def check_pause(cluster):
     """After a pause a former active answers nothing of its own before a quorum confirmed it."""
     active = cluster.active()
-    sent = active.client(timeout=3)
+    sent = active.client()
     sent.call("POST", "profiles", {"Name": "paused", "Description": "old"})
     active.signal(signal.SIGSTOP)
     others = [node for node in cluster.nodes if node is not active]
@@ -228,7 +240,7 @@ def check_pause(cluster):
     def write():
         for node in others:
             try:
-                if node.client(timeout=1).request("PUT", "/api/v3/profiles/paused",
+                if node.client(timeout=5).request("PUT", "/api/v3/profiles/paused",
                                                   {"Name": "paused", "Description": "new"})[0] < 300:
                     return True
             except OSError:
@@ -241,7 +253,7 @@ def check_pause(cluster):
 
         def ask(method, path, body=None, headers=None):
             try:
-                status, _, data = active.client(timeout=10).request(method, path, body, headers)
+                status, _, data = active.client().request(method, path, body, headers)
                 answers.append((method, path, status, data))
             except Exception as error:  # no answer is an honest one
                 answers.append((method, path, 0, str(error).encode()))
@@ -316,7 +328,7 @@ def check_slow_script(cluster, folder):
     """VIP-03: the role waits for a `remove` that takes its time, and says so."""
     first, began = cluster.active(), time.monotonic()
     (folder / f"slow-{first.k}").touch()
-    first.client(timeout=30).call("POST", "system/consensus/transfer", {})
+    first.client().call("POST", "system/consensus/transfer", {})
     expect("event=hand_over_waits" in first.log_text(), "the hand-over says that it waits")
     expect(cluster.active() is not first, "the role was handed over")
     (folder / f"slow-{first.k}").unlink()
@@ -350,6 +362,7 @@ def random_faults(cluster, watch, count, seed, seconds, folder):
     dice, first = random.Random(seed), time.monotonic()
     single = [name for name in FAULTS if name not in TWO_FAULTS]
     with WriterSamples(cluster, folder) as samples:
+        wait_for(samples.rows, 5, "a sample of the first writer")
         for number in range(count):
             if time.monotonic() - first > seconds:
                 count = number
@@ -368,6 +381,7 @@ def random_faults(cluster, watch, count, seed, seconds, folder):
             print(f"{number} {name} on {victim.k}: {time.monotonic() - began:.1f} s", flush=True)
             expect(overlap == 0, f"{number} {name}: two nodes held the address: {moments}")
             samples.check()
+        wait_for(lambda: len(samples.check()) > 3 * count, 5, "enough samples of writers")
         rows = samples.check()
     writers = {(row[0], row[1]) for row in rows}
     expect(len(rows) > 3 * count and len(writers) > 1, f"too few samples of writers: {len(rows)} {writers}")
@@ -377,7 +391,7 @@ def random_faults(cluster, watch, count, seed, seconds, folder):
 
 def check_writes(cluster, writer):
     numbers = {number for _, number in writer.acknowledged()}
-    client = cluster.active().client(timeout=60)
+    client = cluster.active().client()
     have = {row["Name"] for row in client.call("GET", "profiles")}
     lost = [number for number in numbers if f"w-{number}" not in have]
     expect(not lost, f"CON-04: {len(lost)} of {len(numbers)} acknowledged writes are lost: {lost[:5]}")
@@ -422,6 +436,15 @@ def serve(cluster, watch):
     serve_trials(run)
 
 
+PARTS = {
+    "faults": (check_after_setup, check_status, check_never_two),
+    "recovery": (check_strays, check_actor_killed, check_term, check_refused_tickets, check_second_path,
+                 check_guard_given_up, check_late_interface, check_all_links_down),
+    "contract": (check_pause, check_events, check_told_everywhere, check_address_in_use, check_present_at_take_over,
+                 check_open_ports, check_one_certificate),
+}
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("daemon")
@@ -435,29 +458,40 @@ def main():
     parser.add_argument("--ipv6", action="store_true")
     parser.add_argument("--script", action="store_true")
     parser.add_argument("--guard", action="store_true")
+    parser.add_argument("--network-lock", action="store_true")
+    parser.add_argument("--part", choices=PARTS)
     args = parser.parse_args()
+    parts = [args.part] if args.part else PARTS
+    gate = not (SOAK or args.measure or args.serve or args.random or args.network_lock)
     with Rig(5 if args.random else 4 if args.script else 3, ipv6=args.ipv6) as rig, Workplace(os.path.abspath(args.daemon)) as workplace:
-        cluster = VipCluster(rig, workplace)
+        cluster = VipCluster(rig, workplace, GATE_TIMING if gate else ())
+        cluster.lease_ms = GATE_LEASE_MS if gate else 400
+        if not (args.measure or args.serve):
+            cluster.prioritise()
         script = pathlib.Path(tempfile.mkdtemp(dir="/run", prefix="holdfast-test-")) / "move-address"
         if args.script:  # not in the workplace: others could write there
             script.parent.chmod(0o755)
             script.write_text(SCRIPT.format(folder=workplace.path))
             script.chmod(0o755)
-        elif not (args.random or args.measure or args.serve or args.ipv6 or args.guard):
+        elif "contract" in parts and not (args.random or args.measure or args.serve or args.ipv6 or args.guard
+                                          or args.network_lock):
             cluster.node(1).start()
             check_refusals(cluster)
             cluster.node(1).terminate()
         cluster.form(str(script) if args.script else "", observers=(4,) if args.script else ())
         cluster.active()
         watch = cluster.watch = Watch(rig, workplace.path / "holders.jsonl")
-        writer = cluster.writer = Writer(rig, workplace.path / "writes.jsonl")
+        writer = cluster.writer = Writer(rig, workplace.path / "writes.jsonl", paced=gate)
         try:
             if args.measure:
                 single = [name for name in FAULTS if name.startswith("SIG") and "both" not in name]
                 of_guard = IPV6_FAULTS if args.ipv6 else [*single, *GUARD_FAULTS]
                 measure(cluster, watch, args.trials, args.json, of_guard if args.guard else FAULTS)
             elif args.guard:
-                check_guard(cluster, watch)
+                left_out = sized({NETWORK_LOCK, FLOOD}, {NETWORK_LOCK})
+                check_guard(cluster, watch, [name for name in GUARD_FAULTS if name not in left_out])
+            elif args.network_lock:
+                check_guard(cluster, watch, [NETWORK_LOCK])
             elif args.serve:
                 serve(cluster, watch)
             elif args.random:
@@ -474,15 +508,10 @@ def main():
                     print(f"IPv6, {name}: next write after {gap * 1000:.0f} ms", flush=True)
                     expect(overlap == 0, f"{name}: two holders {moments}")
                 check_own_address(cluster)
-                check_guard(cluster, watch, ipv6=True)
+                check_guard(cluster, watch, IPV6_FAULTS)
             else:
-                check_after_setup(cluster)
-                check_status(cluster)
-                check_never_two(cluster, watch)
-                for check in (check_strays, check_actor_killed, check_term, check_refused_tickets,
-                              check_second_path, check_guard_given_up, check_late_interface, check_all_links_down, check_pause, check_events,
-                              check_told_everywhere, check_address_in_use, check_present_at_take_over, check_open_ports,
-                              check_one_certificate):
+                for check in (check for part in parts for check in PARTS[part]):
+                    cluster.settle()
                     began = time.monotonic()
                     check(cluster)
                     print(f"{check.__name__}: {time.monotonic() - began:.1f} s", flush=True)

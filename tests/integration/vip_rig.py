@@ -3,7 +3,9 @@
 
 The calling process itself moves into the client's namespace. `Watch` samples who holds the address.
 """
+import contextlib
 import ctypes
+import http.client
 import itertools
 import json
 import os
@@ -17,9 +19,11 @@ import sys
 import threading
 import time
 
+from cluster_tools import quietly
 from harness import Client, Node, need_program, need_root, wait_for
 
 CLONE_NEWNET = 0x40000000
+RTMGRP_IPV4_IFADDR = 0x10
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -50,7 +54,7 @@ class Rig:
         need_root()
         need_program("ip")
         self.count = count
-        self.prefix = f"vip{os.getpid() % 100000}"
+        self.prefix = f"vip{os.getpid()}"
         self.vip = "fd77::200" if ipv6 else "10.77.0.200"
         self.cidr = self.vip + ("/64" if ipv6 else "/24")
         self.client = f"{self.prefix}-cl"
@@ -108,7 +112,8 @@ class Rig:
             if name.startswith(self.prefix + "-"):
                 for pid in sh(f"ip netns pids {name}", check=False).split():
                     if int(pid) != os.getpid():
-                        os.kill(int(pid), signal.SIGKILL)
+                        with contextlib.suppress(ProcessLookupError):
+                            os.kill(int(pid), signal.SIGKILL)
                 sh(f"ip netns del {name}", check=False)
 
     def __exit__(self, *_):
@@ -122,11 +127,12 @@ class VipNode(Node):
         super().__init__(daemon, root, address=f"10.77.0.1{k}", api_port=8092, consensus_port=8093,
                          extra=["--drp-id", f"server-{k}", *extra])
         self.rig, self.k = rig, k
+        self.priority = ()
         self.consensus = f"10.88.0.1{k}:8093"
 
     def start(self, wrapper=(), wait=True, timeout=20.0):
-        return super().start(wrapper=("ip", "netns", "exec", self.rig.ns(self.k), *wrapper), wait=wait,
-                             timeout=timeout)
+        return super().start(wrapper=(*self.priority, "ip", "netns", "exec", self.rig.ns(self.k), *wrapper),
+                             wait=wait, timeout=timeout)
 
     def guard(self):
         """Worker and keeper of the guard."""
@@ -164,7 +170,7 @@ class VipNode(Node):
             self.kill()
 
     def vip_status(self):
-        return self.client(timeout=3).call("GET", "system/vip")
+        return self.client().call("GET", "system/vip")
 
 
 class VipCluster:
@@ -179,6 +185,12 @@ class VipCluster:
 
     def node(self, k):
         return self.nodes[k - 1]
+
+    def prioritise(self):
+        """For tests that expect the role to stay: a member that other tests starve of CPU hands it over (rule R9)."""
+        for node in self.nodes:
+            node.priority = ("nice", "-n", "-10")
+        return self
 
     def form(self, script="", observers=()):
         for node in self.nodes:
@@ -202,26 +214,35 @@ class VipCluster:
         state.update(more)
         return state
 
+    def settle(self):
+        """Waits until every member can take the address, and returns the active one."""
+        wait_for(lambda: quietly(lambda: not any(node.vip_status()["Trouble"] for node in self.nodes)), 20,
+                 "every member to be fit")
+        return self.active()
+
     def enroll(self, node, script="", **more):
-        node.client(timeout=90).call("POST", "system/consensus/enroll", self.body(node, script, **more))
+        node.client().call("POST", "system/consensus/enroll", self.body(node, script, **more))
         wait_for(node.ready, 20, f"node {node.k} to serve after its enrolment")
         self.ids[node.state_file()["ConsensusID"]] = node
 
     def active(self, seconds=20):
         """The node that all living ones name and that holds the address."""
+        began = time.monotonic()
+
         def look():
+            patience = 2 + (time.monotonic() - began) / 4  # a member may be unreachable, or only slow
             named = set()
             for node in self.nodes:
                 if node.process.poll() is None:
                     try:
-                        named.add(node.client(timeout=2).call("GET", "system/consensus/active"))
-                    except (OSError, AssertionError, ValueError):
+                        named.add(node.client(timeout=patience).call("GET", "system/consensus/active"))
+                    except (OSError, AssertionError, ValueError, http.client.HTTPException):
                         return None
             if len(named) != 1 or "" in named:
                 return None
             found = self.ids[named.pop()]
             return found if self.rig.holders() == [found.k] else None
-        return wait_for(look, seconds, "an active node that holds the address", step=0.05)
+        return wait_for(look, seconds, "an active node that holds the address", step=0.1)
 
 
 def open_netlink(namespace, home):
@@ -268,7 +289,7 @@ class Journal:
 
 
 class Watch:
-    """A process that samples the holders every few milliseconds and writes every change down."""
+    """A process that samples the holders whenever an address changes, and periodically, and writes every change down."""
 
     def __init__(self, rig, path):
         self.path, self.journal = path, Journal(path)
@@ -291,9 +312,17 @@ class Watch:
         # IFA_ADDRESS (1) with the address: header of the attribute included, so that nothing else matches.
         raw = socket.inet_pton(family, rig.vip)
         wanted = struct.pack("=HH", 4 + len(raw), 1) + raw
-        last, samples = None, 0
+        monitors = [open_netlink(rig.ns(k), home) for k in range(1, rig.count + 1)]
+        for monitor in monitors:
+            monitor.bind((0, RTMGRP_IPV4_IFADDR))
+        # The kernel may announce an IPv6 address only after duplicate detection, so those are polled.
+        interval = 0.003 if family == socket.AF_INET6 else 0.05
+        last, samples, ready = None, 0, []
         with open(self.path, "w", buffering=1) as out:
-            while not select.select([self.stop_read], [], [], 0.003)[0]:
+            while self.stop_read not in ready:
+                for monitor in ready:
+                    with contextlib.suppress(OSError):  # an overflow loses only notifications, not the state
+                        monitor.recv(1)
                 seen = [k for k, link in enumerate(links, 1) if holds(link, family, wanted)]
                 if len(seen) > 1:
                     # Only what is still so after all were looked at was so at one moment.
@@ -303,6 +332,7 @@ class Watch:
                 if seen != last:
                     out.write(json.dumps([time.monotonic(), seen]) + "\n")
                     last = seen
+                ready = select.select([self.stop_read, *monitors], [], [], interval)[0]
             out.write(json.dumps([time.monotonic(), None, samples]) + "\n")
 
     def changes(self):
@@ -337,11 +367,13 @@ class Watch:
 
 class Writer:
     """A process of the client: a new write through the address every 5 ms, whatever became of the one before.
-    Each acknowledgement is written down with its time and name."""
+    Each acknowledgement is written down with its time and name. `paced` makes it ten writes a second, which is too few to
+    measure a gap but leaves the CPU to other tests."""
 
-    LANES = 6
+    PATIENT = 2.0  # s; the timeout when gaps are not measured, or the host is too slow for the short one
 
-    def __init__(self, rig, path, port=8092):
+    def __init__(self, rig, path, port=8092, paced=False):
+        self.lanes, self.interval, self.timeout = (2, 0.1, self.PATIENT) if paced else (6, 0.005, 0.08)
         self.path, self.journal = path, Journal(path)
         self.pid = os.fork()
         if self.pid == 0:
@@ -354,29 +386,33 @@ class Writer:
         self.out = open(self.path, "w", buffering=1)
         self.numbers = itertools.count(1)
         lanes = [threading.Thread(target=self.lane, args=(rig, port, lane), daemon=True)
-                 for lane in range(self.LANES)]
+                 for lane in range(self.lanes)]
         for lane in lanes:
             lane.start()
         for lane in lanes:
             lane.join()
 
     def lane(self, rig, port, lane):
-        time.sleep(0.005 * lane)
-        client = Client(rig.vip, port, timeout=0.08)
+        time.sleep(self.interval * lane)
+        client, served = Client(rig.vip, port), time.monotonic()
         while True:
             began = time.monotonic()
+            client.timeout = self.timeout if began - served < 10 else self.PATIENT
             number = next(self.numbers)
             try:
                 status, _, _ = client.request("POST", "/api/v3/profiles", {"Name": f"w-{number}"})
                 if status == 201:
                     self.out.write(json.dumps([time.monotonic(), number]) + "\n")
+                    served = time.monotonic()
+                    if client.connection.sock:
+                        client.connection.sock.settimeout(self.timeout)
                 else:
                     client.close()
             except Exception:  # a cut connection, a reset, half an answer: all the same to a client
                 client.close()
-                time.sleep(0.005)
+                time.sleep(self.interval)
                 continue
-            time.sleep(max(0.0, 0.005 * self.LANES - (time.monotonic() - began)))
+            time.sleep(max(0.0, self.interval * self.lanes - (time.monotonic() - began)))
 
     def acknowledged(self):
         """[seconds, number] of each so far."""

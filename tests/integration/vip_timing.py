@@ -9,21 +9,23 @@ import time
 
 from cluster_tools import expect, own_id, quietly
 from harness import Workplace, wait_for
+from timing import sized
 from vip_rig import Rig, VipCluster, Watch, sh
 
-LEASE = 4.0
+LEASE = sized(7.0, 4.0)  # longer than the others need to restart and elect
 
 
 def answers_active(node):
-    return quietly(lambda: node.client(timeout=0.3).request("GET", "/health/active")[0] == 200)
+    return quietly(lambda: node.client(timeout=2).request("GET", "/health/active")[0] == 200)
 
 
 def main():
     with Rig() as rig, Workplace(sys.argv[1]) as workplace:
-        cluster = VipCluster(rig, workplace).form()
+        cluster = VipCluster(rig, workplace, sized(["--election-timeout", "1500ms", "--lease", "1200ms"], []))
+        cluster.prioritise().form()
         patient, *others = cluster.nodes
         patient.terminate()
-        patient.extra += ["--lease", f"{LEASE:.0f}s", "--election-timeout", "8s"]
+        patient.extra = ["--drp-id", "server-1", "--lease", f"{LEASE:.0f}s", "--election-timeout", "8s"]
         patient.start()
         active = cluster.active()
         if active is not patient:
@@ -40,9 +42,10 @@ def main():
         both = []
         while time.monotonic() < cut + LEASE + 1.5:
             seen = [node.k for node in cluster.nodes if answers_active(node)]
-            if len(seen) > 1:
+            # The answers are not simultaneous: two overlap only if the first is still active after the last.
+            if len(seen) > 1 and answers_active(cluster.node(seen[0])):
                 both.append((round(time.monotonic() - cut, 2), seen))
-            time.sleep(0.05)
+            time.sleep(sized(0.2, 0.05))
         expect(not both, f"two members answered 200 on /health/active (seconds after the cut, who): {both}")
         wait_for(lambda: any(k in rig.holders() for k in (2, 3)), 10, "a successor to hold the address")
         watch.stop()

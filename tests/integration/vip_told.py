@@ -10,6 +10,7 @@ import time
 
 from cluster_tools import expect
 from harness import wait_for
+from timing import DEADLINE
 from vip_rig import sh
 from websocket_client import WebSocket
 
@@ -24,7 +25,7 @@ def watch(node):
     return socket_
 
 
-def hear(stream, node, *actions, seconds=10):
+def hear(stream, node, *actions, seconds=DEADLINE):
     """These events of that node, in whatever order and among whatever else; the last of each."""
     member, found, heard = node.state_file()["ConsensusID"], {}, []
     deadline = time.monotonic() + seconds
@@ -126,7 +127,7 @@ def check_address_in_use(cluster):
 
 def serves_as_active(node):
     try:
-        return node.client(timeout=1).request("GET", "/health/active")[0] == 200
+        return node.client().request("GET", "/health/active")[0] == 200
     except OSError:
         return False
 
@@ -162,7 +163,7 @@ def check_told_everywhere(cluster):
         text = metrics(node)
         expect(text["holdfast_vip_holding"] == (node is active), f"metrics: {text}")
         expect(text["holdfast_vip_tickets_refused_total"] == status["Counters"]["TicketsRefused"], f"metrics: {text}")
-    expect(0 < active.client().call("GET", "info")["vip"]["lease_left_ms"] <= 400, "info: the lease runs")
+    expect(0 < active.client().call("GET", "info")["vip"]["lease_left_ms"] <= cluster.lease_ms, "info: the lease runs")
     if doctor(cluster, active) is None:
         print("check_told_everywhere: no CLI beside the daemon, doctor is left out", flush=True)
         return
