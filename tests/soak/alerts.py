@@ -55,12 +55,12 @@ def watch_scenario(chaos, scenario):
         folder = pathlib.Path(name)
         text = text.replace("wait for new-active within", "wait")  # R10 comes at an index, and so maybe during the first wait
         (folder / "watched.chaos").write_text(re.sub(r"^wait 1500ms", "wait 20s", text, count=1, flags=re.M) + f"wait {WATCHED_FOR}s\n")
-        with subprocess.Popen([chaos, "run", "--follow", "--keep", folder, folder / "watched.chaos"], text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
+        with subprocess.Popen([chaos, "run", "--report-times", "--follow", "--keep", folder, folder / "watched.chaos"],
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
             expect(any("is formed" in line for line in runner.stdout), f"{scenario.name}: no cluster was formed")
             members = members_in(folder)
             enter_file(f"/proc/{pathlib.Path(f'/proc/{runner.pid}/task/{runner.pid}/children').read_text().split()[0]}/ns/net")
-            with Prometheus(folder, Client(*members[0], timeout=30), [f"{address}:{port}" for address, port in members]) as prometheus:
+            with Prometheus(folder, Client(*members[0]), [f"{address}:{port}" for address, port in members]) as prometheus:
                 wait_for(lambda: quietly(lambda: prometheus.has_data("sum(up) == 3")), 18, "three targets", step=0.5)
                 said = []
                 for line in runner.stdout:
@@ -87,10 +87,10 @@ def watch_rules(chaos, *chosen):
 def watch_load(daemon, minutes):
     with Workplace(daemon) as place:
         cluster = Cluster(place).form()
-        cluster.active().client(timeout=30).call("PUT", f"users/{USER}/password", {"Password": "no finding"})
+        cluster.active().client().call("PUT", f"users/{USER}/password", {"Password": "no finding"})
         for node in cluster.nodes:
             node.authorization = "Basic " + base64.b64encode(f"{USER}:no finding".encode()).decode()
-        with Prometheus(place.path, cluster.active().client(timeout=30), targets_of(cluster)) as prometheus:
+        with Prometheus(place.path, cluster.active().client(), targets_of(cluster)) as prometheus:
             wait_for(lambda: quietly(lambda: prometheus.has_data("sum(up) == 3")), 60, "three targets", step=0.5)
             with Clients(cluster, 8, pause=0.2) as clients:
                 time.sleep(float(minutes) * 60)

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Long checks of two nodes with synchronous replication, and the bounds that need a machine on which nothing else runs.
+"""Long checks of two nodes with synchronous replication, and the speed targets that need a machine on which nothing else runs.
 
     pairs.py HOLDFASTD HOLDFAST [CHECK…]
 
-Without names all run, about a quarter of an hour. The figures are printed; one above its bound fails the run at its end.
+Without names all run, about a quarter of an hour. The figures are printed; a missed target does not fail the run.
 """
 import concurrent.futures
 import hashlib
@@ -29,13 +29,14 @@ from standby_roles import stays_passive  # noqa: E402
 from standby_streams import MOST_LOG, beside_slow, wal_size  # noqa: E402
 from standby_sync import silence_standby  # noqa: E402
 from table import percentile  # noqa: E402
+from timing import figure  # noqa: E402
 
 SWITCHES = 100
 CUTS = 10
 OBJECTS = 100_000
 MOMENTS = 100
 LARGE = 1 << 30
-# The most that a figure of that name may be.
+# Upper targets, by the name of the figure. Each name ends in its unit.
 BOUNDS = {"gap_s": 1.0, "pause_s": 2.2, "two_actives_s": 2.0, "promotion_s": 1.5, "upload_p99_ms": 20, "upload_ratio": 3,
           "consumers_ratio": 1.2, "distant_ratio": 1.2, "refusal_s": 0.5}
 
@@ -50,7 +51,7 @@ def timed(client, name):
 def fill(node, count, size=100):
     """So many profiles, from eight clients."""
     def some(first):
-        client = node.client(timeout=30)
+        client = node.client()
         for number in range(first, count, 8):
             client.call("POST", "profiles", {"Name": f"o{number}", "Description": os.urandom(size // 2).hex()})
     with concurrent.futures.ThreadPoolExecutor(8) as clients:
@@ -119,7 +120,7 @@ def upload(node):
 def large_file(place, _):
     """PRE-05: a file of 1 GiB comes while others write; it is there after a promotion."""
     active, other = pair(place)
-    client, beside = active.client(timeout=20), []
+    client, beside = active.client(), []
     quiet = percentile([timed(client, f"q{number}") for number in range(2000)], 0.99)
     with concurrent.futures.ThreadPoolExecutor(1) as sender:
         sent = sender.submit(upload, active)
@@ -143,7 +144,7 @@ def gone_standby(place, _):
     """SYN-15: the log is cut as ever while a standby is gone. A thousand times its limit is written, as in a week under load."""
     active, other = pair(place, extra=["--log-limit", "256KiB"])
     other.kill()
-    client, largest = active.client(timeout=20), 0
+    client, largest = active.client(), 0
     client.call("POST", "profiles", {"Name": "again"})
     for _ in range(4000):
         client.call("PUT", "profiles/again", {"Description": os.urandom(32 << 10).hex()})
@@ -174,7 +175,7 @@ def distant(place, _):
     """SYN-15: a copy 100 ms away, behind 10 Mbit/s, holds up nobody, shows its lag, and catches up."""
     linked = LinkedPair(place, second_extra=["--ha-observer"], delay=0.05, rate=10_000_000 // 8)
     near, far = linked.first.start(), linked.second
-    client, alone, beside = near.client(timeout=20), [], []
+    client, alone, beside = near.client(), [], []
     for turn in range(5):
         alone += [timed(client, f"a{turn}-{number}") for number in range(500)]
         far.start(wait=False)
@@ -196,15 +197,14 @@ CHECKS = (to_and_fro, silent, cuts, many_objects, large_file, slow_consumers, go
 
 
 def main(daemon, binary, *names):
-    missed = []
     for check in CHECKS:
         if names and check.__name__ not in names:
             continue
         with Workplace(daemon) as place:
             figures = check(place, binary)
         print(json.dumps({"check": check.__name__, **{key: round(value, 3) for key, value in figures.items()}}), flush=True)
-        missed += [f"{key} is {value:.3f}, not {BOUNDS[key]}" for key, value in figures.items() if value > BOUNDS.get(key, value)]
-    expect(not missed, "; ".join(missed))
+        for key in sorted(figures.keys() & BOUNDS.keys()):
+            figure(f"pair: {key}", figures[key], at_most=BOUNDS[key], unit=key.rpartition("_")[2])
 
 
 if __name__ == "__main__":

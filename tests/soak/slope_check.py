@@ -20,7 +20,8 @@ from cluster_harness import TRANSPORT, Cluster  # noqa: E402
 from cluster_tools import Cli, own_id, quietly, wait_member  # noqa: E402
 from harness import Workplace, skip, wait_for  # noqa: E402
 from load import Load, fill_answers  # noqa: E402
-from slopes import Bound, above_reference, still_rising  # noqa: E402
+from slopes import Bound, above_reference, level, rise, still_rising  # noqa: E402
+from timing import DEADLINE, figure  # noqa: E402
 
 LOG_LIMIT_MIB = 2
 LOG_SPARE = 4.0  # MB; log files grow in steps, and while a cut is decided
@@ -36,14 +37,15 @@ UUID = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 DISK = Bound(2.0, 0.1)
 LATENCY = {"write p50 in ms": Bound(20, 1.0), "read p50 in ms": Bound(20, 1.0),
            "write p99 in ms": Bound(300, 1.0), "read p99 in ms": Bound(300, 1.0)}
-BOUNDS = {samplers.MEMORY: Bound(4.0, 0.1), samplers.CPU: Bound(5.0, 0.5), samplers.DESCRIPTORS: Bound(8),
+BOUNDS = {samplers.MEMORY: Bound(4.0, 0.1), samplers.DESCRIPTORS: Bound(8),
           samplers.SOCKETS: Bound(8), samplers.THREADS: Bound(3.5), samplers.SNAPSHOT: Bound(1.0, 0.1),
           samplers.BACKUPS: Bound(1.5), samplers.METRICS: Bound(9), samplers.OBJECTS: Bound(100),
           "wal/ in MB": Bound(4.0, 0.2),
           "holdfast_store_nodes": Bound(2000, 0.1), "holdfast_store_nodes_waiting": Bound(5000, 0.5),
           "holdfast_store_answers": Bound(500, 0.1), "holdfast_store_answers_bytes": Bound(1e6, 0.1),
           "holdfast_job_log_bytes": Bound(4e5, 0.1), "holdfast_backup_bytes": Bound(2e6, 0.1),
-          "holdfast_http_open": Bound(8), "holdfast_http_websockets": Bound(4), **LATENCY}
+          "holdfast_http_open": Bound(8), "holdfast_http_websockets": Bound(4)}
+SPEED = {samplers.CPU: Bound(5.0, 0.5), **LATENCY}  # depends on the host, so it is reported and not judged
 # In a few minutes on a busy machine: only what is counted, and memory that runs away.
 COARSE = {samplers.MEMORY: Bound(32.0, 0.5), samplers.DESCRIPTORS: Bound(50), samplers.SOCKETS: Bound(50),
           samplers.THREADS: Bound(4), samplers.BACKUPS: Bound(1.5), samplers.METRICS: Bound(9)}
@@ -67,7 +69,7 @@ class Changes:
         """At least once, and until the role is with none of those."""
         def moved():
             active = self.cluster.active(PATIENCE)
-            active.client(timeout=30).call("POST", "system/passive")
+            active.client().call("POST", "system/passive")
             return self.cluster.active(PATIENCE) not in leaving
         wait_for(lambda: quietly(moved), PATIENCE, "a planned hand-over", step=0.5)
 
@@ -87,7 +89,7 @@ class Changes:
 
         def removed():
             active = self.cluster.active(PATIENCE)
-            return active.client(timeout=30).request("DELETE", f"/api/v3/system/consensus/node/{own}")[0] in (200, 404)
+            return active.client().request("DELETE", f"/api/v3/system/consensus/node/{own}")[0] in (200, 404)
         wait_for(lambda: quietly(removed), PATIENCE, "a removal", step=0.5)
 
     def kill(self):
@@ -116,8 +118,8 @@ def doctor_findings(cli, node):
 
 
 def new_findings(cli, cluster, before):
-    """Sentences about what doctor still says after half a minute, and did not say of the fresh cluster."""
-    deadline = time.monotonic() + 30
+    """Sentences about what doctor still says at the deadline, and did not say of the fresh cluster."""
+    deadline = time.monotonic() + DEADLINE
     while (new := doctor_findings(cli, cluster.nodes[0]) - before) and time.monotonic() < deadline:
         time.sleep(1.0)
     return [f"doctor finds on a healthy cluster: {severity}: {what}" for severity, what in sorted(new)]
@@ -183,13 +185,20 @@ def under_load(cluster, options, end):
         changes.go_on(end, min(CYCLE, max(0.0, end - time.monotonic()) / 12))
         judged_until = sampler.now()
         sampler.done.set()
+        for worker in load.workers:
+            wait_for(lambda: worker.answers["done"], PATIENCE, f"a successful request of the load {type(worker).__name__}")
     probe.stop()
     sampler.stop()
     changes.newcomer.kill()
     print(f"{changes.rounds} rounds of enrolment, hand-over, removal and kill; answers {load.answers()}", flush=True)
-    idle = [kind for kind, answers in load.answers().items() if not answers.get("done")]
-    assert not idle, f"the load did not take place: nothing was done by {idle}"
     return sampler.lines, members, judged_until
+
+
+def report_speed(lines, end):
+    for (process, quantity), line in sorted(lines.items()):
+        if quantity in SPEED and (gained := rise(line, 0.0, end)) is not None:
+            allowed = SPEED[quantity].of(level(line, end / 2, end / 3) or 0.0)
+            figure(f"{process}: rise of {quantity}", gained, at_most=allowed, unit="ms" if quantity in LATENCY else "%")
 
 
 def judge(lines, members, end, coarse):
@@ -222,6 +231,8 @@ def main():
         before = doctor_findings(cli, cluster.nodes[0]) if cli else set()
         lines, members, judged_until = under_load(cluster, options, end)
         write_csv(options.csv or workplace.path / "samples.csv", lines)
+        if not options.coarse:
+            report_speed(lines, judged_until)
         found = judge(lines, members, judged_until, options.coarse)
         found += at_rest(cluster, COARSE_AT_REST if options.coarse else AT_REST, rest)
         found += new_findings(cli, cluster, before) if cli else []
