@@ -16,7 +16,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "integration"))
 import samplers  # noqa: E402
-from cluster_harness import TRANSPORT, Cluster  # noqa: E402
+from cluster_harness import STEADY, Cluster  # noqa: E402
 from cluster_tools import Cli, own_id, quietly, wait_member  # noqa: E402
 from harness import Workplace, skip, wait_for  # noqa: E402
 from load import Load, fill_answers  # noqa: E402
@@ -226,7 +226,7 @@ def main():
     rest = min(25.0, options.minutes * 10) if options.coarse else 60.0
     end = time.monotonic() + options.minutes * 60 - rest - 10
     with Workplace(options.daemon) as workplace:
-        cluster = Cluster(workplace, 3, extra=["--log-limit", f"{LOG_LIMIT_MIB}MiB"]).form()
+        cluster = Cluster(workplace, 3, extra=[*STEADY, "--log-limit", f"{LOG_LIMIT_MIB}MiB"]).form()
         cli = Cli(options.cli, workplace.path / "home") if options.cli else None
         before = doctor_findings(cli, cluster.nodes[0]) if cli else set()
         lines, members, judged_until = under_load(cluster, options, end)
