@@ -1,11 +1,11 @@
-"""Members of the last release and of this version in one cluster (VER-01, VER-03): they enrol one another, replicate,
+"""Members of release 0.1.0 and of this version in one cluster (VER-01, VER-03): they enrol one another, replicate,
 elect and fail over in both directions, and each may be upgraded and taken back by itself. Clients notice nothing of an
 upgrade of one after the other.
 
 With --every-mix instead: each mix of three with each version as the active one fails over, takes in nodes of both versions,
 feeds members by snapshot and keeps equal files. Then `holdfast ha upgrade` takes the cluster back and leads it forward again.
 
-usage: mixed_versions.py HOLDFASTD [DAEMON_OF_THE_LAST_RELEASE] [--every-mix HOLDFAST]
+usage: mixed_versions.py HOLDFASTD [DAEMON_OF_0.1.0] [--every-mix HOLDFAST]
 """
 import argparse
 import os
@@ -21,14 +21,14 @@ from trust_tools import Writers
 from upgrade_tools import Services
 
 
-def last_release(daemon):
-    """Built once, beside the build that is tested."""
+def last_release(daemon, release="0.1.0"):
+    """The daemon of an earlier release, for the soak only. Built once, in $HOLDFAST_PREVIOUS or beside the build that is tested."""
     script = pathlib.Path(__file__).parents[1] / "previous" / "build.sh"
     build = pathlib.Path(daemon).resolve().parents[2]
-    done = subprocess.run([script, build / "previous"], capture_output=True, text=True)
+    done = subprocess.run([script, os.environ.get("HOLDFAST_PREVIOUS", build / "previous"), release], capture_output=True, text=True)
     if done.returncode == SKIP:
         skip(done.stderr.strip())
-    expect(done.returncode == 0, f"the last release does not build: {done.stderr}")
+    expect(done.returncode == 0, f"release {release} does not build: {done.stderr}")
     return done.stdout.strip()
 
 
@@ -89,7 +89,7 @@ def roll(mixed, *last):
 
 
 def send_file(node, name):
-    status, _, answer = node.client(timeout=30).request("POST", f"/api/v3/files/{name}", b"x" * 100_000,
+    status, _, answer = node.client().request("POST", f"/api/v3/files/{name}", b"x" * 100_000,
                                                         {"Content-Type": "application/octet-stream"})
     return status, answer.decode(errors="replace")
 
@@ -130,7 +130,7 @@ def come_and_go(mixed, active, daemon):
     wait_for(lambda: quietly(lambda: cluster.enroll(guest, via=active)), 60, f"{guest.address} to be enrolled", step=0.5)
     wait_member(cluster, guest)
     wait_for(lambda: cluster.local(guest, mixed.written[-1]) == "x", 20, "the newcomer to have the data")
-    wait_for(lambda: quietly(lambda: active.client(timeout=40).call("DELETE", f"system/consensus/node/{own_id(guest)}")), 60,
+    wait_for(lambda: quietly(lambda: active.client().call("DELETE", f"system/consensus/node/{own_id(guest)}")), 60,
              "its removal", step=0.2)
     guest.kill()
 

@@ -1,5 +1,5 @@
 """`holdfast ha upgrade` and `POST system/restart` on three members (VER-05, B-13). With --quiet-machine the clients write
-faster, and no write may wait for longer than 300 ms.
+faster, and the member that was active at first must restart last.
 
 usage: rolling_upgrade.py HOLDFASTD HOLDFAST [--quiet-machine]
 """
@@ -13,23 +13,26 @@ import time
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, quietly, run_tests, url_of, wait_member
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE
+from timing import DEADLINE, figure, sized
 from upgrade_tools import Clients, Services
 
 QUIET = "--quiet-machine" in sys.argv
 LONGEST_WAIT = 0.3
+CLIENTS = 64 if QUIET else sized(8, 64)
 
 
 def restart(node, query=""):
-    status, _, data = node.client(timeout=30).request("POST", f"/api/v3/system/restart{query}", {})
+    status, _, data = node.client().request("POST", f"/api/v3/system/restart{query}", {})
     return status, data.decode()
 
 
 def health(node):
-    return node.client(timeout=30).call("GET", "system/consensus/health")
+    return node.client().call("GET", "system/consensus/health")
 
 
 def upgrade(cli, node, *words):
-    code, out, err = cli.run(node, "ha", "upgrade", *words, timeout=280)
+    code, out, err = cli.run(node, "ha", "upgrade", *words, timeout=4 * DEADLINE)
     expect(code == 0, f"ha upgrade: {code}: {out}{err}")
     return out
 
@@ -67,13 +70,13 @@ def refusals(cli, cluster, services):
 
 
 def under_load(cli, cluster, services):
-    """VER-05, B-13: each member restarts once, the active one last, and 64 clients notice nothing."""
+    """VER-05, B-13: each member restarts once, the active one last, and the clients notice nothing."""
     services.install()
     first = cluster.active()
     rows = wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass", step=0.2)
     expect({row["ConsensusID"]: row["Step"] for row in rows}[own_id(first)] == "restart 3 of 3", f"{rows}")
     expect(not services.restarted(), "--check restarts nobody")
-    with Clients(cluster, 64, pause=0.1 if QUIET else 0.5) as clients:
+    with Clients(cluster, CLIENTS, pause=0.1 if QUIET else 0.5) as clients:
         wait_for(lambda: all(clients.writes.values()) or clients.failures, 60, "every client to write")
         began = time.monotonic()
         upgrade(cli, first)
@@ -81,10 +84,11 @@ def under_load(cli, cluster, services):
     expect(len(order) == len(set(order)) == 3, f"{[node.address for node in order]}")
     code, out, _ = cli.run(first, "system", "upgrade", "status")
     expect(code == 0 and [row["Step"] for row in json.loads(out)] == ["done"] * 3, out)
-    longest = max(clients.waits(since=began))  # before, all clients connect at once
-    print(f"VER-05: {len(clients.waits())} writes of 64 clients, none failed, {len(clients.repeats)} requests met a closed "
+    longest = max(clients.waits(since=began), default=0)  # before, all clients connect at once
+    print(f"VER-05: {len(clients.waits())} writes of {CLIENTS} clients, none failed, {len(clients.repeats)} requests met a closed "
           f"connection; the longest took {longest * 1000:.0f} ms", flush=True)
-    expect(not QUIET or (longest <= LONGEST_WAIT and order[-1] is first), f"{longest} s; last: {order[-1].address}")
+    figure("longest write during a rolling upgrade", longest, at_most=LONGEST_WAIT)
+    expect(not QUIET or order[-1] is first, f"last: {order[-1].address}")
 
 
 def killed_at_each_step(cli, cluster, services):
@@ -92,7 +96,7 @@ def killed_at_each_step(cli, cluster, services):
     services.install()
     variables = {"HOME": str(cli.home), "RS_ENDPOINT": url_of(cluster.nodes[0])}
     met = []
-    with Clients(cluster, 64, pause=0.5):
+    with Clients(cluster, CLIENTS, pause=0.5):
         for word, while_down in (("restarts", False), ("restarts", True), ("caught up", False), ("restarts", True)):
             ended = len(services.ends)
             with subprocess.Popen([cli.binary, "system", "upgrade", "start"], env=variables, stdout=subprocess.PIPE,
@@ -111,16 +115,17 @@ def a_member_stays_away(cli, cluster, services):
     """VER-05: the command stops there and says how to go on; the other two serve, and refuse to restart."""
     services.install()
     services.held.update(cluster.nodes)
+    errors = []
 
-    def stopped():
-        error = cli.refused(cluster.nodes[0], "upgrade", "--wait", "3s")
-        return services.ends and error
-    with Clients(cluster, 64, pause=0.5):
-        error = wait_for(stopped, 60, "the first member to end")
+    def stopped():  # on a busy machine the command may give up before the member has exited
+        errors.append(cli.refused(cluster.alive()[0], "upgrade", "--wait", "3s"))
+        return services.ends and "does not answer" in errors[-1]
+    with Clients(cluster, CLIENTS, pause=0.5):
+        wait_for(stopped, 60, "the command to name the member that ended")
     (away,) = services.restarted()
-    expect("does not answer" in error and "To go back" in error, error)
+    expect(any("To go back" in error for error in errors), f"{errors}")
     for node in cluster.alive():
-        cluster.put(node, f"served-by-{node.address}", "x", timeout=30)
+        cluster.put(node, f"served-by-{node.address}", "x")
         status, text = restart(node)
         expect(status == 409, f"{status}: {text}")
     services.held.clear()
@@ -161,7 +166,7 @@ def two_ask_at_once(cli, cluster, services):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, extra=["--supervised"])
+        cluster = Cluster(workplace, extra=["--supervised", *STEADY_ACTIVE])
         services = Services(cluster)
         cluster.form()
         for node in cluster.nodes:

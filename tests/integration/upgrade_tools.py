@@ -12,6 +12,7 @@ import time
 from cluster_harness import TRANSPORT
 from cluster_tools import expect
 from harness import USER, client_context
+from timing import DEADLINE
 
 RESTART = 77  # the daemon's exit code
 
@@ -96,7 +97,7 @@ class Clients:
         assert contradiction([(0, 1)], [(2, 3, 0)]) and contradiction([(0, 9)], [(1, 2, 1), (3, 4, 0)])
         self.cluster, self.pause = cluster, pause
         self.context = client_context()  # one for all: making it takes longer than a handshake
-        first = cluster.active().client(timeout=60)
+        first = cluster.active().client()
         self.token = "Bearer " + first.call("GET", f"users/{USER}/token?ttl=1y")["Token"]
         self.names = [f"counter-{id(self)}-{number}" for number in range(count)]
         for name in self.names:
@@ -106,8 +107,9 @@ class Clients:
         self.threads = [threading.Thread(target=self.work, args=(number,)) for number in range(count)]
 
     def connect(self, members):
-        for _, node in zip(range(3000), members):
-            client = node.client(timeout=30, authorization=self.token, context=self.context)
+        deadline = time.monotonic() + DEADLINE
+        while time.monotonic() < deadline:
+            client = next(members).client(authorization=self.token, context=self.context)
             try:
                 if client.request("GET", "/health/ready")[0] == 200 and client.connection.sock:
                     return client
@@ -158,7 +160,7 @@ class Clients:
         if kind is not None:
             return
         expect(not self.failures, f"{len(self.failures)} requests failed: {self.failures[:3]}")
-        last = self.cluster.active().client(timeout=60)
+        last = self.cluster.active().client()
         for name in self.names:
             now = time.monotonic()
             self.reads[name].append((now, now, int(last.call("GET", f"profiles/{name}")["Description"])))

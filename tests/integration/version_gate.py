@@ -1,7 +1,7 @@
-"""The end of an upgrade from the last release (VER-05): refused while a member runs the old version or is down. From then on
+"""The end of an upgrade from release 0.1.0 (VER-05): refused while a member runs the old version or is down. From then on
 no member goes back, and a node of the old version is not taken in.
 
-usage: version_gate.py HOLDFASTD [DAEMON_OF_THE_LAST_RELEASE]
+usage: version_gate.py HOLDFASTD [DAEMON_OF_0.1.0]
 """
 import concurrent.futures
 import json
@@ -16,7 +16,7 @@ FORMAT = 2
 
 
 def finish(node):
-    status, _, data = node.client(timeout=40).request("POST", "/api/v3/system/consensus/finishUpgrade", {})
+    status, _, data = node.client().request("POST", "/api/v3/system/consensus/finishUpgrade", {})
     return status, data.decode()
 
 
@@ -48,7 +48,7 @@ def old_newcomers(mixed, old):
 
 
 def remove(cluster, node):
-    status = cluster.active(without=(node,)).client(timeout=40).request("DELETE", f"/api/v3/system/consensus/node/{own_id(node)}")[0]
+    status = cluster.active(without=(node,)).client().request("DELETE", f"/api/v3/system/consensus/node/{own_id(node)}")[0]
     expect(status in (200, 404), f"the removal: {status}")
     node.kill()
 

@@ -1,13 +1,17 @@
 #!/bin/sh
-# Builds the daemon of the last release, for the tests that run it beside the present one, and prints its path.
-# What is built stays: the next call costs nothing. About two minutes on two cores.
+# Builds an earlier release for the mixed-version tests and prints the path of its daemon, FOLDER/holdfastd-RELEASE.
+# For 0.2.0 it also builds the CLI, FOLDER/holdfast-RELEASE. Later calls reuse the result.
 #
-#   tests/previous/build.sh FOLDER
+#   tests/previous/build.sh FOLDER [0.1.0|0.2.0]      (default: 0.1.0)
 #
 # Exit status 77 where the release's commit is not at hand (a shallow clone, a source archive).
 set -eu
-release=0.1.0
-commit=323d1e51464a51228886da99bb66209f520532b5
+release=${2:-0.1.0}
+case $release in # the daemon comes last: its presence marks a complete build
+  0.1.0) commit=323d1e51464a51228886da99bb66209f520532b5 programs="holdfastd" ;;
+  0.2.0) commit=0a671f55a21daf92eecace25668c2ee33072b72f programs="holdfast holdfastd" ;;
+  *) echo "build.sh: unknown release $release" >&2; exit 64 ;;
+esac
 here=$(cd "$(dirname "$0")/../.." && pwd)
 mkdir -p "${1:?build.sh: needs a folder}"
 folder=$(cd "$1" && pwd)
@@ -24,12 +28,17 @@ work=$(mktemp -d "$folder/work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/source"
 git -C "$here" archive "$commit" | tar -x -C "$work/source"
+# These releases ask for doctest as a dependency, which Meson finds on Debian only through cmake. No test is built here.
+printf 'Name: doctest\nDescription: header only\nVersion: 2.4\n' >"$work/doctest.pc"
+export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
+set --
+for program in $programs; do set -- "$@" "tools/$program/$program"; done
 {
   meson setup "$work/build" "$work/source" -Doptimization=0 -Dwerror=false &&
-    ninja -C "$work/build" -j "${JOBS:-$(nproc)}" tools/holdfastd/holdfastd
+    ninja -C "$work/build" -j "${JOBS:-$(nproc)}" "$@"
 } >"$folder/build.log" 2>&1 || {
   tail -n 30 "$folder/build.log" >&2
   exit 1
 }
-mv "$work/build/tools/holdfastd/holdfastd" "$daemon"
+for program in $programs; do mv "$work/build/tools/$program/$program" "$folder/$program-$release"; done
 echo "$daemon"

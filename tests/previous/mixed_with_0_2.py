@@ -1,0 +1,100 @@
+"""Release 0.2.0 beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair.
+
+usage: mixed_with_0_2.py HOLDFASTD HOLDFAST [TEST...]
+"""
+import os
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+
+import pair_tools
+from catch_up import Load
+from cluster_harness import Cluster
+from cluster_tools import Cli, expect, quietly, wait_member
+from harness import wait_for
+from mixed_versions import Mixed, last_release, try_mix
+from rolling_upgrade import health, upgrade
+from steady import STEADY_ACTIVE
+from upgrade_tools import Clients, Services
+
+
+def file_reaches_all(through, nodes):
+    name, content = f"files/through-{through.root.name}", os.urandom(300_000)
+    through.client().call("POST", name, content, {"Content-Type": "application/octet-stream"})
+    for node in nodes:
+        copy = node.root / "tftpboot" / name
+        wait_for(copy.exists, 30, f"{name} on {node.root.name}")
+        expect(copy.read_bytes() == content, f"{copy} differs")
+
+
+def mixed_cluster(place, old, _):
+    """With each version active in turn: files, snapshots, failover, enrolment and removal."""
+    mixed = Mixed(place, old, place.daemon, extra=["--log-limit", "128KiB"])
+    cluster = mixed.cluster
+    cluster.add_node()
+    cluster.nodes[0].daemon = cluster.nodes[2].daemon = old
+    for node in cluster.form().nodes:
+        wait_member(cluster, node)
+    for node in cluster.nodes[:2]:
+        mixed.give_role(node)
+        file_reaches_all(node, cluster.nodes)
+    try_mix(mixed, Load(cluster, 20_000))
+
+
+def rolling(place, old, holdfast):
+    """Each member restarts once in each direction, no request fails, and the history is linearizable."""
+    cluster = Cluster(place, extra=["--supervised", *STEADY_ACTIVE])
+    services, cli = Services(cluster), Cli(holdfast, place.path / "home")
+    services.install(old)
+    for node in cluster.form().nodes:
+        wait_member(cluster, node)
+    first = cluster.nodes[0]
+    with services, Clients(cluster, 64, pause=0.5) as clients:
+        wait_for(lambda: all(clients.writes.values()) or clients.failures, 60, "every client to write")
+        for program, step in ((place.daemon, "from 0.2.0"), (old, "into 0.2.0")):
+            services.install(program)
+            rows = wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass", step=0.2)
+            expect(not any("by hand" in row["Step"] for row in rows), f"0.2.0 was mistaken for 0.1.0: {rows}")
+            report, order = upgrade(cli, first), services.restarted()
+            expect(report.count(step) == 3 and "--finish" not in report, report)
+            expect(len(order) == len(set(order)) == 3, f"restarts: {[node.address for node in order]}")
+            expect(all((health(node)["Version"] == "0.1.0") == (program == old) for node in cluster.nodes), "a member kept its version")
+
+
+def mixed_pair(place, old, _):
+    """Each version follows the other, and takes over from it both in a switchover and after a crash."""
+    strict = ["--ha-sync", "strict"]  # so no acknowledged write may be lost, however slow the standby is
+    active = place.node("old", extra=pair_tools.options())
+    standby = place.node("new", extra=pair_tools.options(active))
+    active.daemon = old
+    pair_tools.start_pair(active, standby)
+    for node in (active, standby):
+        node.terminate()
+        node.extra += strict
+        node.start(wait=False)
+        pair_tools.wait_whole(active, standby)
+    with pair_tools.Writers([active, standby], pause=0.02) as writers:
+        for crash in (False, False, True, True):
+            if crash:
+                active.kill()
+                pair_tools.become(standby, "active")
+                active.start(wait=False)
+            else:
+                file_reaches_all(active, [active, standby])
+                pair_tools.by_commands(active, standby)
+            active, standby = standby, active
+            pair_tools.wait_whole(active, standby)
+            writers.wait_more()
+    lost = set(writers.written) - pair_tools.names_on(active)
+    expect(not lost, f"acknowledged writes were lost: {sorted(lost)[:5]}")
+    pair_tools.wait_equal_logs(active, standby)
+
+
+def main():
+    daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
+    pair_tools.run_apart([mixed_cluster, rolling, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast, chosen=sys.argv[3:])
+
+
+if __name__ == "__main__":
+    main()
