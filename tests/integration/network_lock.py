@@ -17,6 +17,8 @@ import sys
 import threading
 import time
 
+from timing import DEADLINE
+
 USERFAULTFD = {"x86_64": 323, "aarch64": 282}
 UFFDIO_API, UFFDIO_REGISTER, UFFDIO_ZEROPAGE = 0xC018AA3F, 0xC020AA00, 0xC020AA04
 SIOCGIFCONF = 0x8912
@@ -37,7 +39,7 @@ def main():
         request = bytearray(struct.pack("iiQ", PAGE, 0, at))
         listing = threading.Thread(target=lambda: fcntl.ioctl(asker.fileno(), SIOCGIFCONF, request))
         listing.start()
-        waits = select.select([faults], [], [], 5)[0]
+        waits = select.select([faults], [], [], DEADLINE)[0]
         print("held" if waits else "the kernel did not wait", flush=True)
         time.sleep(float(sys.argv[1]) if waits else 0)
         fcntl.ioctl(faults, UFFDIO_ZEROPAGE, bytearray(struct.pack("QQQQ", at, PAGE, 0, 0)))

@@ -12,13 +12,15 @@ import sys
 
 from cluster_harness import TRANSPORT, Cluster
 from harness import BASIC, Workplace, wait_for
+from steady import STEADY_ACTIVE, freeze
+from timing import sized
 
 CLIENTS = 64
 HOT = "profiles/hot"
 
 
 def connected(nodes):
-    clients = [nodes[number % len(nodes)].client(timeout=120) for number in range(CLIENTS)]
+    clients = [nodes[number % len(nodes)].client() for number in range(CLIENTS)]
     for client in clients:
         client.call("GET", HOT)
     return clients
@@ -26,7 +28,7 @@ def connected(nodes):
 
 def at_once(node, clients, request_of):
     """Status and body of one request a client. The node stands still until all are sent, so they meet on any machine."""
-    node.process.send_signal(signal.SIGSTOP)
+    freeze(node)
     try:
         for number, client in enumerate(clients):
             method, path, body = request_of(number)
@@ -49,9 +51,9 @@ def adding(value):
 def all_add(node, clients, what):
     before = clients[0].call("GET", HOT + "/params/list")
     answers = at_once(node, clients, lambda number: ("PATCH", HOT, adding(number)))
-    assert statuses(answers) == {200: CLIENTS}, (what, statuses(answers))
+    assert statuses(answers) == {200: len(clients)}, (what, statuses(answers))
     last = clients[0].call("GET", HOT + "/params/list")
-    assert sorted(last[len(before):]) == list(range(CLIENTS)), (what, last)
+    assert sorted(last[len(before):]) == list(range(len(clients))), (what, last)
     for number, (_, body) in enumerate(answers):
         shown = body["Params"]["list"]
         assert shown[-1] == number and shown == last[:len(shown)], f"{what}: an answer shows what never was: {shown}"
@@ -81,7 +83,7 @@ def one_node(place):
         assert clients[0].call("GET", HOT + "/params/p0") == value + 1
 
     clients[0].call("POST", HOT + "/params/ballast", list(range(20_000)))
-    all_add(node, clients, "a large object")
+    all_add(node, clients[:sized(8, CLIENTS)], "a large object")  # the daemon refuses a write that has waited for 30 s
 
 
 def add_until_done(client, value):
@@ -93,20 +95,20 @@ def add_until_done(client, value):
             return False
         assert status in (200, 503, 504), (status, data[:300])
         return status == 200
-    wait_for(done, 60, f"{value} to be added")
+    wait_for(done, 60, f"{value} to be added", step=sized(0.2, 0.01))
 
 
 def while_the_role_moves(place):
-    cluster = Cluster(place).form()
+    cluster = Cluster(place, extra=STEADY_ACTIVE).form()
     first = cluster.active()
     first.client().call("POST", "profiles", {"Name": "hot", "Params": {"list": []}})
     heir = next(node for node in cluster.nodes if node is not first)
-    each = 6
+    each = sized(4, 6)
 
     def write(number, client):
         for count in range(each):
             if (number, count) == (0, each // 2):
-                first.client(timeout=30).request("POST", f"/api/v3/system/consensus/transfer/{heir.state_file()['ConsensusID']}")
+                first.client().request("POST", f"/api/v3/system/consensus/transfer/{heir.state_file()['ConsensusID']}")
             add_until_done(client, number * each + count)
     clients = connected(cluster.nodes)
     with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:

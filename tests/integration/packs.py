@@ -12,6 +12,7 @@ import sys
 
 from cli import Cli
 from harness import Workplace
+from timing import DEADLINE
 
 SCRIPT = "#!/bin/sh\n  echo {{.Param \"a/b\"}}\n\n# end\n"
 PACK = {
@@ -42,7 +43,7 @@ class Local:
 
     def run(self, *words, code=0, cwd=None):
         done = subprocess.run([self.program, "contents", *map(str, words)], env=self.env, capture_output=True, text=True,
-                              cwd=cwd or self.path, timeout=60)
+                              cwd=cwd or self.path, timeout=DEADLINE)
         assert done.returncode == code, (words, done)
         return done.stdout if code == 0 else done.stderr
 

@@ -7,6 +7,7 @@ import sys
 
 from cluster_tools import expect
 from harness import need_program, skip, wait_for
+from timing import DEADLINE, sized
 
 DEBIANS_PYTHON = "/usr/bin/python3"
 try:
@@ -77,6 +78,7 @@ class Browser:
             options.add_argument(word)
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.driver.set_script_timeout(DEADLINE)
         self.run = self.driver.execute_script
 
     def __enter__(self):
@@ -104,7 +106,7 @@ class Browser:
         return self.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
 
     def sees(self, text, selector="body", seconds=30):
-        wait_for(lambda: text in self.text(selector), seconds, f"'{text}' in {selector}", step=0.05)
+        wait_for(lambda: text in self.text(selector), seconds, f"'{text}' in {selector}", step=sized(0.2, 0.05))
 
     def go(self, view, text):
         self.run("location.hash = arguments[0]", f"#/{view}")
@@ -141,7 +143,7 @@ class Browser:
     def check_legible(self, what):
         """Dark and light, at 320 px and wide. Returns how many texts were judged."""
         judged = 0
-        for theme, width in (("light", 320), ("dark", 320), ("dark", 1280), ("light", 1280)):
+        for theme, width in sized((("dark", 320), ("light", 1280)), (("light", 320), ("dark", 320), ("dark", 1280), ("light", 1280))):
             self.resize(width)
             self.prefer(theme)
             faint, seen = self.run(FAINT)

@@ -9,6 +9,7 @@ import time
 from cluster_harness import TRANSPORT
 from cluster_tools import expect, file_hash, own_id, quietly, run_tests, url_of
 from harness import Workplace, wait_for
+from timing import DEADLINE
 from websocket_client import WebSocket
 
 TOKEN = "a token that both nodes of the pair know"
@@ -30,7 +31,7 @@ def options(first=None, extra=()):
 
 def shown(node):
     """Empty while the node cannot be asked."""
-    return quietly(lambda: node.client(timeout=3).call("GET", "system/standby")) or {}
+    return quietly(lambda: node.client().call("GET", "system/standby")) or {}
 
 
 def synced(active):
@@ -76,16 +77,16 @@ def write(client, name, note=""):
 
 
 def written(node, name, note=""):
-    return quietly(lambda: write(node.client(timeout=10), name, note)[0]) == 201
+    return quietly(lambda: write(node.client(), name, note)[0]) == 201
 
 
 def has(node, name):
     """In its own copy. Not while the node cannot be asked."""
-    return quietly(lambda: node.client(timeout=5).request("GET", f"/api/v3/profiles/{name}?consistency=local")[0]) == 200
+    return quietly(lambda: node.client().request("GET", f"/api/v3/profiles/{name}?consistency=local")[0]) == 200
 
 
 def names_on(node):
-    return {one["Name"] for one in node.client(timeout=60).call("GET", "profiles?consistency=local")}
+    return {one["Name"] for one in node.client().call("GET", "profiles?consistency=local")}
 
 
 def log_files(node):
@@ -99,7 +100,7 @@ def wait_equal_logs(one, other):
 
 def switch(node, role, force=False):
     """(status, answer) of `system active` or `system passive`."""
-    status, _, data = node.client(timeout=60).request("POST", f"/api/v3/system/{role}" + "?force=true" * force)
+    status, _, data = node.client().request("POST", f"/api/v3/system/{role}" + "?force=true" * force)
     return status, json.loads(data)
 
 
@@ -170,7 +171,7 @@ class Events:
 
     def __enter__(self):
         threading.Thread(target=self.work, daemon=True).start()
-        expect(self.listens.wait(20), f"{self.node.root.name} takes no listener")
+        expect(self.listens.wait(DEADLINE), f"{self.node.root.name} takes no listener")
         return self
 
     def __exit__(self, *_):
@@ -186,7 +187,7 @@ class Writers:
         self.threads = [threading.Thread(target=self.work) for _ in range(count)]
 
     def work(self):
-        clients = itertools.cycle([node.client(timeout=20) for node in self.nodes])
+        clients = itertools.cycle([node.client() for node in self.nodes])
         client = next(clients)
         while not self.ended.wait(self.pause):
             name = f"w{next(self.numbers)}"
@@ -222,12 +223,12 @@ class Writers:
             thread.join()
 
 
-def switch_under_load(place, times):
+def switch_under_load(place, times, pause=0.005):
     """So many planned switches, by each way in turn: nothing that was acknowledged is lost, and both logs are equal. Returns the
     writers' longest gap by way."""
     active, other = pair(place)
     gaps = {way.__name__: 0.0 for way in PLANNED}
-    with Writers([active, other]) as writers:
+    with Writers([active, other], pause=pause) as writers:
         writers.wait_more()
         for way in itertools.islice(itertools.cycle(PLANNED), times):
             began = time.monotonic()

@@ -13,7 +13,11 @@ import sys
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id
 from harness import Workplace, need_program, wait_for
+from steady import STEADY_ACTIVE
+from timing import DEADLINE
+from trust_tools import hello
 
+STRANGER = "550e8400-e29b-41d4-a716-446655440000"
 PKCS8_ED25519 = bytes.fromhex("302e020100300506032b657004220420")
 
 
@@ -67,21 +71,22 @@ class Authority:
 
 
 def meet(node, port, source, own=None, version=ssl.TLSVersion.TLSv1_3):
-    """Dials and reads one byte: "closed" when the other side took the handshake and waits for a hello or hung up
-    without an alert, "open" when it waits, else the error."""
+    """Dials and sends a hello: "open" when the other side accepts the certificate and replies to the hello, "answered" when it
+    sends anything else, "closed" when it hangs up without an alert, else the error."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.minimum_version = context.maximum_version = version
     if own:
         context.load_cert_chain(*map(str, own))
-    with socket.create_connection((node.address, port), timeout=2, source_address=(source, 0)) as plain:
+    with socket.create_connection((node.address, port), timeout=DEADLINE, source_address=(source, 0)) as plain:
         try:
             with context.wrap_socket(plain) as secure:
-                secure.settimeout(1.0)
-                got = secure.recv(1)
-                return "closed" if not got else "answered"
+                secure.sendall(hello(STRANGER, STRANGER, STRANGER))
+                with secure.makefile("rb") as stream:
+                    got = stream.read(12)
+                return "open" if got[8:] == b"HFPA" else "answered" if got else "closed"
         except TimeoutError:
-            return "open"
+            raise  # a hang is not a refusal
         except (ssl.SSLError, OSError) as error:
             return str(error)
 
@@ -93,14 +98,13 @@ def refusals(node):
 def main():
     need_program("openssl")
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()
         node = cluster.nodes[1]
         port = cluster.consensus_port
         introduction = cluster.active().client().call("GET", "system/consensus/introduction")
         expect(len(introduction["Roots"]) == 1, "TLS-13: one root after the formation")
         ours = Authority(workplace.path, "ours", introduction["Roots"][0])
         strange = Authority(workplace.path, "strange")
-        stranger_id = "550e8400-e29b-41d4-a716-446655440000"
         address = iter(f"{cluster.net}.{number}" for number in range(100, 200))
 
         def dial(authority=None, ip=None, **more):
@@ -108,7 +112,7 @@ def main():
             source = next(address)
             own = None
             if authority:
-                own = authority.issue(f"c{source}", stranger_id, ip or source, **more)
+                own = authority.issue(f"c{source}", STRANGER, ip or source, **more)
             return meet(node, port, source, own), source
 
         def told(source, text, what):

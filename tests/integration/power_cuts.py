@@ -20,12 +20,14 @@ import time
 from cluster_harness import TRANSPORT, Cluster
 from harness import USER, Workplace, need_program, need_root, skip, wait_for
 from kill9 import TIMING, Writer, check_store
+from steady import STEADY_ACTIVE
+from timing import DEADLINE, sized
 
 LOG_LIMIT = ("--log-limit", "64KiB")  # so that snapshots and changes of the log's files fall into the cuts
 
 
 def run(*command):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=DEADLINE)
     assert done.returncode == 0, f"{command}: {done.stderr}"
 
 
@@ -52,7 +54,7 @@ class Disk:
         """The power goes with SIGTERM. What the disk says about it."""
         if self.process.poll() is None:
             self.process.send_signal(number)
-        said = self.process.communicate(timeout=30)[0]
+        said = self.process.communicate(timeout=DEADLINE)[0]
         # The guard of the virtual address, and with it the daemon's files, end a little after the daemon.
         wait_for(lambda: subprocess.run(["umount", self.root], capture_output=True).returncode == 0, 20,
                  f"{self.root} to be free")
@@ -64,7 +66,7 @@ class Machines:
 
     def __init__(self, place, options):
         self.rng = random.Random(options.seed)
-        self.cluster = Cluster(place, options.members, extra=(*LOG_LIMIT, *(TIMING if options.members == 1 else ())))
+        self.cluster = Cluster(place, options.members, extra=(*LOG_LIMIT, *(TIMING if options.members == 1 else sized(STEADY_ACTIVE, ()))))
         self.nodes = self.cluster.nodes
         self.disks = {}
         for node in self.nodes:
@@ -94,6 +96,7 @@ class Machines:
                        random.Random(self.rng.random())) for i, may_hold in enumerate(self.writers)]
         for writer in crew:
             writer.start()
+        wait_for(lambda: any(writer.acknowledged or not writer.is_alive() for writer in crew), 10, "a write before the power cut")
         time.sleep(self.rng.uniform(0.1, 0.8))  # the moment of the cut, not a wait for anything
         if self.rng.random() < 0.7:  # each within its next flush, when that comes at once
             for disk in self.disks.values():
@@ -105,7 +108,7 @@ class Machines:
             node.kill()
         stop.set()
         for writer in crew:
-            writer.join(10)
+            writer.join(DEADLINE)
             assert not writer.is_alive(), "a writer hangs"
             self.acknowledged += len(writer.acknowledged)
             self.unknown += len(writer.unknown)
@@ -147,7 +150,7 @@ class Machines:
 
 def answers(node):
     try:
-        return node.client(timeout=2).request("GET", "/api/v3/profiles/global")[0] == 200
+        return node.client().request("GET", "/api/v3/profiles/global")[0] == 200
     except TRANSPORT:
         return False
 
@@ -157,7 +160,7 @@ def main():
     parser.add_argument("daemon")
     parser.add_argument("disk", nargs="?")
     parser.add_argument("--members", type=int, choices=(1, 3), default=1)
-    parser.add_argument("--cuts", type=int, default=6)
+    parser.add_argument("--cuts", type=int, default=sized(3, 6))
     parser.add_argument("--for", type=float, default=float("inf"), dest="seconds", metavar="SECONDS",
                         help="no further cut after this time")
     parser.add_argument("--writers", type=int, default=5)

@@ -8,12 +8,14 @@ import time
 from cluster_harness import Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, term_of, wait_member
 from harness import Workplace, wait_for
+from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
+from timing import sized
 
 STRANGER = "550e8400-e29b-41d4-a716-446655440000"
 
 
 def delete_node(node, what, force=False):
-    return node.client(timeout=30).request("DELETE", f"/api/v3/system/consensus/node/{what}" + ("?force=true" if force else ""))
+    return node.client().request("DELETE", f"/api/v3/system/consensus/node/{what}" + ("?force=true" if force else ""))
 
 
 def test_refused_removals(cli, cluster):
@@ -69,7 +71,7 @@ def test_removed_is_harmless(cli, cluster, active, node, restart):
         marked = len(node.log_text())
         node.start(wait=False)
         wait_for(lambda: "consensus_started" in node.log_text()[marked:], 20, "its next life")
-    time.sleep(2)  # four election timeouts in which it could do harm
+    time.sleep(LONGEST_ELECTION_TIMEOUT * sized(1.25, 2))  # long enough for it to campaign
     expect(term_of(active) == term, "REM-07: the term moved")
     expect(cluster.active(without=(node,)) is active, "REM-07: the active changed")
     expect(own_id(node) not in peer_ids(active), "REM-07")
@@ -99,7 +101,7 @@ def test_removed_while_down(cli, cluster, active, node):
     node.start(wait=False)
 
     def told():
-        status, _, data = node.client(timeout=5).request("POST", "/api/v3/profiles", {"Name": "not-here-either"})
+        status, _, data = node.client().request("POST", "/api/v3/profiles", {"Name": "not-here-either"})
         return status == 503 and b"was removed from the cluster" in data
     wait_for(lambda: quietly(told), 20, "it to say that it was removed")
     test_again(cli, cluster, active, node)
@@ -108,7 +110,7 @@ def test_removed_while_down(cli, cluster, active, node):
 def main():
     with Workplace(sys.argv[1]) as workplace:
         cli = Cli(sys.argv[2], workplace.path / "home")
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()
         test_refused_removals(cli, cluster)
         print("test_refused_removals", flush=True)
         active, dead, alive = test_quorum_rule(cluster)

@@ -1,6 +1,6 @@
 """A removed member turns hostile: with everything that it kept (root keys, its own key, the token) it makes certificates in
 the names of others and of nobody, calls on the members' port and on the API's, asks for votes at a term far ahead, and
-offers its token. From 100 ms after the answer to its removal it gets nothing (REM-07, TLS-11, TOK-04). A member that was
+offers its token. A member that has applied the removal gives it nothing (REM-07, TLS-11, TOK-04). A member that was
 off meanwhile comes back by itself (TLS-07).
 
 usage: removed_member.py HOLDFASTD
@@ -16,6 +16,8 @@ from cluster_harness import Cluster
 from cluster_tools import expect, own_id, peer_ids, term_of
 from harness import Workplace, need_program, wait_for
 from peer_links import Authority
+from steady import STEADY_ACTIVE
+from timing import figure
 from trust_tools import (agreed_roots, ask_as_member, back_after_start, call_as_member, cluster_id_of, numbers_of,
                          raft_id_of, wait_signs, write_member_key)
 
@@ -55,7 +57,7 @@ class Attacker:
         given, nonce = self.ticket, os.urandom(16).hex()
         text = f"holdfast-ticket|{given['Id']}|{nonce}|{given['Fingerprint']}".encode()
         proof = hmac.new(given["Secret"].encode(), text, "sha256").hexdigest()
-        return node.client(timeout=30).request("POST", "/api/v3/system/consensus/redeem",
+        return node.client().request("POST", "/api/v3/system/consensus/redeem",
                                                {"Id": given["Id"], "Nonce": nonce, "Proof": proof})[0]
 
     def offer_token(self, node):
@@ -100,7 +102,7 @@ def before_removal(attacker, node):
 def main():
     need_program("openssl")
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 5).form()
+        cluster = Cluster(workplace, 5, extra=STEADY_ACTIVE).form()
         active = cluster.active()
         away, removed, *_ = [node for node in cluster.nodes if node is not active]
         wait_for(lambda: removed.state_file()["Token"].startswith("hf1."), 15, "the cluster's token to be an API token")
@@ -114,15 +116,16 @@ def main():
         term, signs = term_of(active), numbers_of(active)[0]
         hostile = active.client(authorization=f"Bearer {attacker.token}")
         hostile.request("GET", "/health/live")  # connects
-        active.client(timeout=30).call("DELETE", f"system/consensus/node/{own_id(removed)}")
+        active.client().call("DELETE", f"system/consensus/node/{own_id(removed)}")
         answered = time.monotonic()
         status = hostile.request("POST", "/api/v3/system/consensus/members", {"Phase": "check", "Record": {}})[0]
         expect(status == 401, f"REM-07: the member that has just answered the removal takes the old token: {status}")
         removed.process.kill()
-        time.sleep(max(0, answered + AT_ONCE - time.monotonic()))
+        cluster.put(active, "after-the-removal", "x")  # a member that has applied this has applied all before it
+        wait_for(lambda: all(cluster.local(node, "after-the-removal") and own_id(removed) not in peer_ids(node) for node in living),
+                 5, "all members to apply the removal")
+        figure("removal: applied on all members after the answer", time.monotonic() - answered, at_most=AT_ONCE)
         taken = attacker.attack(living)
-        print(f"REM-07: attacked from {AT_ONCE * 1000:.0f} to {(time.monotonic() - answered) * 1000:.0f} ms after the "
-              f"removal: {len(taken)} calls taken", flush=True)
         expect(not taken, f"REM-07, TLS-11, TOK-04: {taken}")
 
         roots = wait_signs(cluster, signs, 30, living)  # those that are away are waited for 10 s

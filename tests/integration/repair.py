@@ -12,6 +12,8 @@ import time
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, quietly, tree_hashes
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE
+from timing import SOAK, sized
 
 
 def flip(path, offset, bit=0):
@@ -41,7 +43,7 @@ def write_some(cluster, count, prefix):
 
 
 def role_of(node):
-    return node.client(timeout=2).call("GET", "system/consensus/health")["Role"]
+    return node.client().call("GET", "system/consensus/health")["Role"]
 
 
 def whole_again(cluster, node, name, what):
@@ -91,11 +93,12 @@ def rot_early(node, rng):
 
 HARM = [rot_early, rot(lambda used, rng: rng.randrange(64, used)), rot(lambda used, rng: 200), lose_log, lose_base,
         rot(lambda used, rng: 1500), rot_early, lose_directory, rot_base, rot(lambda used, rng: used - 30)]
+ONE_OF_EACH = [rot_early, lose_log, lose_base, rot_base, HARM[-1]]
 
 
 def test_members(cluster, rng):
     """WAL-07: every kind of harm to the log of a stopped follower; writes go on meanwhile and after it."""
-    for number, harm in enumerate(HARM):
+    for number, harm in enumerate(sized(ONE_OF_EACH, HARM)):
         cluster.wait_at_rest()
         active = cluster.active()
         victim = next(node for node in cluster.nodes if node is not active)
@@ -113,7 +116,7 @@ def test_members(cluster, rng):
 def test_founder(cluster):
     """What is left of its log may tell of nobody else: who can help is known beside it."""
     founder = cluster.nodes[0]
-    for offset in (100, 900):  # in its first entry, and before the second voter came
+    for offset in sized((100,), (100, 900)):  # in its first entry, and before the second voter came
         founder.terminate()
         flip(newest(founder, "log"), offset)
         write_some(cluster, 3, f"without-founder-{offset}")
@@ -155,7 +158,7 @@ def has_role(cluster, node, wanted):
     if (active is node) == wanted:
         return True
     target = node if wanted else next(other for other in cluster.nodes if other is not node)
-    active.client(timeout=10).call("POST", f"system/consensus/transfer/{own_id(target)}")
+    active.client().call("POST", f"system/consensus/transfer/{own_id(target)}")
     return False
 
 
@@ -197,7 +200,7 @@ def test_wrong_state(cluster, unsafe, victim_is_active):
 
 def state_trouble(node):
     """What it refuses to read its state with; empty: it serves it."""
-    status, _, data = node.client(timeout=5).request("GET", "/api/v3/profiles/global?consistency=local")
+    status, _, data = node.client().request("GET", "/api/v3/profiles/global?consistency=local")
     return data.decode() if status == 503 else ""
 
 
@@ -244,7 +247,7 @@ def test_wrong_majority(cluster, unsafe):
 
     # What its log and doctor advise: one of the wrong ones replays the log, and the rest follows.
     anew = next(node for node in wrong if node is not active)
-    active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(anew)}")
+    active.client().call("DELETE", f"system/consensus/node/{own_id(anew)}")
     cluster.enroll(anew, active)
     wait_for(lambda: quietly(lambda: cluster.local(anew, "without-the-right-one")), 30, "the one enrolled anew")
     # It shows the other one's mistake. That one may have found it by now, and refuses writes until it has handed over.
@@ -262,7 +265,7 @@ def main():
     with Workplace(sys.argv[1]) as workplace:
         test_alone(workplace)
         print("test_alone", flush=True)
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()
         write_some(cluster, 60, "first")
         test_members(cluster, rng)
         test_founder(cluster)
@@ -273,9 +276,11 @@ def main():
             for node in cluster.nodes:
                 for path in set_aside(node):
                     shutil.rmtree(path)
-            test_wrong_state(cluster, sys.argv[2], False)
+            if SOAK:
+                test_wrong_state(cluster, sys.argv[2], False)
             test_wrong_state(cluster, sys.argv[2], True)
-            test_wrong_majority(cluster, sys.argv[2])
+            if SOAK:
+                test_wrong_majority(cluster, sys.argv[2])
 
 
 if __name__ == "__main__":

@@ -20,6 +20,8 @@ from cluster_harness import Cluster
 from core_thread import held, threads
 from costly import basic
 from harness import BASIC, Workplace, client_context, wait_for
+from steady import STEADY_ACTIVE, freeze
+from timing import DEADLINE, figure, sized
 
 LOOPS = ["--io-threads", "4"]
 TRANSPORT = (OSError, http.client.HTTPException)
@@ -27,7 +29,7 @@ TRANSPORT = (OSError, http.client.HTTPException)
 
 def answered(node):
     """Requests on the fast path, by loop."""
-    text = node.client(timeout=30).request("GET", "/metrics")[2].decode()
+    text = node.client().request("GET", "/metrics")[2].decode()
     return [int(count) for count in re.findall(r"^holdfast_fast_requests_total{.*} (\d+)$", text, re.MULTILINE)]
 
 
@@ -46,7 +48,7 @@ class Wire:
     """A connection that sends what it is told, however many requests that is."""
 
     def __init__(self, node):
-        self.socket = client_context().wrap_socket(socket.create_connection((node.address, node.api_port), 30))
+        self.socket = client_context().wrap_socket(socket.create_connection((node.address, node.api_port), DEADLINE))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.file = self.socket.makefile("rb")
 
@@ -64,7 +66,7 @@ class Wire:
 def spread(node):
     """Whoever was answered finds his write on every loop."""
     def write(number):
-        writer, reader = node.client(timeout=30), node.client(timeout=30)
+        writer, reader = node.client(), node.client()
         writer.call("POST", "profiles", {"Name": f"own{number}"})
         for count in range(120):
             writer.call("PUT", f"profiles/own{number}", {"Description": str(count)})
@@ -76,11 +78,11 @@ def spread(node):
 
 def one_object(node):
     """Writers on different loops lose no change of one another, and none is refused."""
-    admin = node.client(timeout=30)
+    admin = node.client()
     admin.call("POST", "profiles", {"Name": "hot", "Meta": {"first": ""}})
 
     def write(number):
-        client = node.client(timeout=30)
+        client = node.client()
         for count in range(40):
             keep_busy([client], "profiles/hot", 40 if count % 20 == 0 else 0)
             client.call("PATCH", "profiles/hot", [{"op": "add", "path": f"/Meta/{number}-{count}", "value": ""}])
@@ -90,10 +92,10 @@ def one_object(node):
 
 def one_token(node):
     """A rule that is checked by a search holds among writers on different loops: two reservations never share a token."""
-    clients = [node.client(timeout=30) for _ in range(4)]
+    clients = [node.client() for _ in range(4)]
     for number, client in enumerate(clients):
         client.call("POST", "reservations", {"Addr": f"192.0.2.{number + 1}", "Strategy": "MAC", "Token": f"own{number}"})
-    together = threading.Barrier(len(clients), timeout=30)
+    together = threading.Barrier(len(clients), timeout=DEADLINE)
 
     def claim(number):
         statuses = []
@@ -109,12 +111,12 @@ def one_token(node):
 
 def rights(node):
     """A right that was taken away, by a write on whichever loop, is gone for the next request on all of them."""
-    admins = [node.client(timeout=30) for _ in range(3)]
+    admins = [node.client() for _ in range(3)]
     claims = [{"scope": "profiles", "action": "get", "specific": "global"}]
     admins[0].call("POST", "roles", {"Name": "reader", "Claims": claims})
     admins[0].call("POST", "users", {"Name": "guest", "Roles": ["reader"]})
     admins[0].call("PUT", "users/guest/password", {"Password": "guest-word"})
-    guests = [node.client(timeout=30, authorization=basic("guest", "guest-word")) for _ in range(4)]
+    guests = [node.client(authorization=basic("guest", "guest-word")) for _ in range(4)]
     for admin in admins:
         keep_busy(guests + admins, "profiles/global")
         assert {guest.request("GET", "/api/v3/profiles/hot")[0] for guest in guests} == {403}
@@ -132,17 +134,18 @@ def rights(node):
 
     token = admins[0].call("GET", "users/guest/token?ttl=2")["Token"]
     ends = int(time.time()) + 2
-    holders = [node.client(timeout=30, authorization="Bearer " + token) for _ in range(3)]
+    holders = [node.client(authorization="Bearer " + token) for _ in range(3)]
     for holder in itertools.cycle(holders):
         asked = time.time()
         if holder.request("GET", "/api/v3/profiles/global")[0] == 403:
             break
         assert asked < ends, "a token outlived its end"
+        time.sleep(sized(0.002, 0))
 
 
 def pipelined(node):
     """Requests that leave the fast path, by their head, their size or their answer, are done once and in order."""
-    admin = node.client(timeout=30)
+    admin = node.client()
     admin.call("POST", "profiles", {"Name": "large", "Description": "x" * 100_000})
     admin.call("POST", "profiles", {"Name": "middle", "Description": "x" * 15_000})
     odd = [(Wire.request("GET", "profiles/large"), 200), (Wire.request("GET", "profiles?Name=hot"), 200),
@@ -164,14 +167,14 @@ def pipelined(node):
 
 def role_moves(place):
     """A stop under load loses nothing and resets nobody; a member that has ceased to vote alone asks before it answers a read."""
-    cluster = Cluster(place, extra=LOOPS).form()
+    cluster = Cluster(place, extra=[*LOOPS, *STEADY_ACTIVE]).form()
     active, over = cluster.active(), threading.Event()
 
     def write(number):
-        client, done = active.client(timeout=30), -1
+        client, done = active.client(), -1
         client.call("POST", "profiles", {"Name": f"w{number}", "Description": "-1"})
         with contextlib.suppress(ConnectionRefusedError):
-            while not over.is_set():
+            while not over.wait(sized(0.002, 0)):
                 if client.request("PUT", f"/api/v3/profiles/w{number}", {"Description": str(done + 1)})[0] == 200:
                     done += 1
         return done
@@ -179,24 +182,24 @@ def role_moves(place):
         try:
             writers = [pool.submit(write, number) for number in range(4)]
             wait_for(lambda: sum(answered(active)[1:]) > 0, 30, "writes on further loops", 0.1)
-            assert active.terminate(30) == 0
+            assert active.terminate() == 0
         finally:
             over.set()
-    client = cluster.active(without=[active]).client(timeout=30)
+    client = cluster.active(without=[active]).client()
     for number, writer in enumerate(writers):
         assert int(client.call("GET", f"profiles/w{number}")["Description"]) >= writer.result()
 
     last = cluster.active(without=[active])
     keep_busy([client], "profiles/w0", 10)
-    next(node for node in cluster.nodes if node not in (active, last)).process.send_signal(signal.SIGSTOP)
+    freeze(next(node for node in cluster.nodes if node not in (active, last)))
     assert client.request("GET", "/api/v3/profiles/w0")[0] == 503
 
 
 def hung_loop(place):
     """R2: a further loop that hangs leaves its clients without answers, so the role goes as it does for the first."""
-    cluster = Cluster(place, extra=LOOPS).form()
+    cluster = Cluster(place, extra=[*LOOPS, *STEADY_ACTIVE]).form()
     active = cluster.active()
-    clients = [active.client(timeout=30) for _ in range(2)]
+    clients = [active.client() for _ in range(2)]
     wait_for(lambda: keep_busy(clients, "profiles/global") or "loop 2" in threads(active), 20, "a second loop")
     with held(active, "loop 2"):
         wait_for(lambda: "its event loop for requests has stood still" in active.log_text(), 20, "the member to notice", 0.1)
@@ -208,7 +211,7 @@ def reads_alone(node):
     def messages():
         text = client.request("GET", "/metrics")[2].decode()
         return int(re.search(r'^holdfast_actor_messages_total{[^}]*"replay"[^}]*} (\d+)$', text, re.MULTILINE).group(1))
-    client = node.client(timeout=30)
+    client = node.client()
     before = messages()
     keep_busy([client], "profiles/global", 1000)
     assert messages() - before < 500
@@ -224,8 +227,8 @@ def allocations(place, library):
         wire.socket.sendall(wire.request("POST", "profiles", {"Name": f"bench-{number}"}))
         assert wire.answer()[0] == 201
     each = []
-    for count in range(60):
-        node.process.send_signal(signal.SIGSTOP)
+    for count in range(sized(20, 60)):
+        freeze(node)
         before = struct.unpack("=2Q", counts.read_bytes())
         for number, wire in enumerate(wires):
             wire.socket.sendall(wire.request("PUT", f"profiles/bench-{number}", {"Description": f"{count:64}"}))
@@ -233,8 +236,9 @@ def allocations(place, library):
         assert {wire.answer()[0] for wire in wires} == {200}
         each.append([(now - then) / len(wires) for now, then in zip(struct.unpack("=2Q", counts.read_bytes()), before)])
     every, frames = sorted(each)[len(each) // 10]  # timers and pauses of the machine only add
-    print(f"a put allocates {every:.1f} times; {frames:.1f} of these are frames of coroutines and handlers")
-    assert 10 < every <= 45 and frames <= 12
+    assert every > 10, "the library does not count the daemon's allocations"
+    figure("put: heap allocations", every, at_most=45, unit="allocations")
+    figure("put: coroutine and handler frames", frames, at_most=12, unit="allocations")
 
 
 def main():

@@ -14,17 +14,15 @@ import time
 from cluster_harness import TRANSPORT, Cluster, node_serves
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, term_of, wait_member
 from harness import Workplace, skip_part, wait_for
-
-
-def stop(node):
-    node.process.send_signal(signal.SIGSTOP)
+from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE, freeze
+from timing import DEADLINE, figure, sized
 
 
 def go_on(node):
     node.process.send_signal(signal.SIGCONT)
 
 
-def written(node, name, timeout=3.0):
+def written(node, name, timeout=DEADLINE):
     try:
         status, _, _ = node.client(timeout=timeout).request("POST", "/api/v3/profiles", {"Name": name})
         return status == 201
@@ -35,13 +33,13 @@ def written(node, name, timeout=3.0):
 def another_active(cluster, than, seconds=30):
     """Once the others agree on one that is not `than`."""
     def look():
-        found = quietly(lambda: cluster.active(seconds=2, without=(than,)))
-        return found if found and found is not than else None
-    return wait_for(look, seconds, f"another active than {than.address}")
+        found = cluster.active(seconds=seconds, without=(than,))
+        return found if found is not than else None
+    return wait_for(look, seconds, f"another active than {than.address}", step=0.1)
 
 
 def told_active(node):
-    return node.client(timeout=2).call("GET", "system/consensus/active")
+    return node.client().call("GET", "system/consensus/active")
 
 
 def serves_writes(node, name):
@@ -53,7 +51,7 @@ def test_observer_counts(cluster, one, two, observer):
     """OBS-02, -07, -08: it votes, holds everything, and is not what failOverSafe counts."""
     active = cluster.active()
     other = two if active is one else one
-    stop(other)
+    freeze(other)
     wait_for(lambda: not active.client().call("POST", "system/consensus/failOverSafe"), 10, "OBS-08: only an observer is up to date")
     expect(written(active, "with-the-observer"), "OBS-02: the observer's vote makes the majority")
     go_on(other)
@@ -101,7 +99,7 @@ def test_ask_for_the_role(cli, cluster):
 def run_observers(daemon, binary):
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
-        cluster = Cluster(workplace, 3).start()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).start()
         one, two, observer = cluster.nodes
         cluster.found(one)
         cluster.enroll(two)
@@ -119,11 +117,11 @@ def run_observers(daemon, binary):
 def test_hung_active(cluster):
     """CON-02, CON-03: a stopped active is replaced, and takes no write when it goes on."""
     old = cluster.active()
-    stop(old)
+    freeze(old)
     new = another_active(cluster, old)
     expect(written(new, "while-it-hung"), "CON-02: the new one serves")
     go_on(old)
-    data = old.client(timeout=5).call("GET", "profiles/while-it-hung")
+    data = old.client().call("GET", "profiles/while-it-hung")
     expect(data["Name"] == "while-it-hung", "CON-02: no stale read, whoever answers it")
     expect(cluster.active() is new, "CON-12: the old one did not take the role back")
 
@@ -133,12 +131,13 @@ def test_returning_member(cluster):
     active = cluster.active()
     away = next(node for node in cluster.nodes if node is not active)
     term = term_of(active)
-    stop(away)
+    freeze(away)
     wait_for(lambda: next(p for p in peers(active) if p["ConsensusID"] == own_id(away))["Offline"], 10, "Offline")
     cluster.put(active, "while-away", "x")
+    time.sleep(LONGEST_ELECTION_TIMEOUT)  # its election timer must expire while it is stopped
     go_on(away)
     wait_for(lambda: cluster.local(away, "while-away") == "x", 15, "it to catch up")
-    time.sleep(1.5)  # longer than any election timeout
+    time.sleep(LONGEST_ELECTION_TIMEOUT + 0.5)  # longer than any election timeout
     expect(term_of(active) == term and cluster.active() is active, "CON-12: leader and term unchanged")
 
 
@@ -157,21 +156,19 @@ def test_edited_settings(cluster):
 
 
 def test_lonely_status(cli, node):
-    """CON-15, STA-10: a member that started again without a majority lets its users in and says how it stands, each
-    within a second."""
-    own = node.state_file()
+    """CON-15, STA-10: a member that started again without a majority lets its users in and says how it stands."""
+    own, times = node.state_file(), []
     for name in ("id", "leader", "active", "peers", "state", "fullstate", "health"):
         began = time.monotonic()
-        said = node.client(timeout=5).call("GET", f"system/consensus/{name}")
-        took = time.monotonic() - began
-        expect(took < 1.0, f"STA-10: {name} took {took:.2f} s")
+        said = node.client().call("GET", f"system/consensus/{name}")
+        times.append(time.monotonic() - began)
         expect(name not in ("leader", "active") or said == "", f"CON-15: {name} is {said!r} without a majority")
         expect(name != "peers" or len(said) == 3, f"STA-04: {said}")
     began = time.monotonic()
-    expect(node.client(timeout=5).call("POST", "system/consensus/failOverSafe") is False, "STA-07")
-    expect(time.monotonic() - began < 1.0, "STA-10: failOverSafe")
+    expect(node.client().call("POST", "system/consensus/failOverSafe") is False, "STA-07")
+    figure("status: slowest call after a restart without a quorum", max(*times, time.monotonic() - began), at_most=1)
     expect(cli.ha(node, "state")["ConsensusID"] == own["ConsensusID"], "STA-05")
-    info = node.client(timeout=5).call("GET", "info")
+    info = node.client().call("GET", "info")
     expect(info["ha_status"] == "Connecting" and not info["ha_is_active"], f"CON-15: {info['ha_status']}")
     status, _, _ = node.client(authorization="Basic bm9ib2R5Om5vYm9keQ==").request("GET", "/api/v3/system/consensus/state")
     expect(status in (401, 403), f"STA-11: {status}")
@@ -205,10 +202,10 @@ def test_change_under_load(cluster):
 
     def load():
         last, number = time.monotonic(), 0
-        while not ended.is_set():
+        while not ended.wait(sized(0.05, 0)):
             number += 1
             for node in cluster.nodes[:3]:
-                if written(node, f"load-{number}", timeout=3):
+                if written(node, f"load-{number}"):
                     gaps.append(time.monotonic() - last)
                     last = time.monotonic()
                     break
@@ -225,13 +222,15 @@ def test_change_under_load(cluster):
             wait_member(cluster, node)
         active = cluster.active()
         leaver = next(node for node in cluster.nodes[:3] if node is not active)
-        active.client(timeout=20).call("DELETE", f"system/consensus/node/{own_id(leaver)}")
+        active.client().call("DELETE", f"system/consensus/node/{own_id(leaver)}")
         wait_for(lambda: own_id(leaver) not in peer_ids(active), 10, "the removal")
+        before = len(gaps)
+        wait_for(lambda: len(gaps) > before, 10, "CON-13: a write after the changes")
     finally:
         ended.set()
         writer.join()
     print(f"{len(gaps)} writes while two members came and one left; longest pause {max(gaps) * 1000:.0f} ms")
-    expect(max(gaps) < 5, f"CON-13: a gap of {max(gaps):.1f} s")
+    figure("membership changes: longest gap between writes", max(gaps), at_most=5)
     expect([node.process.pid for node in cluster.nodes[:3]] == pids, "CON-13: nobody was restarted")
     return leaver
 
@@ -243,7 +242,7 @@ def test_even_split(cluster, leaver):
     away = [cluster.active(without=(leaver,))]
     away.append(next(node for node in four if node is not away[0]))
     for node in away:
-        stop(node)
+        freeze(node)
     left = [node for node in four if node not in away]
     wait_for(lambda: all(told_active(node) == "" for node in left), 20, "PRE-15: no active on two of four")
     expect(not any(serves_writes(node, "split") for node in left), "PRE-15: half of the members took a write")
@@ -255,7 +254,7 @@ def test_even_split(cluster, leaver):
 def run_majorities(daemon, binary):
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()
         for test in (test_hung_active, test_returning_member, test_edited_settings):
             test(cluster)
             print(test.__name__, flush=True)
@@ -273,7 +272,7 @@ def test_failed_actor(cli, cluster):
     for _ in range(12):
         if "actor_failed" in active.log_text():
             break
-        code, _, _ = cli.run(active, "actors", "kill", "api", timeout=60)
+        code, _, _ = cli.run(active, "actors", "kill", "api", timeout=DEADLINE)
         wait_for(lambda: "actor_failed" in active.log_text() or quietly(lambda: node_serves(active)), 20, "the next life")
     expect("actor_failed" in active.log_text(), "the API is past its restarts")
     new = another_active(cluster, active)
@@ -309,10 +308,10 @@ def slow_call(node, name, seconds):
 def test_disk_stall(cluster):
     """A disk that hangs longer than the election timeout costs the node the role."""
     active = cluster.active()
-    with slow_call(active, "fdatasync", 4) as slow:
+    with slow_call(active, "fdatasync", 2 * LONGEST_ELECTION_TIMEOUT) as slow:
         if not slow:
             return
-        threading.Thread(target=lambda: written(active, "stalls", timeout=10), daemon=True).start()
+        threading.Thread(target=lambda: written(active, "stalls"), daemon=True).start()
         new = another_active(cluster, active)
         expect(written(new, "while-it-stalls"), "the new active serves")
     expect("disk" in active.log_text(), "the stall is in the log")
@@ -322,11 +321,11 @@ def test_disk_stall(cluster):
 def test_stop_while_a_file_is_written(cluster):
     """TRB-04: the change of roles that a stop begins is still being written when all else has ended. A stop waits for
     that, but not for ever."""
-    for delay, in_time in ((0.5, True), (2, False)):  # four of them a file
+    for delay, in_time in ((0.25, True), (3, False)):  # four of them a file
         active = cluster.active()
         wait_for(lambda: not active.state_file()["Passive"], 20, "the active's own file")
         with slow_call(active, "fsync", delay) as slow:
-            code = active.terminate(timeout=30)
+            code = active.terminate()
         expect(code == 0, f"the stop ended with {code}: {active.log_tail()}")
         if slow:
             last = active.log_tail(1)
@@ -340,7 +339,7 @@ def test_stop_while_a_file_is_written(cluster):
 def run_stepdown(daemon, binary):
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
-        cluster = Cluster(workplace, 3).form()
+        cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()
         test_disk_stall(cluster)
         print("test_disk_stall", flush=True)
         test_stop_while_a_file_is_written(cluster)

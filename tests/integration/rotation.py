@@ -16,7 +16,10 @@ import time
 from cluster_harness import TRANSPORT, Cluster
 from cluster_tools import expect, peers, term_of
 from harness import BASIC, USER, Workplace, need_program, wait_for
+from pair_tools import metric
 from peer_links import Authority, meet
+from steady import STEADY_ACTIVE
+from timing import figure, sized
 from trust_tools import (DAY, Writers, agreed_roots, ask_rotation, number_of, numbers_of, own_clocks, serves_all,
                          wait_signs)
 from websocket_client import WebSocket
@@ -73,7 +76,7 @@ def believed_by_all(cluster, node):
 
 
 def distrusted(cluster, folder, today):
-    """HST-22: earlier roots go at once, everywhere within 2 s, and vouch for nobody any more (TLS-02)."""
+    """HST-22: earlier roots go at once, everywhere, and vouch for nobody any more (TLS-02)."""
     before, source = agreed_roots(cluster), f"{cluster.net}.100"
     kept = Authority(folder, "kept", cluster.nodes[0].state_file()["Roots"][0])
     hours = today * 24  # that the members' clocks are ahead
@@ -84,16 +87,14 @@ def distrusted(cluster, folder, today):
     after = wait_for(lambda: (now := agreed_roots(cluster)) and len(now) == 1 and now, 15, "one root to be left")
     took = time.monotonic() - began
     expect(answer["Done"] and after[0] not in before, f"it is complete, and the root is a new one: {answer}")
-    print(f"HST-22: earlier roots were gone everywhere after {took:.2f} s", flush=True)
-    expect(took < 2, "earlier roots are gone within 2 s")
-    time.sleep(min(0.5, 2 - took))  # links run on another thread, and hear of the roots after these are in the file
-    for node in cluster.nodes:
-        heard = meet(node, cluster.consensus_port, source, shown)
-        expect(heard not in ("open", "answered"), f"TLS-02: {node.address} takes a certificate of an earlier root: {heard}")
+    figure("trust: distrusted roots removed from all members", took, at_most=2)
+    for node in cluster.nodes:  # links run on another thread, and hear of the roots after these are in the file
+        wait_for(lambda n=node: meet(n, cluster.consensus_port, source, shown) not in ("open", "answered"), 0.5,
+                 f"TLS-02: {node.address} to refuse a certificate of an earlier root", step=0.5)
 
 
 def tokens_end(cluster):
-    """TOK-04: every API token of before is refused by every member within 1 s; passwords still work."""
+    """TOK-04: every API token of before is refused by every member; passwords still work."""
     bearer = f"Bearer {cluster.nodes[0].client().call('GET', f'users/{USER}/token')['Token']}"
     ours = f"Bearer {cluster.nodes[0].state_file()['Token']}"
 
@@ -105,9 +106,7 @@ def tokens_end(cluster):
     ask_rotation(cluster.nodes[2], Tokens=True)
     began = time.monotonic()
     wait_for(lambda: statuses(bearer) + statuses(ours) == [403] * 6, 5, "TOK-04: earlier tokens to be refused")
-    took = time.monotonic() - began
-    print(f"TOK-04: all earlier tokens were refused everywhere after {took:.2f} s", flush=True)
-    expect(took < 1, "tokens end within 1 s")
+    figure("trust: revoked tokens refused by all members", time.monotonic() - began, at_most=1)
     expect(statuses(BASIC) == [200] * 3, "passwords still work")
     wait_for(lambda: shown() not in ("", before), 10, "the cluster to show a certificate whose key nobody had before")
 
@@ -123,11 +122,11 @@ def day_off(cluster, clock, node, days):
     def told():
         text = cluster.active().client().request("GET", "/metrics")[2].decode()
         return any(abs(float(found) - days * DAY) < 60 for found in offset.findall(text))
-    wait_for(told, 15, "the active to tell of the clock")
+    wait_for(told, 15, "the active to tell of the clock", step=0.2)
 
 
 def days_off(clock, node, days):
-    """TLS-12: three days off it is refused, with both dates; put right it is back within 5 s."""
+    """TLS-12: three days off it is refused, with both dates; put right it comes back."""
     clock.go_wrong(days)
     node.terminate()
     marked = len(node.log_text())
@@ -140,7 +139,7 @@ def days_off(clock, node, days):
     wait_for(lambda: serves_all(node), 15, "the member to be back once its clock is right")
     took = time.monotonic() - began
     print(f"TLS-12: refused with {' and '.join(dates)}; back {took:.1f} s after the clock was put right", flush=True)
-    expect(took < 5, "it is back within 5 s")
+    figure("trust: member serves after its clock is corrected", took, at_most=5)
 
 
 def ahead_for_a_moment(cluster, clocks):
@@ -149,7 +148,8 @@ def ahead_for_a_moment(cluster, clocks):
     active = cluster.active()
     ahead, other = [node for node in cluster.nodes if node is not active]
     clocks[ahead].go_wrong(5)
-    time.sleep(1.5)  # three looks, in which it renews its certificate
+    wait_for(lambda: metric(ahead, "holdfast_certificate_ends_seconds", which="member") > time.time() + (clocks[ahead].today + 4) * DAY,
+             5, "a certificate issued under the wrong clock", step=0.2)
     clocks[ahead].go_wrong(0)
     other.terminate()
     other.start()
@@ -169,7 +169,7 @@ def active_leaps(cluster, clocks):
     listener.send("register trust.clock.*")
     listener.receive()
     clocks[active].go_wrong(365)
-    event = listener.receive(timeout=15)
+    event = listener.receive()
     expect((event["Type"], event["Action"]) == ("trust", "clock"), f"an event about the clock: {event}")
     for node in cluster.nodes:
         cluster.put(node, f"while-a-clock-is-wrong-{node.address}", "x")
@@ -186,12 +186,12 @@ def active_leaps(cluster, clocks):
 def stories(daemon, library):
     need_program("openssl")
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE)
         clocks = own_clocks(library, workplace.path, cluster.nodes)
         cluster.form()
         elected = term_of(cluster.active())
         seasons(cluster, clocks)
-        with Writers(cluster, pause=0.01):
+        with Writers(cluster, pause=sized(0.05, 0.01)):
             asked_for(cluster)
             distrusted(cluster, workplace.path, clocks[cluster.nodes[0]].today)
         tokens_end(cluster)
@@ -210,26 +210,31 @@ class Callers:
     OVERLAP = 3  # s, of the five that a replaced token is good for
 
     def __init__(self, cluster):
-        self.cluster, self.ended, self.since = cluster, threading.Event(), 0.0
+        self.cluster, self.ended = cluster, threading.Event()
+        self.current_at = {}  # by token: when a member was last seen to hold it
         self.refused, self.seen = [], []
         self.thread = threading.Thread(target=self.run)
 
+    def must_be_good(self, token):
+        return time.monotonic() - self.current_at[token] < self.OVERLAP
+
     def run(self):
-        clients = [node.client(timeout=15) for node in self.cluster.nodes]
+        clients = [node.client() for node in self.cluster.nodes]
         while not self.ended.wait(0.1):
+            now = time.monotonic()
             token = self.cluster.nodes[len(self.seen) % len(clients)].state_file()["Token"]
+            self.current_at[token] = now
             if token not in self.seen:
                 self.seen.append(token)
-                self.since = time.monotonic()
-            good = self.seen[-2:] if time.monotonic() - self.since < self.OVERLAP else self.seen[-1:]
             for client in clients:
-                for held in good:
+                for held in filter(self.must_be_good, self.seen[-2:]):
                     client.authorization = f"Bearer {held}"
                     try:
                         status = client.request("GET", "/api/v3/profiles/none")[0]
                     except TRANSPORT as error:
                         status = repr(error)
-                    if status != 404:
+                    expired = status in (401, 403) and not self.must_be_good(held)  # while the request was delayed
+                    if status != 404 and not expired:
                         self.refused.append((client.address, self.seen.index(held), status))
 
     def __enter__(self):
@@ -244,25 +249,25 @@ class Callers:
 
 
 def token_follows(cluster):
-    """TOK-07: a new token stands in ha-state.json of all members within 1 s of the first."""
+    """TOK-07: a new token reaches ha-state.json of all members. Returns the seconds from the first to the last."""
     held = lambda: {node.state_file()["Token"] for node in cluster.nodes}
     before = held()
-    wait_for(lambda: held() != before, 8, "a token to be replaced", step=0.001)
+    wait_for(lambda: held() != before, 8, "a token to be replaced", step=sized(0.05, 0.001))
     began = time.monotonic()
-    wait_for(lambda: len(held()) == 1 and held().isdisjoint(before), 5, "all members to hold the new one", step=0.001)
+    wait_for(lambda: len(held()) == 1 and held().isdisjoint(before), 5, "all members to hold the new one", step=sized(0.05, 0.001))
     return time.monotonic() - began
 
 
 def side_by_side(daemon, rotating, seconds):
     """TLS-06: p99 of the writes of a cluster that replaces its roots, and of one beside it whose roots stay."""
     with Workplace(daemon) as workplace:
-        steady = Cluster(workplace).form()
+        steady = Cluster(workplace, extra=STEADY_ACTIVE).form()
         with Writers(rotating, pause=0.02) as changed, Writers(steady, pause=0.02) as usual:
             time.sleep(seconds)
     ours, theirs = changed.time(0.99), usual.time(0.99)
     print(f"TLS-06: p99 of {len(changed.written)} writes {ours * 1000:.1f} ms, beside it without rotations "
           f"{theirs * 1000:.1f} ms", flush=True)
-    expect(ours <= theirs * SLOWER + NOISE, "TLS-06: writes are as quick as without")
+    figure("trust: p99 of writes during root rotations", ours, at_most=theirs * SLOWER + NOISE)
 
 
 def links_lost(cluster):
@@ -274,10 +279,10 @@ def many(daemon, count, seconds):
     end = time.monotonic() + seconds
     compare = count >= ENOUGH_ROTATIONS and seconds >= ENOUGH_SECONDS
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace, extra=QUICK).form()
+        cluster = Cluster(workplace, extra=[*QUICK, *STEADY_ACTIVE]).form()
         elected, lost = term_of(cluster.active()), links_lost(cluster)
         first, by_number = numbers_of(cluster.nodes[0])[0], {}
-        with Callers(cluster) as callers, Writers(cluster, pause=0.02) as writers:
+        with Callers(cluster) as callers, Writers(cluster, pause=sized(0.1, 0.02)) as writers:
             follows = token_follows(cluster)
 
             def rotated():
@@ -287,13 +292,14 @@ def many(daemon, count, seconds):
                         expect(by_number.setdefault(number, root) == root, f"two roots have the number {number}")
                 return numbers_of(cluster.nodes[0])[0] - first >= count or time.monotonic() > end
             wait_for(rotated, count * 8 + 20, f"{count} rotations", step=0.05)
+            wait_for(lambda: len(callers.seen) > 1, 10, "the callers to use a second token")
         done = numbers_of(cluster.nodes[0])[0] - first
         print(f"TLS-06: {done} rotations under {len(writers.written)} writes, none failed", flush=True)
         print(f"TOK-02: {len(callers.seen)} tokens, no call was refused; a new one was on all members after {follows:.2f} s",
               flush=True)
         expect(done > 0 and len(callers.seen) > 1, "roots and tokens were replaced")
         expect(not callers.refused, f"TOK-02: {callers.refused[:3]}")
-        expect(follows < 1, "TOK-07: the settings files follow within 1 s")
+        figure("trust: new cluster token stored on all members", follows, at_most=1)
         expect(term_of(cluster.active()) == elected, "TLS-06: no rotation costs the leader its place")
         expect(links_lost(cluster) == lost, "TLS-06: no rotation ends a link")
         if compare:

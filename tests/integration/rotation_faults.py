@@ -11,6 +11,8 @@ import time
 from cluster_harness import TRANSPORT, Cluster
 from cluster_tools import expect
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE
+from timing import figure, sized
 from trust_tools import (Clock, agreed_roots, ask_rotation, back_after_start, is_spread, number_of, numbers_of,
                          serves_all, wait_signs)
 
@@ -38,9 +40,9 @@ def wait_phase(cluster, node, phase):
     if phase == "steady":
         wait_for(lambda: phase_of(node) == "steady" and agreed_roots(cluster), 15, "a rotation to be complete")
         return
-    wait_for(lambda: phase_of(node) == "spread", 15, "a root to be spread", step=0.001)
+    wait_for(lambda: phase_of(node) == "spread", 15, "a root to be spread", step=sized(0.01, 0.001))
     if phase == "sign":
-        wait_for(lambda: phase_of(node) == "steady", 15, "it to sign", step=0.001)
+        wait_for(lambda: phase_of(node) == "steady", 15, "it to sign", step=sized(0.01, 0.001))
 
 
 def active_dies(cluster, rounds):
@@ -66,7 +68,6 @@ def active_dies(cluster, rounds):
                  f"the next active to complete a rotation cut short in phase {phase}")
         took = max(0.0, time.monotonic() - began)
         worst = max(worst, took)
-        expect(took < COMPLETE, f"phase {phase}: complete after {took:.1f} s, not {COMPLETE}")
         note()
         active.start(wait=False)
         wait_for(lambda: serves_all(active), 10, "the member that was killed to be back")
@@ -74,6 +75,7 @@ def active_dies(cluster, rounds):
         done += 1
     wait_signs(cluster, newest, 15)  # what is due next comes in its time
     print(f"TLS-04: the active killed in {done} rotations; the next one completed each within {worst:.2f} s", flush=True)
+    figure("trust: interrupted rotation completed by the next active member", worst, at_most=COMPLETE)
 
 
 def killed_at_random(cluster, rounds, dice):
@@ -116,13 +118,13 @@ def live_on(cluster, clock, days, present):
         signs = numbers_of(present[0])[0]
         clock.set(begin + month)
         if month % 31 == 0 and month + 2 <= days:
-            wait_for(lambda s=signs: is_spread(cluster, present, s), 20, "a root to be spread")
+            wait_for(lambda s=signs: is_spread(cluster, present, s), 20, "a root to be spread", step=0.2)
             clock.set(begin + month + 2)
             wait_signs(cluster, signs, 20, present)
 
 
 def away_for(cluster, clock, days):
-    """TLS-07: back in service within 5 s of its start, no hand on it."""
+    """TLS-07: back in service after its start, no hand on it."""
     active = cluster.active()
     away = next(node for node in cluster.nodes if node is not active)
     away.terminate()
@@ -144,16 +146,16 @@ def main():
     begin = time.monotonic()
     with Workplace(given.daemon) as workplace:
         clock = Clock(given.library, workplace.path)
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE)
         for node in cluster.nodes:
             node.wrapper = clock.wrapper
         cluster.form()
         for days in until(begin + given.seconds / 3, (40, 70, 100, 400) if given.long else (100,)):
             away_for(cluster, clock, days)
     with Workplace(given.daemon) as workplace:
-        cluster = Cluster(workplace, extra=QUICK).form()
+        cluster = Cluster(workplace, extra=QUICK if given.long else [*QUICK, *STEADY_ACTIVE]).form()
         active_dies(cluster, until(begin + given.seconds * 2 / 3, range(50 if given.long else 1)))
-        killed_at_random(cluster, until(begin + given.seconds, range(1000 if given.long else 6)), random.Random(given.seed))
+        killed_at_random(cluster, until(begin + given.seconds, range(1000 if given.long else sized(3, 6))), random.Random(given.seed))
     print("rotation_faults: done")
 
 

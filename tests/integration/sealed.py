@@ -14,6 +14,7 @@ from cluster_harness import TRANSPORT, Cluster, node_serves
 from cluster_tools import expect, run_tests
 from harness import USER, Workplace, wait_for
 from long_absence import stop_all
+from steady import STEADY_ACTIVE
 
 SIGNING = re.compile(rb'\{"Val":"([^"\\]+)"\}')
 
@@ -82,7 +83,7 @@ def test_rotations(cluster, secrets, _):
     """Roots and tokens are replaced in every way there is."""
     active = cluster.active()
     for order in ({}, {"Now": True}, {"Tokens": True}, {}):
-        answer = active.client(timeout=20).call("POST", "system/consensus/rotate", order)
+        answer = active.client().call("POST", "system/consensus/rotate", order)
         expect(answer["Phase"] == "steady", f"the rotation {order} is complete: {answer}")
     mine = {"baseTokenSecret": "of-the-test-itself-" + "b" * 13, "systemGrantorSecret": "of-the-test-itself-" + "g" * 13}
     active.client().call("POST", "prefs", mine)
@@ -95,7 +96,7 @@ def test_nothing_in_the_log(cluster, secrets, load):
     expect(len(secrets.known) >= 8, f"only {len(secrets.known)} secrets are known")
     for node in cluster.nodes:
         try:  # files that are no longer needed go bit by bit
-            wait_for(lambda n=node: not secrets_in(n, secrets), 20, "", step=0.5)
+            wait_for(lambda n=node: not secrets_in(n, secrets), 20, "log files with secrets to be dropped", step=0.5)
         except AssertionError:
             raise AssertionError(f"the log of {node.address} holds secrets: {secrets_in(node, secrets)}") from None
 
@@ -121,7 +122,7 @@ def test_members_open_them(cluster, secrets, _):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3, extra=["--log-limit", "64KiB", "--token-rotation", "5s"])
+        cluster = Cluster(workplace, 3, extra=["--log-limit", "64KiB", "--token-rotation", "5s", *STEADY_ACTIVE])
         secrets = Secrets(cluster)
         try:
             found_cluster(cluster, secrets)

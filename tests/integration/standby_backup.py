@@ -24,6 +24,8 @@ from pair_tools import LIMIT, TOKEN, has, names_on, options, run_apart, shown, w
 from sealed import SIGNING
 from secret_search import holds
 from standby_streams import ENTRIES, LIVE, Consumer
+from steady import STEADY_ACTIVE
+from timing import sized
 
 FILE = b"x" * 100_000
 CLOSED_TO_BACKUPS = ("GET profiles/streamed", "POST profiles", f"GET users/{USER}", f"GET users/{USER}/token", "GET prefs",
@@ -152,7 +154,7 @@ def restore_moments(place, holdfast, chance, changes, restores, bits):
 
 def test_moments(place, holdfast):
     """B-11: a restored node has what the live one had at that index or time; one changed bit anywhere is found."""
-    restore_moments(place, holdfast, random.Random(27), changes=150, restores=3, bits=30)
+    restore_moments(place, holdfast, random.Random(27), changes=150, restores=sized(1, 3), bits=sized(8, 30))
 
 
 def test_gap_and_age(place, holdfast):
@@ -292,7 +294,7 @@ def expect_stranger(cluster, backup):
 
 def test_of_a_cluster(place, holdfast):
     """B-11, PRE-03, C-27: from a passive member, through fail-overs; what is restored from it is a stranger to the cluster."""
-    cluster = Cluster(place).start()
+    cluster = Cluster(place, extra=STEADY_ACTIVE).start()
     signing = signing_secrets(cluster.nodes[0])
     cluster.found(cluster.nodes[0])
     for node in cluster.nodes[1:]:

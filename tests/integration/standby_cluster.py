@@ -10,6 +10,8 @@ import sys
 from cluster_tools import Cli, expect, quietly, wait_member
 from harness import Workplace, wait_for
 from pair_tools import LIMIT, Writers, follows, names_on, options, switch, wait_whole
+from steady import STEADY_ACTIVE
+from timing import figure, sized
 
 LONGEST_REFUSAL = 5  # seconds, on a busy machine. The soak allows one election.
 LEADS = "event=role now=leader "
@@ -19,13 +21,13 @@ def enroll(cli, via, node):
     return cli.enroll(via, node, "ConsensusAddr", f"{node.address}:{node.consensus_port}")
 
 
-def become_a_cluster(place, holdfast, count=1, pause=0.01):
+def become_a_cluster(place, holdfast, count=1, pause=0.01, extra=()):
     """Under so many writers. Returns the longest time in which nothing was written, in seconds."""
     cli = Cli(holdfast, place.path / "home")
-    first = place.node("first", extra=options(extra=["--drp-id", "first"])).start()
-    second = place.node("second", extra=options(first, ["--drp-id", "second"])).start(wait=False)
-    distant = place.node("distant", extra=options(first, ["--drp-id", "distant"])).start(wait=False)
-    third = place.node("third", extra=["--drp-id", "third"]).start()
+    first = place.node("first", extra=options(extra=["--drp-id", "first", *extra])).start()
+    second = place.node("second", extra=options(first, ["--drp-id", "second", *extra])).start(wait=False)
+    distant = place.node("distant", extra=options(first, ["--drp-id", "distant", *extra])).start(wait=False)
+    third = place.node("third", extra=["--drp-id", "third", *extra]).start()
     for node in (second, distant):
         wait_whole(first, node)
 
@@ -54,9 +56,9 @@ def become_a_cluster(place, holdfast, count=1, pause=0.01):
 
 def main():
     with Workplace(sys.argv[1]) as place:
-        gap = become_a_cluster(place, sys.argv[2])
-    print(f"a pair became a cluster: longest gap {gap:.2f} s")
-    expect(gap < LONGEST_REFUSAL, f"SYN-18: nothing was written for {gap:.1f} s")
+        # A standby that is merely slow must not cause a write with one copy.
+        gap = become_a_cluster(place, sys.argv[2], pause=sized(0.03, 0.01), extra=[*STEADY_ACTIVE, "--ha-sync-wait", "60s"])
+    figure("pair: longest gap between writes while it becomes a cluster", gap, at_most=LONGEST_REFUSAL)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ from harness import wait_for
 from pair_links import LinkedPair
 from pair_tools import (LIMIT, Events, Writers, become, findings, metric, pair, run_apart, wait_equal_logs, wait_role,
                         wait_whole, write, written)
+from timing import figure, sized
 
 STEPS = ("diverged", "diverged_file", "cut", "following")
 LONGEST_TWO = 5  # seconds from the end of a cut until the older active is off, on a busy machine. The soak allows 2.
@@ -21,13 +22,13 @@ LONGEST_TWO = 5  # seconds from the end of a cut until the older active is off, 
 
 def note_of(node, name):
     """The note tells who wrote it."""
-    status, _, data = node.client(timeout=5).request("GET", f"/api/v3/profiles/{name}?consistency=local")
+    status, _, data = node.client().request("GET", f"/api/v3/profiles/{name}?consistency=local")
     expect(status in (200, 404), f"{name} on {node.root.name}: {status} {data[:300]!r}")
     return json.loads(data)["Description"] if status == 200 else None
 
 
 def chain_at(node, index):
-    return node.client(timeout=5).call("GET", f"system/consensus/verify?index={index}")["Chain"]
+    return node.client().call("GET", f"system/consensus/verify?index={index}")["Chain"]
 
 
 def expect_equal_chains(one, other):
@@ -75,12 +76,13 @@ def test_overtaken_active(place, holdfast):
         newer.wait("promoted", second)
         older.wait("fenced", first)
         older.wait("diverged", first)
-    expect(took < LONGEST_TWO, f"SYN-11: the older active served for {took:.1f} s after the cut")
+    figure("pair: older active node fenced after a partition heals", took, at_most=LONGEST_TWO)
     wait_equal_logs(first, second)
     wait_for(lambda: note_of(first, "disputed") == "newer", 20, "C-11: the newer epoch to count")
     expect(note_of(first, "lost") is None, "C-11: no entry of the older line is left")
     expect(list(first.root.glob("wal.diverged-*")), "the log was copied before it was cut")
     files = files_aside(first)
+    wait_for(lambda: metric(first, "holdfast_standby_diverged_files"), 5, "the file to be counted", step=0.1)
     expect(len(files) == 1 == metric(first, "holdfast_standby_diverged_files"), f"one file of its own writes: {files}")
     expect("put writes aside in 1 file" in findings(cli, first), "doctor tells of the file")
     results = {row["Key"]: row["Result"] for row in cli.ha(second, "diverged", str(files[0]), "--apply")}
@@ -91,13 +93,13 @@ def test_overtaken_active(place, holdfast):
 def test_password_of_the_older_line(place, _):
     """C-11: an account that only the overtaken active knew opens nothing there once its log is cut, though it was in use."""
     def status():
-        return first.client(timeout=10, authorization=basic("passer", "a word of the older line")).request(
+        return first.client(authorization=basic("passer", "a word of the older line")).request(
             "GET", "/api/v3/profiles?consistency=local")[0]
     linked = LinkedPair(place)
     first, second = linked.start()
     linked.cut()
     become(second, "active", force=True)
-    client = first.client(timeout=20)
+    client = first.client()
     client.call("POST", "users", {"Name": "passer"})
     client.call("PUT", "users/passer/password", {"Password": "a word of the older line"})
     expect(status() == 200, "the older active takes the password")
@@ -125,7 +127,7 @@ def test_crash_points(place, _):
         marked = len(first.log_text())
         first.start(wait=False)
         done = re.compile(rf"standby_step step={step}\b")
-        wait_for(lambda: done.search(first.log_text()[marked:]), LIMIT, f"the step {step}", step=0.001)
+        wait_for(lambda: done.search(first.log_text()[marked:]), LIMIT, f"the step {step}", step=sized(0.003, 0.001))
         first.kill()
         first.start(wait=False)
         wait_whole(second, first)

@@ -16,10 +16,12 @@ from cluster_harness import TRANSPORT
 from cluster_tools import expect, quietly
 from harness import USER, Workplace, wait_for
 from pair_tools import LIMIT, become, names_on, pair, synced, wait_role, wait_whole, write
+from timing import sized
 
 KILLS_OF_A_PAIR = 25  # then a new one: all its profiles are listed after each kill
 PAIRS_AT_ONCE = 4     # most of a round is waiting for the killed node to follow
 LATEST_KILL = 0.15    # seconds after a write on two disks
+PAUSE = sized(0.005, 0)  # seconds between a client's requests
 
 
 class Traffic:
@@ -34,23 +36,25 @@ class Traffic:
             thread.start()
 
     def write(self, prefix, number):
-        client = self.node.client(timeout=LIMIT)
+        client = self.node.client()
         try:
             for count in itertools.count():
                 name = self.newest[number] = f"{prefix}-{number}-{count}"
                 status, alone, _, _ = write(client, name)
                 if status == 201 and not alone:
                     self.safe.add(name)
+                time.sleep(PAUSE)
         except TRANSPORT:
             pass
 
     def read(self):
-        client = self.node.client(timeout=LIMIT)
+        client = self.node.client()
         try:
             for query, number in itertools.cycle(itertools.product(("", "?consistency=local"), range(len(self.newest)))):
                 name = self.newest[number]
                 if client.request("GET", f"/api/v3/profiles/{name}{query}")[0] == 200:
                     self.seen.add(name)
+                time.sleep(PAUSE)
         except TRANSPORT:
             pass
 
@@ -97,7 +101,8 @@ WAYS = (active_alone, standby_before, active_alone, both_at_once, *[active_alone
 
 def kill_in_turns(place, numbers, chance):
     """Returns how many writes were acknowledged with two copies, and how many were seen."""
-    active, standby = pair(place)
+    # The checks assume that the active node does not drop a standby that is merely slow.
+    active, standby = pair(place, extra=sized(["--ha-sync-wait", "60s"], []))
     token = active.client().call("GET", f"users/{USER}/token")["Token"]
     active.authorization = standby.authorization = f"Bearer {token}"  # a password is hashed anew after each start
     safe, seen = set(), set()

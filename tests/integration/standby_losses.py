@@ -17,19 +17,21 @@ from pair_links import LinkedPair
 from pair_tools import (LIMIT, become, follows, has, options, pair, run_apart, shown, switch, synced, wait_role, wait_whole, write,
                         written)
 from standby_backup import Backup, backup_token
+from steady import freeze
+from timing import DEADLINE, SOAK, sized
 
 CONTENT = random.Random(5).randbytes(1 << 20)
-SLOW = 50_000  # bytes a second: the log gets through, and CONTENT takes 20 s
+SLOW = 50_000  # bytes a second: the log gets through, and a large file does not
 
 
-def upload(node, name):
+def upload(node, name, content=CONTENT):
     """(status, rests on one disk)"""
-    status, headers, _ = node.client(timeout=60).request("POST", f"/api/v3/files/{name}", CONTENT)
+    status, headers, _ = node.client().request("POST", f"/api/v3/files/{name}", content)
     return status, headers.get("x-holdfast-copies") == "1"
 
 
 def serves_content(node, name):
-    return node.client(timeout=60).request("GET", f"/api/v3/files/{name}")[2] == CONTENT
+    return node.client().request("GET", f"/api/v3/files/{name}")[2] == CONTENT
 
 
 def in_log(node, text):
@@ -38,14 +40,20 @@ def in_log(node, text):
 
 def test_empty_disk(place, _):
     """SYN-05: an active node that begins anew on an empty disk does not take its standby's data, the only copy."""
-    active, standby = pair(place)
-    expect(written(active, "kept"), "a write of the pair")
-    old = own_id(active)
-    standby.process.send_signal(signal.SIGSTOP)
-    while own_id(active) <= old:  # so its epoch counts as the newer one
+    def start_empty():
         active.kill()
         shutil.rmtree(active.root)
         active.start()
+    active = place.node("active", extra=options()).start()
+    while own_id(active) >= "8":  # ids are random, and one near the top would take thousands of starts to exceed
+        start_empty()
+    standby = place.node("standby", extra=options(active)).start(wait=False)
+    wait_whole(active, standby)
+    expect(written(active, "kept"), "a write of the pair")
+    old = own_id(active)
+    freeze(standby)
+    while own_id(active) <= old:  # so its epoch counts as the newer one
+        start_empty()
     standby.process.send_signal(signal.SIGCONT)
     wait_for(lambda: "empty disk" in shown(standby).get("Trouble", ""), LIMIT, "the standby to say why it does not follow")
     active.kill()
@@ -56,7 +64,7 @@ def test_empty_disk(place, _):
 def test_content_of_a_silent_standby(place, _):
     """SYN-16: an upload that the standby missed says so, though the standby acknowledges its name. No switch loses it."""
     active, standby = pair(place, extra=["--ha-sync-wait", "1s"])
-    standby.process.send_signal(signal.SIGSTOP)
+    freeze(standby)
     wait_for(lambda: shown(active)["Streams"][0]["SilentMs"] > 1000, LIMIT, "the standby to be silent")
     with concurrent.futures.ThreadPoolExecutor() as beside:
         answer = beside.submit(upload, active, "missed")
@@ -74,7 +82,8 @@ def test_content_on_its_way(place, _):
     """SYN-05: a standby that has the whole log and lacks a file is not in sync, and is not promoted."""
     linked = LinkedPair(place, rate=SLOW)
     linked.first.start()
-    expect(upload(linked.first, "early") == (201, True), "an upload before there is a standby")
+    large = random.Random(6).randbytes(int(SLOW * DEADLINE))
+    expect(upload(linked.first, "early", large) == (201, True), "an upload before there is a standby")
     linked.second.start(wait=False)
     wait_for(lambda: "realtime streaming" in linked.second.log_text(), LIMIT, "the end of the log")
     expect(written(linked.first, "later"), "a write")
@@ -88,7 +97,7 @@ def test_content_on_its_way(place, _):
 def test_store_behind(place, _):
     """SYN-05: a standby whose store lags takes no more than it can hold, and is promoted only when it has applied its log."""
     active, other = pair(place)
-    control, writer = other.client(timeout=30), active.client(timeout=30)
+    control, writer = other.client(), active.client()
     control.call("POST", "system/actors/replay/suspend")
     writer.call("POST", "profiles", {"Name": "large"})
     for number in range(45):  # each is answered when the standby has it, or has been given up
@@ -120,7 +129,7 @@ def test_yielded_on_another_line(place, _):
     """C-11: a node that yielded with a long log of its own does not take that for the log of a later active node."""
     first, second = pair(place)
     second.terminate()
-    client = first.client(timeout=20)
+    client = first.client()
     for number in range(30):
         write(client, f"alone{number}")
     become(first, "passive", force=True)
@@ -137,10 +146,10 @@ def test_yielded_on_another_line(place, _):
 
 def test_strict_yield(place, _):
     """D-13: a write that waits for a dead standby is not acknowledged because its node gives the role up."""
-    active, standby = pair(place, extra=["--ha-sync", "strict", "--ha-sync-wait", "10s"])
+    active, standby = pair(place, extra=["--ha-sync", "strict", "--ha-sync-wait", "60s"])
     standby.kill()
     with concurrent.futures.ThreadPoolExecutor() as beside:
-        answer = beside.submit(write, active.client(timeout=60), "waits")
+        answer = beside.submit(write, active.client(), "waits")
         wait_for(lambda: in_log(active, "waits"), LIMIT, "the write to wait")
         become(active, "passive", force=True)
         expect(answer.result()[0] == 504, f"its outcome is not known: {answer.result()}")
@@ -151,8 +160,8 @@ def test_flood_of_greetings(place, _):
     active, over = place.node("active", extra=options()).start(), threading.Event()
 
     def flood():
-        stranger = active.client(timeout=20, authorization="")
-        while not over.is_set():
+        stranger = active.client(authorization="")
+        while not over.wait(sized(0.002, 0)):
             stranger.request("POST", "/api/v3/system/standby/contact",
                              {"HaID": "pair", "Node": str(uuid.uuid4()), "Nonce": "z" + uuid.uuid4().hex})
     with concurrent.futures.ThreadPoolExecutor() as beside:
@@ -184,6 +193,6 @@ def test_last_second_of_a_backup(place, holdfast):
 
 
 if __name__ == "__main__":
-    run_apart((test_empty_disk, test_content_of_a_silent_standby, test_content_on_its_way, test_store_behind, test_moved_standby,
+    run_apart((test_empty_disk, test_content_of_a_silent_standby, test_content_on_its_way, *[test_store_behind] * SOAK, test_moved_standby,
                test_yielded_on_another_line, test_strict_yield, test_flood_of_greetings, test_last_second_of_a_backup),
               *sys.argv[1:3], chosen=sys.argv[3:])

@@ -15,6 +15,7 @@ from pair_links import Eavesdropper, LinkedPair
 from pair_tools import (LIMIT, TOKEN, follows, has, metric, names_on, run_apart, shown, switch, wait_equal_logs, wait_role,
                         wait_whole, write)
 from secret_search import holds
+from timing import DEADLINE
 from trust_tools import Clock
 
 HOUR = 1 / 24  # days
@@ -124,7 +125,7 @@ def shows_lag(active, observer):
 
 def test_distant(place, *_):
     """LOG-03, SYN-15: a first copy over a long and narrow link tells how far it is, its lag is shown, and nobody waits for it."""
-    rate, seconds = 100_000, 6  # progress is logged every five
+    rate, seconds = 100_000, int(DEADLINE)  # the copy cannot finish before the test lifts the limit
     linked = LinkedPair(place, second_extra=["--ha-observer"], delay=0.05, rate=rate)
     active, observer = linked.first.start(), linked.second
     client = active.client()
@@ -135,6 +136,8 @@ def test_distant(place, *_):
     expect(write(client, "meanwhile")[0] == 201 and not has(observer, "meanwhile"), "a write waited for an observer")
     reached, of, percent = map(int, wait_for(lambda: PROGRESS.search(observer.log_text()), LIMIT, "LOG-03", step=0.1).groups())
     expect(reached <= of and percent == reached * 100 // of, f"LOG-03: {reached} of {of} are not {percent} percent")
+    for link in linked.links:
+        link.rate = None
     wait_for(lambda: follows(observer, active) and has(observer, "meanwhile"), LIMIT, "the observer to catch up", step=0.1)
     expect(names_on(observer) == names_on(active), "it has everything")
     expect(switch(observer, "active", force=True)[0] == 409, "an observer is promoted")

@@ -14,6 +14,7 @@ from cluster_tools import Cli, expect, own_id
 from harness import wait_for
 from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, run_apart, shown, start_pair,
                         switch, switch_under_load, wait_role, wait_whole, written)
+from timing import figure, sized
 from trust_tools import Clock
 
 # After which of its lines in the log a promotion is cut short.
@@ -45,8 +46,8 @@ def test_planned(place, holdfast, _):
 
 def test_under_load(place, *_):
     """SYN-07, SYN-08, SYN-12, D-02: by two commands, by --force, and by USR2 and USR1, while clients write."""
-    gaps = switch_under_load(place, len(PLANNED))
-    expect(max(gaps.values()) < LONGEST_GAP, f"nothing was written for {gaps}")
+    gaps = switch_under_load(place, len(PLANNED), pause=sized(0.03, 0.005))
+    figure("pair: longest gap between writes in a planned switch", max(gaps.values()), at_most=LONGEST_GAP)
 
 
 def stays_passive(node, seconds):
@@ -71,13 +72,13 @@ def test_loss(place, holdfast, library):
     stays_passive(second, 1)
     clock.set(1 / 24)
     stays_passive(second, 2)
-    expect(second.client().call("GET", "info")["ha_status"] == "Connecting", "info tells that the active is gone")
+    wait_for(lambda: second.client().call("GET", "info")["ha_status"] == "Connecting", 5, "info to tell that the active is gone")
     told = findings(Cli(holdfast, place.path / "home"), second)
     expect("error: does not reach the active node" in told or "error: finds no active node" in told, f"doctor: {told}")
     begun = time.monotonic()
     expect(become(second, "active")["Warnings"], "SYN-07: a promotion after a loss warns")
     expect(written(second, "first"), "the promoted node serves")
-    expect(time.monotonic() - begun < 60, "SYN-13: it took a minute")
+    figure("pair: first write after promoting the surviving node", time.monotonic() - begun, at_most=60)
     expect(has(second, "kept"), "an acknowledged write is lost")
     first.start(wait=False)
     wait_whole(second, first)

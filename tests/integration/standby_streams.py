@@ -14,6 +14,7 @@ from catch_up import generation
 from cluster_tools import run_tests
 from harness import BASIC, Workplace, wait_for
 from pair_tools import shown
+from timing import DEADLINE, SOAK, figure, sized
 from websocket_client import BINARY, CLOSE, PING, WebSocket
 
 STREAM = "/api/v3/system/standby/stream"
@@ -84,7 +85,7 @@ class Consumer(WebSocket):
             if first & 0x80:
                 return whole
 
-    def until(self, kind, seconds=20):
+    def until(self, kind, seconds=DEADLINE):
         """Reads on to the next message of that kind, and gives the kinds seen with it. Acknowledges entries."""
         seen, deadline = [], time.monotonic() + seconds
         while time.monotonic() < deadline:
@@ -169,7 +170,7 @@ def objects_again(node):
 
 def slow_reader_loses_rights(node):
     """PRE-03: changes wait for a reader that is behind. He gets none of those that were written after his right was taken."""
-    client = node.client(timeout=20)
+    client = node.client()
     client.call("POST", "roles", {"Name": "looker", "Claims": [{"Scope": "profiles", "Action": "list,get", "Specific": "*"}]})
     client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": ["looker"]})
     stream = WebSocket(node, STREAM + "?content=objects", authorization="Basic " + base64.b64encode(b"low:low word").decode())
@@ -192,8 +193,7 @@ def in_real_time(node):
     assert BASE in seen or ENTRIES in seen, seen
     consumer.ack(last)
     write(node.client(), "told")
-    entries, _ = consumer.until(ENTRIES, 5)
-    assert b"told" in entries
+    wait_for(lambda: b"told" in consumer.until(ENTRIES)[0], 5, "the write to come in the stream")  # a state hash may precede it
     consumer.close()
 
 
@@ -203,10 +203,11 @@ def gone_for_long(node):
     message, _ = consumer.until(LIVE)
     last = struct.unpack("<Q", message[1:9])[0]
     client = node.client()
-    for turn in range(1000):
+    writes = sized(500, 1000)
+    for turn in range(writes):
         write(client, f"p{turn % 10}", 40_000)
     size = wait_for(lambda: wal_size(node) < MOST_LOG and wal_size(node), 10, "the log to be cut")
-    print(f"the log has {size >> 10} KiB after 1,000 writes of 40 KB", flush=True)
+    print(f"the log has {size >> 10} KiB after {writes} writes of 40 KB", flush=True)
     consumer.close()
     _, seen = Consumer(node, last=last, chain=1).until(LIVE)
     assert BASE in seen and PIECE in seen, seen
@@ -224,7 +225,7 @@ def wal_size(node):
 
 def beside_slow(node, rounds, writes):
     """The p99 of writes in seconds, alone and beside 50 consumers that read nothing: of each the median of the rounds."""
-    client, alone, beside = node.client(timeout=20), [], []
+    client, alone, beside = node.client(), [], []
 
     def slowest():
         return statistics.quantiles([write(client, f"q{turn % 10}") for turn in range(writes)], n=100)[98]
@@ -247,13 +248,13 @@ def many_slow(node):
     """With room for a busy machine. The goal is a fifth more: tests/soak/pairs.py measures it."""
     alone, beside = beside_slow(node, rounds=3, writes=150)
     print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
-    assert beside <= 3 * alone + 0.01, (alone, beside)
+    figure("log streams: p99 of writes beside 50 stalled consumers", beside, at_most=3 * alone + 0.01)
 
 
 def main(daemon):
     with Workplace(daemon) as workplace:
         node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
-        run_tests((rights, objects_again, in_real_time, many_slow, gone_for_long, slow_reader_loses_rights), node)
+        run_tests((rights, objects_again, in_real_time, *[many_slow] * SOAK, gone_for_long, slow_reader_loses_rights), node)
 
 
 if __name__ == "__main__":

@@ -10,9 +10,12 @@ from cluster_tools import Cli, expect, own_id
 from harness import wait_for
 from pair_links import LinkedPair
 from pair_tools import Events, findings, has, metric, names_on, pair, run_apart, wait_whole, write
+from steady import freeze
+from timing import DEADLINE, figure
 
 LONGEST_PAUSE = 2.2  # seconds that a silent standby may cost, once
 FAST = 0.5           # of a write that waits for nobody, on a busy machine
+LATER_WRITES = int(DEADLINE)  # if each waited 2 s for the standby, together they would miss the deadline
 
 
 def expect_whole(active, standby):
@@ -45,9 +48,13 @@ def write_alone(client, way):
     """Returns the one pause."""
     status, alone, pause, _ = write(client, f"{way}-first")
     expect(status == 201 and alone, f"{way}: the write that waited says that it rests on one disk")
-    for count in range(20):
+    times = []
+    for count in range(LATER_WRITES):
         status, alone, took, _ = write(client, f"{way}-{count}")
-        expect(status == 201 and alone and took < FAST, f"{way}: a later write: {status} after {took:.2f} s")
+        times.append(took)
+        expect(status == 201 and alone, f"{way}: a later write: {status}")
+        expect(sum(times) < DEADLINE, f"{way}: later writes still wait for the standby")
+    figure(f"pair: slowest write after a {way} standby is dropped", max(times), at_most=FAST)
     return pause
 
 
@@ -55,9 +62,9 @@ def silence_standby(place, cli):
     """The standby is stopped, cut off and killed, and comes back each time. Returns the writers' pause by way."""
     linked = LinkedPair(place)
     active, standby = linked.start()
-    ways = {"stopped": (lambda: standby.process.send_signal(signal.SIGSTOP), lambda: standby.process.send_signal(signal.SIGCONT)),
+    ways = {"stopped": (lambda: freeze(standby), lambda: standby.process.send_signal(signal.SIGCONT)),
             "cut": (linked.cut, linked.heal), "killed": (standby.kill, lambda: standby.start(wait=False))}
-    client, pauses = active.client(timeout=10), {}
+    client, pauses = active.client(), {}
     with Events(active) as events:
         for way, (silence, revive) in ways.items():
             expect(write(client, f"{way}-before")[:2] == (201, False), "two copies while the standby is in sync")
@@ -77,15 +84,15 @@ def silence_standby(place, cli):
 def test_silent_standby(place, holdfast):
     """SYN-16, C-25: one pause for a standby that is silent, then none; it is told, and ends by itself."""
     pauses = silence_standby(place, Cli(holdfast, place.path / "home"))
-    expect(max(pauses.values()) <= LONGEST_PAUSE, f"writers waited {pauses}")
+    figure("pair: write pause when the standby falls silent", max(pauses.values()), at_most=LONGEST_PAUSE)
 
 
 def test_strict(place, _):
     """D-13: --ha-sync strict acknowledges nothing that one disk alone has; reads go on."""
     active, standby = pair(place, extra=["--ha-sync", "strict"])
-    client = active.client(timeout=30)
+    client = active.client()
     expect(write(client, "before")[0] == 201, "a write with two copies")
-    standby.process.send_signal(signal.SIGSTOP)
+    freeze(standby)
     expect(write(client, "waited")[0] == 504, "nobody knows what becomes of the write that waited")
     status, _, _, headers = write(client, "later")
     expect(status == 503 and headers.get("x-holdfast-not-done") == "1", f"a later write: {status}")

@@ -15,6 +15,7 @@ import types
 from cluster_tools import expect, quietly
 from harness import Client, Workplace, wait_for
 from pair_tools import LIMIT, PLANNED, TOKEN, Writers, become, has, names_on, shown, wait_whole
+from timing import figure, sized
 from vip_faults import SCRIPT
 from vip_rig import Rig, VipNode, Watch, sh
 
@@ -49,7 +50,7 @@ def set_up(rig, place, more=()):
     wait_for(lambda: quietly(lambda: serves(rig, first, "first")), LIMIT, "SYN-02: the first node to serve on the address")
     second.start(wrapper=[*drop_in(rig, True), *more], wait=False)
     wait_whole(first, second)  # it finds the active at the address
-    expect(rig.holders() == [1], "a standby does not take the address")
+    expect(wait_for(rig.holders, 5, "a holder of the address") == [1], "a standby does not take the address")
     wait_for(lambda: has(second, "from%20before"), 20, "SYN-05: the data of the first node")
     copy = second.root / "tftpboot/files/before.img"
     wait_for(lambda: copy.exists() and copy.read_bytes() == FILE, 20, "SYN-05: the file of the first node")
@@ -72,16 +73,14 @@ def beside_a_holder(rig, active, other):
 
 def planned_under_load(rig, watch, active, other):
     """VIP-07: clients that know the address alone write through a switch by each way, and lose nothing. Returns the roles then."""
-    by_address = types.SimpleNamespace(client=lambda timeout: Client(rig.vip, 8092, timeout=0.5))
-    with Writers([by_address]) as writers:
+    by_address = types.SimpleNamespace(client=lambda: Client(rig.vip, 8092, timeout=sized(2, 0.5)))
+    with Writers([by_address], pause=sized(0.03, 0.005)) as writers:
         for way in PLANNED:
             writers.wait_more()
             began = time.monotonic()
             way(active, other)
             wait_for(lambda: quietly(lambda: serves(rig, other, way.__name__)), 20, f"VIP-07: the address to move {way.__name__}")
-            gap = watch.unheld(began)
-            print(f"{way.__name__}: {gap:.2f} s without the address", flush=True)
-            expect(gap < MOST_GAP, f"{way.__name__}: nobody held the address for {gap:.2f} s")
+            figure(f"pair: virtual address unheld in a switch {way.__name__.replace('_', ' ')}", watch.unheld(began), at_most=MOST_GAP)
             wait_whole(other, active)
             active, other = other, active
         writers.wait_more()

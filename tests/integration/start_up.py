@@ -23,6 +23,7 @@ import warnings
 
 from cluster_tools import quietly
 from harness import BASIC, PASSWORD, USER, Workplace, client_context, skip_part, wait_for
+from timing import DEADLINE, sized
 
 KEYS = {"ActiveUri": str, "ApiUrl": str, "ConsensusAddr": str, "ConsensusEnabled": bool, "ConsensusID": str,
         "ConsensusJoin": str, "Enabled": bool, "HaID": str, "LoadBalanced": bool, "Observer": bool, "Passive": bool,
@@ -32,7 +33,7 @@ LOCKED, DAMAGED, USAGE = 73, 71, 64
 
 
 def run(*command, **options):
-    return subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=60, **options)
+    return subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=DEADLINE, **options)
 
 
 def listing(root):
@@ -287,7 +288,7 @@ def notifications(place):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
         path = str(place.path / "notify.sock")
         listener.bind(path)
-        listener.settimeout(20)
+        listener.settimeout(DEADLINE)
         os.environ.update(NOTIFY_SOCKET=path, WATCHDOG_USEC="200000")
         try:
             node.start(wait=False)
@@ -324,13 +325,13 @@ def listeners(place):
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
         context = client_context()
         context.minimum_version = context.maximum_version = version
-        with socket.create_connection((node.address, node.api_port), timeout=10) as raw:
+        with socket.create_connection((node.address, node.api_port), timeout=DEADLINE) as raw:
             assert context.wrap_socket(raw).version() == version.name.replace("_", ".")
     old = client_context()
     old.set_ciphers("ALL:@SECLEVEL=0")
     old.minimum_version, old.maximum_version = ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1
     try:
-        with socket.create_connection((node.address, node.api_port), timeout=10) as raw:
+        with socket.create_connection((node.address, node.api_port), timeout=DEADLINE) as raw:
             raise AssertionError(f"{old.wrap_socket(raw).version()} is spoken")
     except OSError:
         pass
@@ -343,7 +344,7 @@ def listeners(place):
 def harmless_signals(place, node):
     """D-02: whatever a log rotation sends does not end the daemon; HUP has it show the certificate that is on disk."""
     def shown():
-        with socket.create_connection((node.address, node.api_port), timeout=10) as raw:
+        with socket.create_connection((node.address, node.api_port), timeout=DEADLINE) as raw:
             return client_context().wrap_socket(raw).getpeercert(binary_form=True)
     before = shown()
     other = place.node("other").start()
@@ -358,7 +359,7 @@ def harmless_signals(place, node):
         node.process.send_signal(number)
     wait_for(lambda: shown() != before, 10, "the new certificate")
     for name in ("USR1", "USR2"):
-        assert f"event=signal_ignored signal={name}" in node.log_text(), node.log_tail()
+        wait_for(lambda n=name: f"event=signal_ignored signal={n}" in node.log_text(), 10, f"{name} to be ignored")
     assert node.client().call("GET", "info")["ha_is_active"] is True
 
 
@@ -397,8 +398,8 @@ def signals(node):
     assert USER in json.dumps(node.client().call("GET", "users"))
     # At every moment of a start, above all while a password is being hashed. Before it can know of signals the
     # process may also just die of one.
-    for number in range(20):
-        assert node.terminate(30) in (0, -signal.SIGTERM), node.log_tail()
+    for number in sized((0, 1, 5, 11, 19), range(20)):
+        assert node.terminate() in (0, -signal.SIGTERM), node.log_tail()
         node.start(wait=number % 2 == 0)
         if number % 2 == 1:
             time.sleep(0.02 * number)  # the moment of the signal, not a wait for anything

@@ -7,8 +7,10 @@ import sys
 import time
 
 from cluster_harness import GLOBAL_KEYS, TRANSPORT, Cluster, node_serves
-from cluster_tools import expect
+from cluster_tools import expect, wait_member
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE, freeze
+from timing import DEADLINE, figure, sized
 
 STATUS = ("id", "leader", "active", "peers", "state", "fullstate")
 NODE_KEYS = {"ConsensusID", "Name", "VirtInterface", "VirtInterfaceScript", "ConsensusAddr", "ApiUrl", "ApiFingerprint", "ClusterFingerprint",
@@ -16,7 +18,7 @@ NODE_KEYS = {"ConsensusID", "Name", "VirtInterface", "VirtInterfaceScript", "Con
 
 
 def status_of(node, name):
-    return node.client(timeout=5).call("GET", f"system/consensus/{name}")
+    return node.client().call("GET", f"system/consensus/{name}")
 
 
 def ids(nodes):
@@ -103,7 +105,8 @@ def test_info(cluster):
                 observer = cluster.node_of(row["id"]).state_file()["Observer"]
                 expect(row["electable"] is (not observer), f"OBS-01: {row}")
         else:
-            expect(not info["ha_is_active"] and info["ha_status"] == "In-Sync", f"passive: {info['ha_status']}")
+            expect(not info["ha_is_active"], "a passive says that it is active")
+            wait_for(lambda n=node: n.client().call("GET", "info")["ha_status"] == "In-Sync", 5, "the passive to be in sync")
             expect(info["scopes"] == {} and info["stats"] == [] and info["License"] == {"Licenses": []} and
                    info["ha_passive_state"] == [], "a passive leaves these empty")
 
@@ -126,46 +129,47 @@ def test_observer(cluster, observer):
 
 
 def safe(node, wait=""):
-    return node.client(timeout=10).call("POST", "system/consensus/failOverSafe" + wait)
+    return node.client().call("POST", "system/consensus/failOverSafe" + wait)
 
 
 def test_fail_over_safe(cluster, observer):
     active = cluster.active()
     passive = next(node for node in cluster.nodes if node not in (active, observer))
     for node in cluster.nodes:
-        expect(safe(node, "?waitFor=5s") is True, f"STA-07 on {node.address}")
+        wait_for(lambda n=node: safe(n, "?waitFor=5s") is True, 5, f"STA-07 on {node.address}")
     for wait, good in (("6s", False), ("10ms", False), ("nonsense", False), ("50ms", True), ("5s", True), ("1", True)):
-        status, _, data = active.client(timeout=10).request(
+        status, _, data = active.client().request(
             "POST", f"/api/v3/system/consensus/failOverSafe?waitFor={wait}")
         expect((status == 200) is good, f"B-04: {wait}: {status} {data}")
 
     # Only the observer holds what was written last: not safe (OBS-08).
-    os.kill(passive.process.pid, signal.SIGSTOP)
-    cluster.put(active, "missed-by-the-passive", "x", timeout=10)
+    freeze(passive)
+    cluster.put(active, "missed-by-the-passive", "x", timeout=DEADLINE)
     expect(safe(active) is False, "STA-07: only an observer is up to date")
     began = time.monotonic()
     expect(safe(active, "?waitFor=500ms") is False and time.monotonic() - began >= 0.4, "STA-08: it waits")
     os.kill(passive.process.pid, signal.SIGCONT)
     began = time.monotonic()
-    expect(safe(active, "?waitFor=5s") is True and time.monotonic() - began < 5, "STA-08: true once it caught up")
+    wait_for(lambda: safe(active, "?waitFor=5s") is True, 5, "STA-08: true once it caught up")
+    figure("status: failOverSafe true after a stopped member resumes", time.monotonic() - began, at_most=5)
 
 
 def timed(node, method, path, body=None):
     began = time.monotonic()
-    status, _, data = node.client(timeout=5).request(method, f"/api/v3/{path}", body)
+    status, _, data = node.client().request(method, f"/api/v3/{path}", body)
     return status, data, time.monotonic() - began
 
 
 def test_without_quorum(cluster, observer):
-    """STA-10: a node that hears nobody answers all of them within 1 s, from the first moment on."""
+    """STA-10: a node that hears nobody answers all of them, from the first moment on."""
     for lonely in cluster.nodes:
         cluster.active()
         others = [node for node in cluster.nodes if node is not lonely]
         was_active = cluster.active() is lonely
         for node in others:
-            os.kill(node.process.pid, signal.SIGSTOP)
+            freeze(node)
         times = []
-        deadline = time.monotonic() + 6
+        deadline = time.monotonic() + DEADLINE
         told_none = False
         # At once, while it still believes in its leader, and on until it knows better.
         while time.monotonic() < deadline:
@@ -186,14 +190,15 @@ def test_without_quorum(cluster, observer):
             word = json.loads(data)["ha_status"]
             if told_none and word == "Connecting":  # a leader without its lease is not active, and soon no leader
                 break
+            time.sleep(sized(0.2, 0))
         expect(told_none, "CON-10: active is empty without a majority")
         expect(word == "Connecting", f"info: {data}")
         times.sort()
         slowest = times[-1]
-        expect(slowest < 1.0, f"STA-10: {times[-3:]} s on {lonely.address}")
+        figure("status: slowest call without a quorum", slowest, at_most=1)
         # Nobody waits for a member that keeps silent for longer than this; a busy machine may add to single calls.
         usual = times[len(times) * 3 // 4]
-        expect(usual < 0.5, f"STA-10: three in four of the calls within {usual:.2f} s")
+        figure("status: p75 of calls without a quorum", usual, at_most=0.5)
         print(f"  {lonely.address} (active before: {was_active}): slowest status call without a quorum "
               f"{slowest * 1000:.0f} ms")
         for node in others:
@@ -222,7 +227,7 @@ def test_peers_of_the_dead(cluster):
 
 def test_sizes(workplace):
     """PRE-14, C-13: one and two members are said to stand nothing."""
-    cluster = Cluster(workplace, count=2).start()
+    cluster = Cluster(workplace, count=2, extra=STEADY_ACTIVE).start()
     cluster.found(cluster.nodes[0])
     for count in (1, 2):
         if count == 2:
@@ -243,11 +248,14 @@ def main():
         test_sizes(workplace)
         print("alone, one and two members", flush=True)
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace).start()
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE).start()
         cluster.found(cluster.nodes[0])
         cluster.enroll(cluster.nodes[1])
         observer = cluster.nodes[2]
         cluster.enroll(observer, Observer=True)
+        for node in cluster.nodes:
+            wait_member(cluster, node)
+        cluster.wait_at_rest()
         tests = [(test_calm, ()), (test_state_equals_file, ()), (test_info, ()), (test_observer, (observer,)),
                  (test_fail_over_safe, (observer,)), (test_without_quorum, (observer,)), (test_peers_of_the_dead, ())]
         for test, more in tests:

@@ -13,8 +13,8 @@ import time
 from cluster_harness import Cluster, node_serves
 from cluster_tools import expect, own_id, quietly
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE
 
-PATIENT = ["--election-timeout", "1s"]  # a busy machine is to cause no election
 HAND_OVER_COUNTS_FOR = 5.5  # s; until then whoever wins an election takes itself for the member that a person named
 
 
@@ -32,11 +32,11 @@ def actor(node, name):
 
 
 def becomes_active(cluster, node, why):
-    wait_for(lambda: cluster.active() is node, 30, f"{node.address} to be active: {why}")
+    wait_for(lambda: cluster.active() is node, 30, f"{node.address} to be active: {why}", step=0.2)
 
 
 def hand_over(node, to=""):
-    return node.client(timeout=30).request("POST", f"/api/v3/system/consensus/transfer/{to}".rstrip("/"), {})
+    return node.client().request("POST", f"/api/v3/system/consensus/transfer/{to}".rstrip("/"), {})
 
 
 def test_newcomer(cluster):
@@ -69,6 +69,7 @@ def test_drain(cluster):
     becomes_active(cluster, third, "the others are drained")
     expect("event=role_moved rule=drain" in first.log_text(), "the move is not in the log")
     for node in cluster.nodes:
+        wait_for(lambda n=node: changes(n, "drain"), 5, f"{node.address} to count the move")
         expect((changes(node, "drain"), changes(node, "lost")) == (1, 0), f"{node.address} counted the move wrongly")
     status, _, text = hand_over(third, own_id(second))
     expect(status == 409 and b"drained" in text, f"the role was handed to a drained member: {status} {text}")
@@ -94,6 +95,7 @@ def test_crashes(cluster):
     for leaver, taker in ((first, third), (third, first)) * 2:
         expect(hand_over(leaver)[0] == 200, "the hand-over")
         expect(cluster.active() is taker, "the role went to the member that keeps ending")
+    wait_for(lambda: changes(second, "asked") >= 4, 5, "the planned moves to be counted")
     expect(changes(second, "asked") == 4, "planned moves are counted wrongly")
     drain(third, 600)
     drain(first, 600)
@@ -109,7 +111,7 @@ def test_crashes(cluster):
 def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3, PATIENT)
+        cluster = Cluster(workplace, 3, STEADY_ACTIVE)
         for test in (test_newcomer, test_drain, test_crashes):
             test(cluster)
             print(test.__name__, flush=True)

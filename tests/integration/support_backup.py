@@ -5,7 +5,6 @@ usage: support_backup.py HOLDFASTD HOLDFAST
 import concurrent.futures
 import json
 import re
-import signal
 import sys
 import tarfile
 import time
@@ -14,6 +13,8 @@ from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, run_tests, wait_member
 from harness import PASSWORD, USER, Workplace, wait_for
 from secret_search import holds
+from steady import STEADY_ACTIVE, freeze
+from timing import DEADLINE, figure
 
 OF_A_MEMBER = {"health.json", "settings.json", "members.json", "info.json", "actors.json", "address.json", "pair.json",
                "interfaces.json", "log.json", "metrics.txt", "journal.jsonl", "slowest-writes.jsonl", "last-messages.jsonl"}
@@ -49,7 +50,7 @@ def backup_timer(cli, cluster):
     expect(named is not active, "a passive member acts")
     wait_for(lambda: all(map(backup_age, cluster.nodes)), 30, "all members to tell its age")
     active.kill()
-    cluster.put(cluster.active(60), "after-the-fail-over", "x", timeout=30)
+    cluster.put(cluster.active(60), "after-the-fail-over", "x", timeout=DEADLINE)
     wait_for(lambda: cluster.local(named, "after-the-fail-over"), 30, "the write on that member")
     expect(ring_timers(cli, cluster) == [named], "the same member acts after a fail-over")
     expect(heard.read_text().split() == [f"{named.root}.backup"] * 2, heard.read_text())
@@ -65,7 +66,7 @@ def backup_timer(cli, cluster):
 
 
 def plant_secrets(cluster):
-    client = cluster.active().client(timeout=30)
+    client = cluster.active().client()
     password, value = "the-password-of-anna", "the-value-of-a-secret-param"
     client.call("POST", "users", {"Name": "anna"})
     client.call("PUT", "users/anna/password", {"Password": password})
@@ -84,7 +85,8 @@ def archive(cli, node, secrets, *words):
     path = cli.home / f"support-{time.monotonic_ns()}.tar.gz"
     began = time.monotonic()
     code, out, err = cli.run(node, "support", str(path), *words)
-    expect(code == 0 and time.monotonic() - began < 30, f"{code} after {time.monotonic() - began:.0f} s: {out}{err}")
+    expect(code == 0, f"{code}: {out}{err}")
+    figure("support archive: time to write", time.monotonic() - began, at_most=30)
     expect(path.stat().st_mode & 0o777 == 0o600, "for its owner alone")
     expect(cli.run(node, "support", str(path), "--local")[0] == 1, "no file is written over")
     with tarfile.open(path) as packed:
@@ -112,7 +114,7 @@ def support(cli, cluster):
         expect(texts[f"{folder}/journal.jsonl"] and texts[f"{folder}/last-messages.jsonl"], "journal and messages")
         expect(json.loads(texts[f"{folder}/health.json"])["Kernel"] and json.loads(texts[f"{folder}/log.json"]), "kernel and log")
     two.kill()
-    three.process.send_signal(signal.SIGSTOP)
+    freeze(three)
     wait_for(lambda: quietly(lambda: one.client().call("GET", "system/consensus/active") == ""), 30, "the quorum to be lost")
     texts = archive(cli, one, secrets)
     expect(len(members_in(texts)) == 1 and not any(name.endswith("missing.txt") for name in texts), f"{list(texts)}")
@@ -128,7 +130,7 @@ def support(cli, cluster):
 
 def main():
     with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace).form()
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE).form()
         for node in cluster.nodes:
             wait_member(cluster, node)
         run_tests([backup_timer, support], Cli(sys.argv[2], workplace.path / "home"), cluster, chosen=sys.argv[3:])

@@ -18,6 +18,7 @@ from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, wait_member
 from harness import Client, Workplace, free_port, need_program, wait_for
 from peer_links import openssl
+from steady import STEADY_ACTIVE
 from trust_tools import (Clock, agreed_roots, back_after_start, cluster_id_of, dial, is_spread, numbers_of, raft_id_of,
                          roots_of, serves_all, wait_signs, write_member_key)
 
@@ -75,8 +76,8 @@ def listener(node, asker, stranger):
     refused(node, stranger.question(node, asker.challenge(node)), "a question with another key")
     refused(node, {"RaftID": "550e8400-e29b-41d4-a716-446655440000"}, "somebody who is no member")
     time.sleep(1)
-    statuses = [post(node.client(), question)[0] for _ in range(8)]
-    expect(429 in statuses, f"questions are limited: {statuses}")
+    client = node.client()
+    wait_for(lambda: 429 in [post(client, question)[0] for _ in range(8)], 5, "questions to be limited")
     print("TLS-07: recorded, redirected and foreign questions are refused", flush=True)
     return given, answer
 
@@ -169,7 +170,7 @@ def main():
     with Workplace(daemon) as workplace:
         folder = workplace.path
         clock = Clock(library, folder)
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE)
         for node in cluster.nodes:
             node.wrapper = clock.wrapper
         cluster.form()
@@ -182,7 +183,7 @@ def main():
         away.terminate()
         signs = numbers_of(members[0])[0]
         clock.set(31)
-        wait_for(lambda: is_spread(cluster, members, signs), 20, "a root to be spread")
+        wait_for(lambda: is_spread(cluster, members, signs), 20, "a root to be spread", step=0.2)
         clock.set(33)  # the one that is away is waited for, for a day
         wait_signs(cluster, signs, 20, members)
 

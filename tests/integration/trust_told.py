@@ -11,6 +11,7 @@ import time
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect
 from harness import Workplace, wait_for
+from steady import STEADY_ACTIVE
 from websocket_client import WebSocket
 
 DAY = 24 * 3600
@@ -41,8 +42,9 @@ def rotation_is_told(cluster, cli):
         stream.close()
     expect(metrics(active)['holdfast_trust_rotations_total{why="asked"}'] == 1, "the active counts it")
     for node in cluster.nodes:
+        ends = wait_for(lambda n=node: metrics(n).get(f'holdfast_trust_root_ends_seconds{{root="{root}",signs="true"}}'), 5,
+                        "the new root in the metrics")
         told, now = metrics(node), time.time()
-        ends = told[f'holdfast_trust_root_ends_seconds{{root="{root}",signs="true"}}']
         expect(89 * DAY < ends - now < 91 * DAY, f"the new root lives for 90 days: {ends - now}")
         expect(0 < told['holdfast_certificate_ends_seconds{which="member"}'] - now < 25 * 3600, "a certificate, for a day")
         expect(0 < told["holdfast_cluster_token_ends_seconds"] - now < 49 * 3600, "the token, for two")
@@ -73,7 +75,7 @@ def doctor_is_content(cluster, cli):
 def main():
     daemon, binary = sys.argv[1:]
     with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace)
+        cluster = Cluster(workplace, extra=STEADY_ACTIVE)
         cluster.form()
         cli = Cli(binary, workplace.path / "home")
         rotation_is_told(cluster, cli)

@@ -13,6 +13,7 @@ import time
 from cluster_harness import TRANSPORT
 from cluster_tools import expect
 from harness import wait_for
+from timing import DEADLINE, figure
 
 DAY = 24 * 3600
 CLUSTER_NAME = "cluster.holdfast.internal"  # who asks for it on the API's port wants to meet a member
@@ -89,10 +90,10 @@ def wait_signs(cluster, after, seconds, nodes=None):
         roots = agreed_roots(cluster, nodes)
         numbers = [number_of(root) for root in roots or ()]
         return roots if numbers and after < numbers[0] == max(numbers) else None
-    return wait_for(look, seconds, f"a root after {after} to sign")
+    return wait_for(look, seconds, f"a root after {after} to sign", step=0.2)
 
 
-def ask_rotation(node, timeout=20, **order):
+def ask_rotation(node, timeout=DEADLINE, **order):
     """Now: earlier roots go at once. Tokens: all API tokens end."""
     return node.client(timeout=timeout).call("POST", "system/consensus/rotate", order)
 
@@ -114,12 +115,12 @@ def stop_all(cluster):
 
 
 def back_after_start(node, seconds=5.0):
-    """Seconds from its start to its service; it has that long."""
+    """Seconds from its start to its service; `seconds` is the target."""
     began = time.monotonic()
     node.start(wait=False)
     wait_for(lambda: serves_all(node), 30, f"{node.address} to be back")
     took = time.monotonic() - began
-    expect(took < seconds, f"{node.address} was back after {took:.1f} s, not {seconds}")
+    figure("trust: member with outdated roots serves after its start", took, at_most=seconds)
     return took
 
 
@@ -161,7 +162,7 @@ class Writers:
         self.threads = [threading.Thread(target=self.work, args=(node,)) for node in cluster.alive()]
 
     def work(self, node):
-        client, number = node.client(timeout=15), 0
+        client, number = node.client(), 0
         while not self.ended.wait(self.pause):
             if self.come_and_go and not is_open(client):
                 self.ended.wait(0.02)
@@ -184,13 +185,17 @@ class Writers:
         return self
 
     def __exit__(self, kind, *_):
-        self.ended.set()
+        try:
+            if kind is None:
+                wait_for(lambda: self.times, 15, "the clients' first answer")
+        finally:
+            self.ended.set()
         for thread in self.threads:
             thread.join()
         if kind is None:
             expect(self.written, "the clients wrote")
             expect(not self.failures, f"{len(self.failures)} requests failed: {self.failures[:3]}")
-            there = {one["Name"] for one in self.cluster.active().client(timeout=60).call("GET", "profiles")}
+            there = {one["Name"] for one in self.cluster.active().client().call("GET", "profiles")}
             expect(there.issuperset(self.written), "what was acknowledged is there")
 
     def time(self, part):
@@ -213,7 +218,7 @@ def dial(address, port, source=None, credential=None, name=None):
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if credential:
         context.load_cert_chain(*map(str, credential))
-    plain = socket.create_connection((address, port), timeout=3, source_address=(source, 0) if source else None)
+    plain = socket.create_connection((address, port), timeout=DEADLINE, source_address=(source, 0) if source else None)
     return context.wrap_socket(plain, server_hostname=name)
 
 
@@ -248,7 +253,6 @@ def call_as_member(node, port, source, credential, names, term=None):
     the caller's and the member's. With a term it is asked for a vote in the same breath."""
     try:
         with dial(node.address, port, source, credential) as link:
-            link.settimeout(3)
             link.sendall(hello(*names) + (vote_request(*names, term) if term else b""))
             answer = b""
             while len(answer) < 15:

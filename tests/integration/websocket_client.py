@@ -6,12 +6,13 @@ import socket
 import struct
 
 from harness import BASIC, client_context
+from timing import DEADLINE
 
 TEXT, BINARY, CLOSE, PING = 1, 2, 8, 9
 
 
 class WebSocket:
-    def __init__(self, node, path="/api/v3/ws", authorization=BASIC, timeout=10.0, origin=None):
+    def __init__(self, node, path="/api/v3/ws", authorization=BASIC, timeout=DEADLINE, origin=None):
         raw = socket.create_connection((node.address, node.api_port), timeout=timeout)
         self.connection = client_context().wrap_socket(raw)
         self.rest = b""
@@ -58,7 +59,7 @@ class WebSocket:
         taken, self.rest = self.rest[:count], self.rest[count:]
         return taken
 
-    def receive(self, timeout=10.0):
+    def receive(self, timeout=DEADLINE):
         """The next text frame decoded from JSON; None when the server closed."""
         self.connection.settimeout(timeout)
         while True:
