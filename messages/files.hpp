@@ -102,8 +102,9 @@ using source_ptr = std::shared_ptr<source>;
 
 struct source_result {
   file_refusal why;
-  source_ptr from;                   ///< null when refused
-  std::optional<std::uint64_t> size; ///< none: it is still arriving, and its length was not told
+  source_ptr from;                         ///< null when refused
+  std::optional<std::uint64_t> size;       ///< none: it is still arriving, and its length was not told
+  std::optional<blob_id> finished_as = {}; ///< the digest, if the source is an upload that has finished
 };
 
 /// An archive whose content is wanted as files.

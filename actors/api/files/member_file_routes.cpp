@@ -64,6 +64,8 @@ awaitable<void> send_content(request_context& ctx, msg::source_result found, sti
     refuse_member(ctx, no_such_range, "it has " + std::to_string(*found.size) + " bytes");
   net::http_response head;
   head.content_type = "application/octet-stream";
+  if (found.finished_as)
+    head.headers.emplace_back("X-Holdfast-Finished-As", msg::to_string(*found.finished_as));
   if (from > 0) {
     head.status = partial_answer;
     const auto size = found.size ? std::to_string(*found.size) : std::string("*");

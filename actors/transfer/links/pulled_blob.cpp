@@ -69,7 +69,8 @@ awaitable<pull_end> puller::run(copy_ptr one) {
 }
 
 awaitable<pull_end> puller::fetch(copy_ptr one) {
-  const bool there = co_await is_there(one);
+  const auto wanted = one->what ? std::optional(one->what->id) : std::nullopt;
+  const bool there = co_await is_there(wanted);
   if (there)
     co_return keep(*one, one->what->id);
   auto why = co_await open_part(one);
@@ -90,6 +91,13 @@ awaitable<pull_end> puller::fetch(copy_ptr one) {
     const auto stream = co_await ask(std::move(asked));
     if (!stream)
       co_return pull_end::stuck;
+    // In a shared directory, a finished upload has no part file left for open_part to collide with.
+    const auto finished = msg::parse_blob_id(stream->head().header("x-holdfast-finished-as"));
+    const bool held = co_await is_there(finished);
+    if (held) {
+      one->unwanted = true;
+      co_return keep(*one, *finished);
+    }
     const bool all = co_await take_bytes(one, *stream);
     if (!all || (one->what && one->to->bytes < one->what->size))
       co_return pull_end::stuck;
@@ -104,12 +112,10 @@ awaitable<pull_end> puller::fetch(copy_ptr one) {
 }
 
 /// Another member may have put it there: the directory can be shared (PRE-18).
-awaitable<bool> puller::is_there(copy_ptr one) {
-  if (!one->what)
+awaitable<bool> puller::is_there(std::optional<msg::blob_id> id) {
+  if (!id)
     co_return false;
-  auto look = [blobs = &blobs_, ids = std::vector<msg::blob_id>{one->what->id}] {
-    return !blobs->hold(ids).empty();
-  };
+  auto look = [blobs = &blobs_, ids = std::vector<msg::blob_id>{*id}] { return !blobs->hold(ids).empty(); };
   co_return co_await worker_.run(work_lane::urgent, std::move(look));
 }
 

@@ -3,6 +3,7 @@
 //
 //   GET /api/v3/system/consensus/files/<64 hex>        Range: bytes=N-
 //   GET /api/v3/system/consensus/files/in/<upload id>  Range: bytes=N-   ends when the upload does
+//       If the upload has finished, the response may name its digest in X-Holdfast-Finished-As.
 #pragma once
 
 #include "actors/transfer/links/link_pace.hpp"
@@ -123,7 +124,7 @@ private:
   void renew_client();
   boost::asio::awaitable<pull_end> run(copy_ptr one);
   boost::asio::awaitable<pull_end> fetch(copy_ptr one);
-  boost::asio::awaitable<bool> is_there(copy_ptr one);
+  boost::asio::awaitable<bool> is_there(std::optional<msg::blob_id> id);
   boost::asio::awaitable<std::string> open_part(copy_ptr one);
   pull_end keep(copy& one, const msg::blob_id& id);
   [[nodiscard]] std::optional<msg::content_holder> find_holder(const std::string& member) const;

@@ -321,6 +321,8 @@ awaitable<msg::source_result> upload_book::open(std::string id) {
     co_return out;
   }
   out.size = one->wish.length;
+  if (one->what)
+    out.finished_as = one->what->id;
   out.from = std::make_shared<growing_source>(*this, one, std::move(*reader));
   co_return out;
 }
