@@ -69,8 +69,10 @@ awaitable<void> root_rotation::look() {
   if (!readable || !active_)
     co_return;
   co_await renew_token();
+  // The clock may jump while it is compared with the peers' clocks. The earlier reading cannot make a step due early.
+  const auto before_comparison = std::chrono::system_clock::now();
   co_await mark_present();
-  const auto now = std::chrono::system_clock::now();
+  const auto now = std::min(before_comparison, std::chrono::system_clock::now());
   const auto step = next_step(picture_, config_.options, now, asked_.has_value());
   const auto trouble = step && depends_on_clock(*step) ? clock_trouble() : std::string();
   const auto looked = std::chrono::steady_clock::now();
