@@ -170,8 +170,10 @@ void own_health::judge_room(const health_facts& facts, health_verdict& out) {
 }
 
 void own_health::judge_loop(const health_facts& facts, raft::instant now, health_verdict& out) {
-  const auto late = std::count_if(seconds_.begin(), seconds_.end(), [](const late_second& one) {
-    return std::max(one.most, one.requests) > late_turn;
+  // An operator who raises the election timeout for a busy host accepts longer delays.
+  const auto limit = std::max<raft::duration>(late_turn, facts.election_timeout * 2 / 5);
+  const auto late = std::count_if(seconds_.begin(), seconds_.end(), [limit](const late_second& one) {
+    return std::max(one.most, one.requests) > limit;
   });
   if (late >= 2)
     show_sign(out, 9);
@@ -179,8 +181,8 @@ void own_health::judge_loop(const health_facts& facts, raft::instant now, health
   const bool alone_late = late >= late_seconds_that_count && half_of_the_others(facts, in_time);
   if (has_lasted(late_since_, alone_late, now, late_loop_for))
     name_illness(out, 9,
-                 "its event loop was more than 200 ms late in " + std::to_string(late) +
-                     " of 10 s, and those of others were not");
+                 "its event loop was more than " + std::to_string(limit / std::chrono::milliseconds(1)) +
+                     " ms late in " + std::to_string(late) + " of 10 s, and those of others were not");
 }
 
 void own_health::judge_reach(const health_facts& facts, raft::instant now, health_verdict& out) {

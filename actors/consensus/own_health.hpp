@@ -31,6 +31,7 @@ struct health_facts {
   msg::host_vitals host;
   std::uint32_t listener_failures = 0;
   std::uint64_t active_term = 0; ///< in which this member is active; 0: it is not
+  raft::duration election_timeout{0};
   std::size_t other_voters = 0;
   std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
 };

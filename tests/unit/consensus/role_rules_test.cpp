@@ -309,3 +309,13 @@ TEST_CASE("a core that is in time judges the loop that serves clients: standing 
   busy.requests_held_each_second = 150ms;
   CHECK(busy.run(60s) == 60s);
 }
+
+TEST_CASE("R9 tolerates delays in proportion to the election timeout") {
+  patient member;
+  member.facts.election_timeout = 1s;
+  member.requests_held_each_second = 400ms;
+  CHECK(member.run(60s) == 60s);
+  member.requests_held_each_second = 700ms;
+  CHECK(member.run(60s) <= 11s);
+  CHECK(member.verdict.rule == 9);
+}
