@@ -17,7 +17,7 @@ struct limit_row {
 
 inline constexpr limit_row limit_table[] = {
     // Work of one request.
-    {"loop-work", 500, "us", "one thread answers everybody"},
+    {"loop-work", 500, "us", "other requests on the same event loop wait"},
     {"worker-work", 2000, "ms", "whoever asks for more is told so; others wait in the same line"},
     {"waiting-work", 256, "requests a user", "costly ones that wait for a worker, with their bodies"},
     {"waiting-work-in-all", 4096, "requests", "the same of all users together"},
