@@ -11,12 +11,13 @@
 # HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+unset "${!RS_@}" # the caller's settings for a real cluster must not reach the demo's nodes
 [ "${1:-}" != --vip ] || exec python3 tools/demo_vip.py # root: the virtual address, in network namespaces
 
 keep=no
 addresses=(127.0.0.11 127.0.0.12 127.0.0.13)
 virtual=192.0.2.11 # of the load balancer a real cluster would stand behind
-build=${HOLDFAST_DEMO_BUILD:-$PWD/build/demo} # a build that is there already may be named
+build=${HOLDFAST_DEMO_BUILD:-$PWD/build/test} # a build that is there already may be named
 work=
 pids=()
 
@@ -36,13 +37,6 @@ arguments() {
   done
 }
 
-# Compilers at once: one a processor, while each finds the 1.5 GB that the largest unit takes.
-compilers() {
-  local by_memory
-  by_memory=$(awk '/^MemAvailable/ { print int($2 / 1500000) }' /proc/meminfo)
-  echo $((by_memory < 1 ? 1 : by_memory < $(nproc) ? by_memory : $(nproc)))
-}
-
 # Copies lines; when there is none for half a minute it says that the work goes on.
 with_signs_of_life() {
   local line state
@@ -60,12 +54,9 @@ with_signs_of_life() {
 }
 
 compile() {
-  local jobs
-  jobs=$(compilers)
   [ -x "$build/tools/holdfastd/holdfastd" ] ||
-    echo "The first build takes about $((9 / jobs + 1)) minutes with $jobs compiler(s) at once; later ones only what has changed."
-  export NINJA_STATUS='[%f of %t steps, %e s] '
-  set -- ninja -j "$jobs" -C "$build" tools/holdfastd/holdfastd tools/holdfast/holdfast
+    echo "The first build takes 10 to 14 CPU minutes, shared among $(nproc) processor(s). ./tools/test.sh reuses it."
+  set -- tools/build.sh quick "$build" tools/holdfastd/holdfastd tools/holdfast/holdfast
   if [ -t 1 ]; then "$@"; else "$@" | with_signs_of_life; fi
 }
 
@@ -74,9 +65,8 @@ build_it() {
     say "Looking for the packages that Holdfast is built with"
     ./tools/deps.sh build
     say "Building holdfastd and holdfast in $build"
-    [ -f "$build/build.ninja" ] || meson setup "$build" >build-setup.log 2>&1 || { cat build-setup.log >&2; exit 1; }
-    rm -f build-setup.log
     compile
+    [ -e build/demo ] || ln -sfn test build/demo # scripts may look for the demo's programs there
   fi
   bin=$build/tools/holdfast/holdfast
   daemon=$build/tools/holdfastd/holdfastd
@@ -107,6 +97,12 @@ wait_up() {
 
 form() {
   say "Three nodes: ${addresses[*]}"
+  for address in "${addresses[@]}"; do
+    if (: <>"/dev/tcp/$address/8092") 2>/dev/null; then
+      echo "demo.sh: $address:8092 is in use. Stop the holdfastd or the earlier demo that listens there, then try again." >&2
+      exit 1
+    fi
+  done
   for n in 0 1 2; do start $n; done
   for n in 0 1 2; do wait_up $n; done
   say "The first becomes a cluster, the others join it"
@@ -123,7 +119,7 @@ active() { # number of the active node, as a living one tells it
   local n id
   for _ in $(seq 300); do
     for n in 0 1 2; do
-      if curl -sk --max-time 1 -o /dev/null -f "https://${addresses[$n]}:8092/health/active"; then echo $n; return; fi
+      if curl -sk --noproxy '*' --max-time 1 -o /dev/null -f "https://${addresses[$n]}:8092/health/active"; then echo $n; return; fi
     done
     sleep 0.02
   done
@@ -131,14 +127,14 @@ active() { # number of the active node, as a living one tells it
 }
 
 write_on() { # node, name: one try
-  curl -sk --max-time 2 -o /dev/null -f -u rocketskates:r0cketsk8ts -H 'Content-Type: application/json' \
+  curl -sk --noproxy '*' --max-time 2 -o /dev/null -f -u rocketskates:r0cketsk8ts -H 'Content-Type: application/json' \
     -d "{\"Name\":\"$2\"}" "https://${addresses[$1]}:8092/api/v3/profiles"
 }
 
 now_ms() { date +%s%3N; }
 
 kill_active() {
-  local was n began
+  local was n began attempt=0 # a write that timed out may have succeeded, so each attempt has its own name
   was=$(active)
   say "A write, then kill -9 of the active node (${addresses[$was]})"
   show "${addresses[$was]}" profiles create '{"Name": "greeting", "Params": {"text": "hello"}}' >/dev/null
@@ -147,7 +143,7 @@ kill_active() {
   wait "${pids[$was]}" 2>/dev/null || true
   while :; do
     for n in 0 1 2; do
-      if [ "$n" != "$was" ] && write_on "$n" after-the-kill; then
+      if [ "$n" != "$was" ] && write_on "$n" "after-the-kill-$((++attempt))"; then
         echo "The next write succeeded $(($(now_ms) - began)) ms after the kill, on ${addresses[$n]}."
         say "What was written before is there"
         show "${addresses[$n]}" profiles get greeting param text
@@ -167,12 +163,14 @@ come_back() {
   say "The dead node comes back; the files of all three"
   start "$dead"
   wait_up "$dead"
-  local n equal=no
+  # The cluster also writes by itself, so the digests that are printed must be the ones that were compared.
+  local n equal=no sums=()
   for _ in $(seq 300); do
-    if [ "$(digests 0)" = "$(digests 1)" ] && [ "$(digests 1)" = "$(digests 2)" ]; then equal=yes; break; fi
+    for n in 0 1 2; do sums[n]=$(digests $n 2>/dev/null) || sums[n]="the files of node $n cannot be read"; done
+    if [ "${sums[0]}" = "${sums[1]}" ] && [ "${sums[1]}" = "${sums[2]}" ]; then equal=yes; break; fi
     sleep 0.1
   done
-  for n in 0 1 2; do echo "${addresses[$n]}  $(digests $n)"; done
+  for n in 0 1 2; do echo "${addresses[$n]}  ${sums[n]}"; done
   [ "$equal" = yes ] || { echo "the files differ" >&2; exit 1; }
   show "${addresses[0]}" -F table -J ConsensusID,SyncedIndex,Chain system ha verify
 }

@@ -31,7 +31,7 @@ def show(cli, endpoint, work):
 
 def build():
     given = os.environ.get("HOLDFAST_DEMO_BUILD")
-    folder = pathlib.Path(given) if given else ROOT / "build" / "demo"
+    folder = pathlib.Path(given) if given else ROOT / "build" / "test"
     daemon, cli = folder / "tools/holdfastd/holdfastd", folder / "tools/holdfast/holdfast"
     if given:
         missing = [str(program) for program in (daemon, cli) if not os.access(program, os.X_OK)]
@@ -40,10 +40,7 @@ def build():
         return str(daemon), str(cli)
     say("Installing and building (the first time takes some minutes)")
     subprocess.run([str(ROOT / "tools/deps.sh"), "build"], check=True)
-    if not (folder / "build.ninja").exists():
-        subprocess.run(["meson", "setup", str(folder), str(ROOT)], check=True, stdout=subprocess.DEVNULL)
-    subprocess.run(["ninja", "-C", str(folder), "tools/holdfastd/holdfastd", "tools/holdfast/holdfast"], check=True,
-                   stdout=subprocess.DEVNULL)
+    subprocess.run([ROOT / "tools/build.sh", "quick", folder, "tools/holdfastd/holdfastd", "tools/holdfast/holdfast"], check=True)
     return str(daemon), str(cli)
 
 

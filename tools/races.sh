@@ -45,7 +45,6 @@ build_caf
   -Dcpp_args='-g1 -Wno-tsan' -Dcpp_link_args="-Wl,-rpath,$caf" >/dev/null
 ninja -C "$build" tools/holdfastd/holdfastd tools/chaos/holdfastd-unsafe tests/unit/runtime/unit_runtime | tail -n 1
 [ "${1:-}" != --build-only ] || exit 0
-[ -f build/test/build.ninja ] || meson setup build/test -Dunsafe_faults=true >/dev/null
-ninja -C build/test tools/holdfast/holdfast tools/chaos/holdfast-chaos tools/chaos/clock_shift.so | tail -n 1
+tools/build.sh quick build/test tools/holdfast/holdfast chaos
 ln -sf "$PWD/build/test/tools/holdfast/holdfast" "$build/tools/holdfast/holdfast" # tests look for it beside the daemon
 exec python3 tests/soak/races.py "$build" build/test "$@"

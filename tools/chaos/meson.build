@@ -11,7 +11,7 @@ chaos_exe = executable('holdfast-chaos',
   'client/api.cpp', 'checks/held_files.cpp', 'cluster/cgroup.cpp', 'cluster/child_process.cpp', 'cluster/cluster.cpp', 'faults/disk_faults.cpp', 'faults/file_faults.cpp', 'faults/guard_faults.cpp', 'cluster/link_proxy.cpp', 'main.cpp',
   'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp', 'runner.cpp', 'workload/file_clients.cpp', 'workload/samplers.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
-  override_options: 'optimization=1') # it waits for the members
+  override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')
   # The linker takes these files' symbols from here and leaves the sound ones in their libraries.
   holdfastd_unsafe_exe = executable('holdfastd-unsafe',
@@ -21,5 +21,6 @@ if get_option('unsafe_faults')
     cpp_args: '-DHOLDFAST_UNSAFE_FAULTS', include_directories: root_inc, dependencies: daemon_dep, override_options: 'unity=off')
 endif
 # Preloaded into members whose clock a scenario or a test moves; holdfast-chaos looks for it beside itself.
-clock_shift = shared_module('clock_shift', 'cluster/clock_shift.cpp', name_prefix: '')
+clock_shift = shared_module('clock_shift', 'cluster/clock_shift.cpp', name_prefix: '',
+  cpp_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all') # also loaded into programs without a sanitizer runtime
 alias_target('chaos', chaos_exe, clock_shift)

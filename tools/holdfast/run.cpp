@@ -1,5 +1,6 @@
 #include "tools/holdfast/run.hpp"
 
+#include "messages/version.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
@@ -44,7 +45,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     c.out = &out;
     c.env = env;
     app.require_subcommand(1);
-    app.set_version_flag("--version", std::string{"holdfast "} + HOLDFAST_VERSION);
+    app.set_version_flag("--version", std::string{"holdfast "} + msg::version_with_commit());
     arrange_help(app);
     add_global_flags(app, c);
     add_object_commands(app, c);

@@ -1,6 +1,7 @@
 #include "tools/holdfastd/settings.hpp"
 
 #include "messages/fatal.hpp"
+#include "messages/version.hpp"
 #include "net/ip_text.hpp"
 #include "tools/holdfastd/command_line.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
@@ -129,7 +130,7 @@ settings_outcome parse_settings(int argc, const char* const* argv, const environ
   if (words.help)
     out.output = help_text();
   else if (words.version)
-    out.output = std::string("holdfastd ") + HOLDFAST_VERSION + "\n";
+    out.output = std::string("holdfastd ") + msg::version_with_commit() + "\n";
   else if (words.compatibility)
     out.output = compatibility_text();
   if (!out.output.empty())

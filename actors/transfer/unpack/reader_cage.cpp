@@ -65,7 +65,11 @@ std::vector<sock_filter> reader_filter() {
 } // namespace
 
 void shut_reader_in() {
+#ifdef __SANITIZE_ADDRESS__
+  constexpr rlim_t most_memory = RLIM_INFINITY; // the sanitizer's shadow memory counts against the limit
+#else
   constexpr rlim_t most_memory = rlim_t{1} << 30;
+#endif
   const rlimit memory{most_memory, most_memory};
   const rlimit no_core{0, 0};
   auto filter = reader_filter();

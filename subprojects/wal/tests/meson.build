@@ -6,7 +6,7 @@ wal_tests = executable('wal_tests', 'main.cpp', 'fixture.cpp', 'workload.cpp', #
   'crash_states_test.cpp', 'format_test.cpp', 'identity_test.cpp', 'install_test.cpp', 'log_test.cpp',
   'meta_test.cpp', 'recovery_rot_test.cpp', 'recovery_torn_test.cpp', 'verify_test.cpp',
   cpp_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', override_options: ['optimization=1'] + apart,
-  dependencies: [fake_fs_dep, doctest_dep])
+  dependencies: fake_fs_dep)
 test('wal', wal_tests, suite: 'wal', timeout: 120)
 
 foreach target : ['log_reader', 'base_reader', 'meta_reader']
@@ -30,4 +30,4 @@ else
   message('power cuts are not tested: there is no libfuse3 (Debian: libfuse3-dev)')
 endif
 test('power cut on ext4', find_program('powercut/run.sh'), args: [power_writer, volatile_disk], suite: 'wal',
-  timeout: 120, is_parallel: false)
+  timeout: 120)

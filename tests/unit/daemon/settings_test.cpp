@@ -1,5 +1,6 @@
 #include "actors/cluster/files/ha_state_store.hpp"
 #include "messages/enrolment_state.hpp"
+#include "messages/version.hpp"
 #include "net/ip_text.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/settings.hpp"
@@ -188,7 +189,7 @@ TEST_CASE("CFG-18 help and version are printed without anything being looked at"
   CHECK_FALSE(help.value.has_value());
   for (const char* word : {"--ha-consensus-addr", "RS_HA_CONSENSUS_ADDR", "8092", "--load-balanced"})
     CHECK(help.output.find(word) != std::string::npos);
-  CHECK(parse({"--version"}).output == std::string("holdfastd ") + HOLDFAST_VERSION + "\n");
+  CHECK(parse({"--version"}).output == std::string("holdfastd ") + msg::version_with_commit() + "\n");
   // Not even a bad variable keeps help from being shown.
   CHECK(parse({"--help"}, {{"RS_API_PORT", "abc"}}).exit_code == 0);
 }
