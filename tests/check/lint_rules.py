@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""Each tool of tools/lint.py reports a fault in a new file, and none reports the same fault in an old or moved file.
+
+    lint_rules.py ROOT BUILD
+"""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+FAULTS = {
+    "clang-format": ("layout.hpp", "int   badly_spaced( );\n"),
+    "clang-tidy": ("half.cpp", "double half(int whole) {\n  return whole / 2 * 1.0;\n}\n"),
+    "shellcheck": ("run", "#!/bin/sh\nls $1\n"),
+    "ruff": ("unused.py", "import os\n"),
+    "mypy": ("untyped.py", "def double(value):\n    return 2 * value\n"),
+}
+
+
+def check(source, real_build, root, build):
+    def git(*words):
+        subprocess.run(["git", "-C", root, "-c", "user.name=test", "-c", "user.email=test@example.org", *words],
+                       check=True, capture_output=True)
+
+    def commit():
+        git("add", ".")
+        git("commit", "-m", "change")
+
+    def add_faults(folder):
+        (root / folder).mkdir()
+        for name, text in FAULTS.values():
+            (root / folder / name).write_text(text)
+
+    def expect_findings(tools):
+        result = subprocess.run([sys.executable, source / "tools/lint.py", build, "--root", root, "--base", "release"],
+                                capture_output=True, text=True)
+        found = set(re.findall(r"== (\S+) failed", result.stdout))
+        assert (found, result.returncode) == (tools, int(bool(tools))), result
+
+    (build / "ruff").symlink_to(real_build / "ruff")
+    installed = set(FAULTS) if (build / "ruff/bin/ruff").exists() else set(FAULTS) - {"ruff"}
+    (build / "compile_commands.json").write_text(json.dumps([{"file": "main.cpp", "command": "c++ -std=c++20 -c main.cpp"}]))
+    for name in (".clang-format", ".clang-tidy", "ruff.toml"):
+        shutil.copy(source / name, root)
+    git("init")
+    add_faults("old")
+    commit()
+    git("tag", "release")
+    expect_findings(set())
+
+    git("mv", "old", "moved")
+    expect_findings(set())
+    commit()
+    (root / "moved/run").write_text("#!/bin/bash\n" + "cat $2\n" * 20)
+    commit()
+    git("mv", "moved", "moved again")
+    commit()
+    expect_findings(set())
+
+    add_faults("tests")
+    expect_findings(installed - {"mypy"})
+    (root / "tests").rename(root / "old")
+    commit()
+    expect_findings(installed)
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as repository, tempfile.TemporaryDirectory() as scratch:
+        check(*(pathlib.Path(word).resolve() for word in (*sys.argv[1:], repository, scratch)))

@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Lints the files added after release 0.2.0. Older files are exempt, also when they have been moved.
+
+BUILD is a configured build folder: it supplies the compiler flags, and ruff (tools/install_ruff.sh).
+Exit status: 1 for findings, 77 without the git history that tells new files from old ones.
+"""
+import argparse
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+LAST_EXEMPT_COMMIT = "0a671f55"
+SKIP = 77
+LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
+# New source may call untyped modules, because those are exempt.
+MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
+        "--explicit-package-bases", "--scripts-are-modules", "--cache-dir=/dev/null"]
+
+
+def git(command: str, *arguments: str) -> list[str]:
+    output = subprocess.run(["git", command, "-z", *arguments], check=True, capture_output=True, text=True).stdout
+    return [field for field in output.split("\0") if field]
+
+
+def new_files(base: str) -> list[Path]:
+    """Follows renames commit by commit, so that a moved file stays exempt however much it is edited later."""
+    exempt = set(git("ls-tree", "-r", "--name-only", base))
+    options = ("--name-status", "--find-renames", "-l0", "--diff-filter=RD")
+    changes = iter(git("log", "--reverse", "--topo-order", "--format=", *options, f"{base}..HEAD") + git("diff", *options, "HEAD"))
+    for status in changes:
+        source = next(changes)
+        destinations = [next(changes)] if status.startswith("R") else []
+        if source in exempt:
+            exempt.remove(source)
+            exempt.update(destinations)
+    present = set(git("ls-files", "--cached", "--others", "--exclude-standard"))
+    return sorted(path for path in map(Path, present - exempt) if path.is_file())
+
+
+def language(path: Path) -> str:
+    with path.open("rb") as file:
+        interpreter = re.match(rb"#!.*\b(python3|bash|sh)\b", file.readline(200))
+    if interpreter:
+        return "python" if interpreter[1] == b"python3" else "shell"
+    return LANGUAGES.get(path.suffix, "")
+
+
+def flags_by_source(build: Path) -> dict[Path, list[str]]:
+    """The compilation database lists generated unity files, so clang-tidy cannot look a source up in it."""
+    flags = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        unit = build / entry["file"]
+        words = iter(shlex.split(entry["command"]))
+        kept = []
+        for word in words:
+            if word in ("-include", "-isystem"):
+                kept += [word, str(build / next(words))]
+            elif word.startswith("-I"):
+                kept.append(f"-I{build / word[2:]}")
+            elif word.startswith(("-D", "-std=", "-isystem")):
+                kept.append(word)
+        sources = re.findall(r"#include<(.+)>", unit.read_text()) if "-unity" in unit.name else [unit]
+        for source in sources:
+            flags[Path(source).resolve()] = kept
+    return flags
+
+
+def tidy_command(name: str, flags: dict[Path, list[str]]) -> list[str]:
+    """A header gets the flags of the nearest source. Included headers are not reported: each new one has its own run."""
+    path = Path(name).resolve()
+    nearest = max(flags, key=lambda source: len(os.path.commonpath([source, path])))
+    kind = "-xc++-header" if path.suffix == ".hpp" else "-xc++"
+    return ["clang-tidy", "--quiet", "--header-filter=^$", name, "--", kind, "-w", f"-I{Path.cwd()}", *flags[nearest]]
+
+
+def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
+    cpp, python, shell = ([str(path) for path in files if language(path) == kind] for kind in ("c++", "python", "shell"))
+    if cpp:
+        yield ["clang-format", "--dry-run", "--Werror", *cpp]
+        flags = flags_by_source(build)
+        yield from (tidy_command(name, flags) for name in cpp)
+    if shell:
+        yield ["shellcheck", "--external-sources", *shell]
+    if python:
+        ruff = build / "ruff/bin/ruff"
+        if ruff.exists():
+            yield [str(ruff), "check", "--no-cache", *python]
+        else:
+            print(f"skipped: ruff is not installed; run tools/install_ruff.sh {build}")
+    if typed := [name for name in python if "tests" not in Path(name).parts]:
+        yield [*MYPY, *typed]
+
+
+def passes(command: list[str]) -> bool:
+    tool = Path(command[0]).name
+    try:
+        result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    except FileNotFoundError:
+        print(f"{tool} is not installed; run tools/deps.sh")
+        return False
+    if result.returncode != 0:
+        print(f"== {tool} failed\n{result.stdout}")
+    return result.returncode == 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", metavar="BUILD", type=Path)
+    parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[1], help="the repository to lint")
+    parser.add_argument("--base", default=LAST_EXEMPT_COMMIT, help="the commit whose files are exempt")
+    options = parser.parse_args()
+    build = options.build.resolve()
+    if not (build / "compile_commands.json").exists():
+        parser.error(f"{build} is not a configured build folder; run meson setup {build}")
+    os.chdir(options.root)
+    try:
+        files = new_files(options.base)
+    except subprocess.CalledProcessError as error:
+        print(f"skipped: linting needs a clone with the history back to {options.base}: {error.stderr.strip()}")
+        return SKIP
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(passes, commands(files, build)))
+    print(f"{len(files)} new files; {results.count(False)} of {len(results)} checks have findings")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
