@@ -24,6 +24,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
+os.environ["HOLDFAST_SOAK"] = "1"  # the test harness then polls at full rate and keeps the default timeouts
 from lineup import FAILURES  # noqa: E402
 from sections import GENERATED, SECTIONS  # noqa: E402
 from table import Table  # noqa: E402
@@ -95,7 +96,7 @@ def main():
     options = parse()
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if "vip" in chosen else []
-    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", *GENERATED} else []  # the rows of these say what is missing
+    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", *GENERATED} else []  # the rows of these say what is missing
     for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")

@@ -14,6 +14,7 @@ from sections.peers import grpc, grpc_three, nats, redis
 from sections.scale import hot_key, links, members, objects, objects_etcd
 from sections.standby import standby
 from sections.store import growth, keys, memory, restart
+from sections.targets import targets
 from sections.throughput import listing, single, three
 from sections.vip import vip
 from sections.waiting import polls, watchers
@@ -29,4 +30,4 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup,
-            "large-entries": large_entries, **GENERATED}
+            "large-entries": large_entries, **GENERATED, "targets": targets}

@@ -1,0 +1,23 @@
+#!/usr/bin/env python3
+"""A missed target does not fail the test that reports it, and the bench shows it as missed."""
+import contextlib
+import io
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tools/bench"), str(ROOT / "tests/integration")]
+
+from sections.targets import add_figures  # noqa: E402
+from table import Table  # noqa: E402
+from timing import figure  # noqa: E402
+
+with contextlib.redirect_stdout(io.StringIO()) as output:
+    for seconds in (0.125, 0.75, 0.125):
+        figure("failover", seconds, at_most=0.5)
+    print("other output")
+    figure("writes {small}", 300, at_least=200, unit="1/s")
+table = Table()
+add_figures(table, "a test", output.getvalue())
+rows = [(row["name"], row["holdfast"]["median"], row["unit"], row["met"]) for row in table.rows]
+assert rows == [("failover", 750, "ms", False), ("writes {small}", 300, "1/s", True)], rows
