@@ -1,5 +1,7 @@
 # Unit tests mirror the rooms: each subdirectory of unit/ is one room's test program.
 python = find_program('python3')
+# A test's timeout only ends a hang, so it leaves room for a busy machine and for the test's own deadline to report first.
+add_test_setup('isolated', exe_wrapper: find_program('isolate.sh'), timeout_multiplier: 6, is_default: true)
 doctest_main = static_library('doctest_main', 'unit/doctest_main.cpp', dependencies: doctest_dep)
 # What is under test is built as it ships; the tests' own files are not worth an optimizer's time.
 unit_options = ['optimization=0']
@@ -9,6 +11,7 @@ foreach room : ['messages', 'runtime', 'net', 'node', 'cluster', 'daemon', 'cons
 endforeach
 subdir('integration')
 subdir('clients')
+subdir('previous')
 subdir('chaos')
 subdir('fuzz')
 
@@ -25,3 +28,10 @@ test('a change chooses its tests', python,
   args: [files('check/changed_tests.py'), meson.project_source_root(), meson.project_build_root()], suite: 'check')
 test('the summary counts what was left out', python, args: [files('check/summary.py'), meson.project_source_root()], suite: 'check')
 test('planted mistakes apply', python, args: [files('check/mutants.py'), meson.project_source_root()], suite: 'check')
+test('the bench collects the figures of tests', python, args: files('check/figures.py'), suite: 'check')
+test('--version names version and commit', python, suite: 'check',
+  args: [files('check/version.py'), meson.project_source_root(), meson.project_version(), holdfastd_exe, holdfast_exe])
+roots = [meson.project_source_root(), meson.project_build_root()]
+test('the build uses only declared packages', python, args: [files('check/declared_tools.py'), roots], suite: 'check', timeout: 120)
+test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: 'check', timeout: 120)
+test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: 'check', timeout: 600)

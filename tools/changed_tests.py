@@ -30,28 +30,28 @@ IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
 TABLE = {
     "actors/": ["cluster_ formation*"],
     "actors/api/": ["the CLI against a daemon", "cluster_ status"],
-    "actors/api/access/": ["floods*", "the CLI against a daemon"],
+    "actors/api/access/": ["bad input", "the CLI against a daemon"],
     "actors/api/content/": ["content packs*"],
     "actors/api/events/": ["events and the websocket", "clients_ members*"],
     "actors/api/forward/": ["cluster_ forwarding*", "cluster_ calls*"],
     "actors/api/web/": ["the web page*"],
     "actors/api/jobs/": ["cluster_ the log of a job*", "machines that come*", "clients_ task lists*"],
     "actors/api/machines/": ["clients_ task lists*"],
-    "actors/api/objects/": ["the CLI against a daemon", "clients_ objects*", "clients_ a day*"],
+    "actors/api/objects/": ["the CLI against a daemon", "clients_ objects*"],
     "actors/cluster/": ["enrolment_*", "members whose data*", "cluster_ formation*"],
     "actors/consensus/": ["failovers of five*", "roles_ majorities*", "compaction*"],
     "actors/node/": ["start-up*", "every actor killed*"],
     "actors/peer/": ["peer links_*", "cluster_ calls*"],
     "actors/replay/": ["disk full*", "EIO*", "compaction*", "power cuts of one*"],
     "actors/vip/": ["vip_ the script form", "vip_ the guard, its keeper*", "vip_ leases*"],
-    "messages/": ["cluster_ formation*", "members of the last release*"],
+    "messages/": ["cluster_ formation*", "data stored by earlier*"],
     "net/": ["peer links_*", "cluster_ status"],
     "net/http/": ["events and the websocket", "bad input"],
     "runtime/": ["every actor killed*", "cluster_ formation*"],
     "subprojects/raft/": ["failovers of five*", "cluster_ formation*"],
     "subprojects/wal/": ["disk full*", "EIO*", "power cuts of one*"],
     "subprojects/pmap/": ["compaction*"],
-    "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*", "chaos must-fail-a-stale-read*"],
+    "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*"],
     "tools/holdfast/": ["the CLI against a daemon", "the ha verbs*", "content packs*"],
     "tools/holdfastd/": ["start-up*"],
 }
@@ -186,7 +186,7 @@ def main():
     changed, since = changed_files(options.base)
     subprocess.run(["ninja", "-C", str(options.build), "build.ninja"], check=True, stdout=subprocess.DEVNULL)  # as it is now
     tree = Tree(pathlib.Path(__file__).resolve().parent.parent, options.build.resolve())
-    tests = list(read_tests(tree))
+    tests = [test for test in read_tests(tree) if "soak" not in test.suites]
     chosen, left_out = choose(changed, tests)
     print(f"== {len(changed)} changed files ({since}), {len(chosen)} of {len(tests)} tests:")
     for name, why in chosen.items():

@@ -1,39 +1,75 @@
 #!/usr/bin/env bash
-# Runs the long tests for about as long as it is told; the build before is not counted.
+# Runs the long tests, on a fully optimised build.
 #
-#   ./tools/soak.sh HOURS
+#   ./tools/soak.sh all               every part once; required before a release
+#   ./tools/soak.sh [HOURS] PART...   these parts once; HOURS (default 1) scales the slope check and the randomised parts
+#   ./tools/soak.sh HOURS             the parts that fit in that time, then the randomised ones in rounds until it is over
+#   ./tools/soak.sh --list            the parts
 #
-# First planted mistakes (consensus, log, virtual address) in random order, for at most a quarter of the time: each must be
-# caught. Then the slope check, once: whatever still rises under steady load is a failure. Then, when an hour or more is left, the
-# long checks of page, alerts, packages and synchronous pairs, once, which take about 70 minutes; with an hour and a half left
-# after these, the search for data races (tools/races.sh). Then, in turns: fresh simulator
-# seeds on both cores, rounds of kill -9 under load, hunts with real clusters (power cuts, joins cut short, faults around the
-# virtual address, files, trust roots that are replaced without end), and every chaos scenario once, in random order. Each gets a
-# share of the time left; the slope check (3 minutes), a hunt and a scenario begin only when they fit: an hour or two reaches
-# everything, six minutes (0.1) try some of most kinds. Says what was run, skipped and not reached. Stops at the first failure
-# with exit code 1 and prints the command that repeats it.
+# The last line counts what passed, was skipped and was not reached. The first failure stops the run with exit status 1 and
+# prints the command that repeats it. A missed speed target is printed as a figure and is not a failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+# Name, estimated minutes on two cores ("-" for a part that takes a share of the time left), description.
+readonly parts='
+mutants         -   planted faults in raft, wal and the actors, which the tests must catch
+slopes          -   memory, descriptors and disk use must not grow under steady load
+full-size       60  every test at full size on a real disk, with floods, swarms and the Python client
+upgrades        25  mixed clusters with releases 0.1.0 and 0.2.0
+sanitize        35  the integration tests of the daemon under ASan and UBSan
+sanitize-units  15  libraries, decoders and the store under ASan and UBSan
+operating       45  web UI, alerts with Prometheus, and packages under systemd
+pairs           25  synchronous pairs under long loads and 1,000 kills
+races           45  the daemon under ThreadSanitizer
+fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
+simulator       -   randomised: the consensus simulator
+kill9           -   randomised: kill -9 under load
+power-cuts      -   randomised: power cuts of three members
+joins           -   randomised: interrupted joins
+address         -   randomised: faults around the virtual IP
+files           -   randomised: interrupted file transfers
+rotations       -   randomised: CA rotations under load
+cut-rotations   -   randomised: interrupted CA rotations
+scenario        -   randomised: every chaos scenario'
+names() { awk "NF && ($1) { print \$1 }" <<<"$parts"; } # of the parts that meet this awk condition
+
 case "${1:-}" in
-  "" | -h | --help) sed -n '2,14p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
+  "" | -h | --help) sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; exit 0 ;;
+  --list) echo "part            min description$parts"; exit 0 ;;
 esac
-seconds=$(awk -v hours="$1" 'BEGIN { s = int(hours * 3600); if (s < 1) exit 1; print s }') ||
-  { echo "soak.sh: '$1' is not a number of hours" >&2; exit 2; }
+seconds=3600
+chosen=()
+for word in "$@"; do
+  if [ "$word" = all ]; then
+    mapfile -t chosen < <(names 1)
+  elif grep -qxF -- "$word" <(names 1); then
+    chosen+=("$word")
+  elif ! seconds=$(awk -v hours="$word" 'BEGIN { s = int(hours * 3600); if (s < 1) exit 1; print s }'); then
+    echo "soak.sh: '$word' is neither a number of hours nor a part (see --list)" >&2
+    exit 2
+  fi
+done
 
 readonly least=20        # seconds that are not worth another round
 readonly around=20       # seconds to form a cluster, heal it and read everything back
 readonly longest_sim=600 # of one round
 readonly least_slopes=180 # thirds of less show nothing
-chaos=build/test/tools/chaos/holdfast-chaos
-daemon=build/test/tools/holdfastd/holdfastd
-clock_shift=build/test/tools/chaos/clock_shift.so
+build=build/release
+chaos=$build/tools/chaos/holdfast-chaos
+daemon=$build/tools/holdfastd/holdfastd
+cli=$build/tools/holdfast/holdfast
 declare -A passed=() skipped=()
 failed=
-unreached_slopes=
 reached=" " # names of the scenarios that were begun
 round=0
+seed=$(date +%s)
+export HOLDFAST_SOAK=1
 
-left() { echo $((end - SECONDS)); }
+# A part that was asked for by name is never left out for lack of time.
+by_name() { [ "${#chosen[@]}" -gt 0 ]; }
+
+left() { if by_name; then echo "$seconds"; else echo $((begun + seconds - SECONDS)); fi; }
 
 # A share of the time left, at least a second and at most so many.
 share() { # one part in so many, at most
@@ -43,118 +79,144 @@ share() { # one part in so many, at most
   echo "$part"
 }
 
-step() { # kind, command…
-  local kind=$1 status=0
-  shift
+step() { # command…, counted for the part $kind
+  local status=0
   "$@" || status=$?
   case $status in
     0) passed[$kind]=$((${passed[$kind]:-0} + 1)) ;;
     77) skipped[$kind]=$((${skipped[$kind]:-0} + 1)) ;;
-    *) failed="$* (exit code $status)"; exit 1 ;;
+    *) failed="HOLDFAST_SOAK=1 $* (exit code $status)"; exit 1 ;;
   esac
 }
 
 # Seconds that the scenario takes by its own word; it may wait for conditions beyond that.
-length_of() { # file, seed
-  "$chaos" check --seed "$2" "$1" | sed -n 's/.* at least \([0-9]*\) s$/\1/p'
+length_of() { # file
+  "$chaos" check --seed "$seed" "$1" | sed -n 's/.* at least \([0-9]*\) s$/\1/p'
 }
 
-scenarios() { # seed
+scenarios() {
   local file length missed=()
-  for file in $(printf '%s\n' tests/chaos/*.chaos | shuf --random-source=<(yes "$1")); do
-    length=$(length_of "$file" "$1") || true # what cannot be read fails when it is run
-    if [ $((${length:-0} + around)) -gt "$(left)" ]; then
+  for file in $(printf '%s\n' tests/chaos/*.chaos | shuf --random-source=<(yes "$seed")); do
+    length=$(length_of "$file") || true # what cannot be read fails when it is run
+    if ! by_name && [ $((${length:-0} + around)) -gt "$(left)" ]; then
       missed+=("$(basename "$file" .chaos)")
       continue
     fi
     reached+="$file "
-    step scenario "$chaos" run --seed "$1" "$file"
+    step "$chaos" run --seed "$seed" "$file" --report-times
   done
   [ "${#missed[@]}" -eq 0 ] || echo "-- not begun in round $round, for want of time: ${missed[*]}"
 }
 
+integration() { step python3 "tests/integration/$1" "$daemon" "${@:2}"; } # script, arguments…
+
 # One that begins no further trial after its share of the time, which --for tells it.
-hunt() { # kind, script, arguments…
-  local kind=$1 script=$2 part
-  shift 2
+hunt() { # script, arguments…
+  local part
   part=$(share 8 86400)
-  [ "$part" -lt "$around" ] || step "$kind" python3 "tests/integration/$script" "$daemon" "$@" --for "$part"
+  if by_name || [ "$part" -ge "$around" ]; then integration "$@" --seed "$seed" --for "$part"; fi
+}
+
+mutants() { # one part in so many of the time, runner, arguments…
+  if by_name; then step "${@:2}"; else step "$2" --for "$(share "$1" 86400)" "${@:3}"; fi
 }
 
 slopes() {
   local part
   part=$(share 5 86400)
   if [ "$part" -lt "$least_slopes" ]; then
-    unreached_slopes="not reached: the slope check, which takes $least_slopes s and a fifth of the time"
-    return
+    by_name || return 0
+    part=$least_slopes
   fi
-  step slopes python3 tests/soak/slope_check.py "$daemon" build/test/tools/holdfast/holdfast \
-    --minutes "$((part / 60))"
+  step python3 tests/soak/slope_check.py "$daemon" "$cli" --minutes "$((part / 60))"
+}
+
+suite() { step env HOLDFAST_TEST_DISK=1 meson test -C "$build" --no-rebuild --print-errorlogs --timeout-multiplier 20 "$@"; }
+
+run_part() {
+  kind=$1
+  echo "== $kind"
+  case $kind in
+    mutants)
+      mutants 7 subprojects/raft/mutants/run.sh --build "$build/subprojects/raft"
+      mutants 14 subprojects/wal/mutants/run.sh --build "$build/subprojects/wal"
+      mutants 28 tests/mutants/run.py "$build" ;;
+    slopes) slopes ;;
+    full-size) suite --no-suite upgrades --no-suite check ;;
+    upgrades) suite --suite upgrades ;;
+    sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
+    sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
+    operating)
+      integration page.py --timed
+      integration alert_rules.py --prometheus
+      step python3 tests/soak/alerts.py rules "$chaos"
+      step python3 tests/soak/alerts.py load "$daemon" 12
+      step python3 tests/package/installed.py "$build" ;;
+    pairs)
+      step python3 tests/soak/pairs.py "$daemon" "$cli"
+      integration standby_kills.py --kills 1000 --seed "$seed" ;;
+    races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
+    fresh-root) step tests/package/fresh_root.sh ;;
+    simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" ;;
+    kill9) integration kill9.py --rounds 200 --for "$(share 5 86400)" --seed "$seed" ;;
+    power-cuts) hunt power_cuts.py "$build/subprojects/wal/tests/volatile_disk" --members 3 --cuts 1000 ;;
+    joins) hunt join_crash.py 1000 ;;
+    address) hunt vip_faults.py --random 1000 ;;
+    files) hunt files_crash.py ;;
+    rotations) hunt rotation.py --rotations 200 ;;
+    cut-rotations) hunt rotation_faults.py "$build/tools/chaos/clock_shift.so" --long ;;
+    scenario) scenarios ;;
+  esac
+}
+
+fill_the_time() {
+  local name minutes
+  for name in $(names '!/randomised/'); do
+    minutes=$(awk -v name="$name" '$1 == name { print $2 }' <<<"$parts")
+    # No single part may take more than half of what is left.
+    if [ "$minutes" = - ] || [ $((minutes * 120)) -le "$(left)" ]; then run_part "$name"; fi
+  done
+  while [ "$round" -eq 0 ] || [ "$(left)" -ge "$least" ]; do
+    round=$((round + 1))
+    seed=$((seed + 1))
+    echo "== round $round, $(left) s to go"
+    for name in $(names /randomised/); do run_part "$name"; done
+  done
 }
 
 closing() {
-  local status=$? file kind never=() counts=()
-  for file in tests/chaos/*.chaos; do
-    case $reached in *" $file "*) ;; *) never+=("$(basename "$file" .chaos)") ;; esac
+  local status=$? file name never=() unreached=() counts=()
+  for name in ${chosen[*]:-$(names 1)}; do
+    if [ -n "${passed[$name]:-}${skipped[$name]:-}" ]; then
+      counts+=("$name ${passed[$name]:-0} passed ${skipped[$name]:-0} skipped,")
+    elif [ "$status" -eq 0 ] || [ "$name" != "${kind:-}" ]; then
+      unreached+=("$name")
+    fi
+    [ "$name" = scenario ] || continue
+    for file in tests/chaos/*.chaos; do
+      case $reached in *" $file "*) ;; *) never+=("$(basename "$file" .chaos)") ;; esac
+    done
   done
-  [ -z "$unreached_slopes" ] || echo "$unreached_slopes"
+  [ "${#unreached[@]}" -eq 0 ] || echo "not reached: ${#unreached[@]} parts: ${unreached[*]}"
   [ "${#never[@]}" -eq 0 ] || echo "not reached: ${#never[@]} scenarios: ${never[*]}"
-  for kind in mutants slopes operating pairs upgrades races simulator kill9 power-cuts joins address files rotations cut-rotations scenario; do
-    counts+=("$kind ${passed[$kind]:-0} passed ${skipped[$kind]:-0} skipped,")
-  done
   [ -z "$failed" ] || echo "FAILED: $failed"
-  echo "soak: $round rounds in $((SECONDS - begun)) of $seconds s: ${counts[*]} ${#never[@]} scenarios not reached," \
+  echo "soak: $((SECONDS - begun)) s: ${counts[*]} ${#unreached[@]} parts and ${#never[@]} scenarios not reached," \
     "$([ -n "$failed" ] && echo 'one failure' || { [ "$status" -eq 0 ] && echo 'no failure' || echo 'ended early'; })"
   exit "$status"
 }
 
 ./tools/deps.sh soak
-[ -f build/test/build.ninja ] || { mkdir -p build; meson setup build/test -Dunsafe_faults=true >/dev/null; }
-ninja -C build/test
+for name in ${chosen[*]:-all}; do
+  case $name in
+    sanitize* | races | fresh-root) ;; # these make their own builds
+    *) tools/build.sh release "$build"; break ;;
+  esac
+done
 begun=$SECONDS
-end=$((SECONDS + seconds))
 trap closing EXIT
 trap 'exit 130' INT TERM
-echo "== planted mistakes"
-step mutants subprojects/raft/mutants/run.sh --for "$(share 7 86400)" --build build/test/subprojects/raft
-step mutants subprojects/wal/mutants/run.sh --for "$(share 14 86400)" --build build/test/subprojects/wal
-step mutants tests/mutants/run.py --for "$(share 28 86400)" build/test
-echo "== slope check"
-slopes
-if [ "$(left)" -ge 3600 ]; then
-  echo "== page, alerts and packages"
-  step operating python3 tests/integration/page.py "$daemon" --timed
-  step operating python3 tests/integration/alert_rules.py "$daemon" --prometheus
-  step operating python3 tests/soak/alerts.py rules "$chaos"
-  step operating python3 tests/soak/alerts.py load "$daemon" 12
-  step operating python3 tests/package/installed.py build/test
-  echo "== synchronous pairs"
-  step pairs python3 tests/soak/pairs.py "$daemon" build/test/tools/holdfast/holdfast
-  step pairs python3 tests/integration/standby_kills.py "$daemon" --kills 1000 --seed "$(date +%s)"
-  echo "== upgrades"
-  step upgrades python3 tests/integration/rolling_upgrade.py "$daemon" build/test/tools/holdfast/holdfast --quiet-machine
-  step upgrades python3 tests/integration/mixed_versions.py "$daemon" --every-mix build/test/tools/holdfast/holdfast
+if by_name; then
+  for name in "${chosen[@]}"; do run_part "$name"; done
+else
+  fill_the_time
 fi
-if [ "$(left)" -ge 5400 ]; then
-  echo "== races"
-  step races ./tools/races.sh --swarm "$(($(share 6 3600) / 60))"
-fi
-base=$(date +%s)
-while [ "$round" -eq 0 ] || [ "$(left)" -ge "$least" ]; do
-  round=$((round + 1))
-  seed=$((base + round))
-  echo "== round $round, $(left) s to go"
-  step simulator build/test/subprojects/raft/sim/raft_sim --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed"
-  step kill9 python3 tests/integration/kill9.py "$daemon" --rounds 200 \
-    --for "$(share 5 86400)" --seed "$seed"
-  hunt power-cuts power_cuts.py build/test/subprojects/wal/tests/volatile_disk --members 3 --cuts 1000 --seed "$seed"
-  hunt joins join_crash.py 1000 --seed "$seed"
-  hunt address vip_faults.py --random 1000 --seed "$seed"
-  hunt files files_crash.py --seed "$seed"
-  if [ $((round % 2)) -eq 1 ]; then
-    hunt rotations rotation.py --rotations 200 --seed "$seed"
-  else
-    hunt cut-rotations rotation_faults.py "$clock_shift" --long --seed "$seed"
-  fi
-  scenarios "$seed"
-done

@@ -10,26 +10,31 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 
 LOG = 'echo "$(basename "$0") $*" >>"$ROOT/calls"\n'
-SLEEP = 'while [ "$1" != --for ]; do shift; done; sleep "${2%s}"\n'
+# Time is a number in the file `clock`, which each stand-in advances by what it is allowed to take.
+TICK = 'tick() { echo $(($(cat "$ROOT/clock") + $1)) >"$ROOT/clock"; }\n'
+SLEEP = 'while [ $# -gt 0 ]; do [ "$1" != --for ] || tick "${2%s}"; shift; done\n'
 CHAOS = """
 if [ "$1" = check ]; then
   case $4 in *very-long*) echo "$4: story; 9 steps, at least 600 s" ;; *) echo "$4: story; 3 steps, at least 1 s" ;; esac
   exit
 fi
 case $4 in *needs-root*) exit 77 ;; *breaks*) exit 1 ;; esac
-sleep 1
+tick 1
 """
 STUBS = {
     "tools/deps.sh": "",
-    "bin/ninja": "",
+    "tools/build.sh": "",
+    "tools/sanitize.sh": "",
+    "tools/races.sh": "",
+    "tests/package/fresh_root.sh": "",
+    "bin/meson": "",
     "subprojects/raft/mutants/run.sh": SLEEP,
     "subprojects/wal/mutants/run.sh": SLEEP,
     "tests/mutants/run.py": SLEEP,
-    "build/test/subprojects/raft/sim/raft_sim": SLEEP,
-    "build/test/tools/chaos/holdfast-chaos": CHAOS,
+    "build/release/subprojects/raft/sim/raft_sim": SLEEP,
+    "build/release/tools/chaos/holdfast-chaos": CHAOS,
     "bin/python3": 'case $1 in *slope_check.py) exit ;; esac\nshift\n' + SLEEP,  # runs kill9.py too
 }
 
@@ -38,13 +43,13 @@ def lay_out(root, source, scenarios, shorter):
     for name, text in STUBS.items():
         path = root / name
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text("#!/bin/sh\n" + LOG + text)
+        path.write_text("#!/bin/sh\n" + LOG + TICK + text)
         path.chmod(0o755)
-    (root / "build/test/build.ninja").touch()
+    (root / "clock").write_text("0")
     (root / "tests/chaos").mkdir(parents=True)
     for name in scenarios:
         (root / f"tests/chaos/{name}.chaos").touch()
-    script = (source / "tools/soak.sh").read_text()
+    script = re.sub(r"\$?SECONDS", "$(<clock)", (source / "tools/soak.sh").read_text())
     for name in shorter:
         script, found = re.subn(rf"^readonly {name}=\d+", f"readonly {name}=1", script, flags=re.M)
         assert found == 1, f"soak.sh: {name}"
@@ -57,10 +62,9 @@ def soak(source, hours, *scenarios, shorter=("around", "least_slopes")):
         root = pathlib.Path(folder)
         lay_out(root, source, scenarios, shorter)
         environment = {**os.environ, "ROOT": folder, "PATH": f"{root}/bin:{os.environ['PATH']}"}
-        began = time.monotonic()
-        done = subprocess.run(["bash", "tools/soak.sh", str(hours)], cwd=root, env=environment, capture_output=True,
+        done = subprocess.run(["bash", "tools/soak.sh", *str(hours).split()], cwd=root, env=environment, capture_output=True,
                               text=True, timeout=120)
-        return done.returncode, done.stdout + done.stderr, (root / "calls").read_text(), time.monotonic() - began
+        return done.returncode, done.stdout + done.stderr, (root / "calls").read_text(), int((root / "clock").read_text())
 
 
 def main():
@@ -68,19 +72,25 @@ def main():
     code, text, calls, took = soak(source, 17 / 3600, "one", "needs-root", "very-long")
     last = text.splitlines()[-1]
     assert code == 0, text
-    assert took < 17 + 8, f"{took:.0f} s instead of 17:\n{text}"
+    assert took <= 17, f"{took:.0f} s instead of 17:\n{text}"
     for part in ("raft_sim --for", "kill9.py", "--rounds 200 --for", "--members 3 --cuts 1000 --seed", "join_crash.py", "files_crash.py", "--random 1000 --seed", "--rotations 200 --seed", "holdfast-chaos run", "run.sh --for", "slope_check.py"):
         assert part in calls, f"never called: {part}\n{calls}"
     assert "holdfast-chaos run" not in "".join(line for line in calls.splitlines() if "very-long" in line), calls
     assert "not reached: 1 scenarios: very-long" in text and "for want of time: very-long" in text, text
     assert "mutants 3 passed 0 skipped, slopes 1 passed" in last and "no failure" in last, last
-    assert "scenario 0 passed" not in last and " 0 skipped, 1 scenarios not reached" not in last, last
+    assert "scenario 0 passed" not in last and re.search(r" 1 skipped, \d+ parts and 1 scenarios not reached", last), last
 
     code, text, calls, took = soak(source, 19 / 3600, "breaks", shorter=("around",))
-    assert "slope_check" not in calls and "not reached: the slope check" in text and "slopes 0 passed" in text, text
+    assert "slope_check" not in calls and re.search(r"not reached: \d+ parts: slopes full-size", text), text
     assert code == 1 and took < 19, f"exit code {code} after {took:.0f} s\n{text}"
-    assert "FAILED: build/test/tools/chaos/holdfast-chaos run --seed" in text, text
-    assert "breaks.chaos (exit code 1)" in text and "one failure" in text.splitlines()[-1], text
+    assert "FAILED: HOLDFAST_SOAK=1 build/release/tools/chaos/holdfast-chaos run --seed" in text, text
+    assert "breaks.chaos --report-times (exit code 1)" in text and "one failure" in text.splitlines()[-1], text
+
+    code, text, calls, _ = soak(source, "sanitize", "one")
+    assert code == 0 and calls.splitlines() == ["deps.sh soak", "sanitize.sh daemon"], calls
+    code, text, calls, _ = soak(source, "0.001 all", "very-long", shorter=())
+    assert code == 0 and " 0 parts and 0 scenarios not reached, no failure" in text, text
+    assert "build.sh release" in calls and "fresh_root.sh" in calls and "run.sh --for" not in calls, calls
 
     assert soak_usage(source, "never") == 2 and soak_usage(source, "0") == 2
     print("soak.sh keeps to its time")

@@ -4,8 +4,9 @@ foreach t : [
   ['clients: objects, lists and packs', 'one_node.py', [holdfast_exe]],
   ['clients: task lists, pools, whoami', 'machines.py', []],
   ['clients: members, links, watches', 'members.py', [holdfast_exe]],
-  ['clients: a day with the Python client', 'python_client.py', [meson.current_build_dir() / 'venv']],
 ]
-  test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: 'integration', timeout: 240)
+  test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: 'integration', timeout: 150)
 endforeach
+test('clients: a day with the Python client', python, suite: ['integration', 'soak'], timeout: 150,
+  args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'])
 endif

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# Runs tests under AddressSanitizer, LeakSanitizer and UndefinedBehaviorSanitizer.
+#
+#   tools/sanitize.sh daemon|units [BUILD_ROOT [TEST...]]
+#
+#   daemon   the gate's integration tests, with the daemon and the CLI instrumented
+#   units    the tests of raft, wal and pmap, and the unit tests and fuzz replays of the suite `sanitize`
+#
+# Any report fails the run, even if the test passed: many tests expect a daemon to die and would not notice why it did.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+case "${1:-}" in
+  daemon) suites=(integration) ;;
+  units) suites=(raft wal fuzz sanitize) ;;
+  *) sed -n '2,/^set /s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+esac
+build=${2:-build}/asan
+
+tools/build.sh sanitize "$build" build.ninja
+mapfile -t targets < <(python3 tools/test_targets.py "$build" "${suites[@]}")
+tools/build.sh sanitize "$build" "${targets[@]}"
+
+reports=$(mktemp -d -t holdfast-sanitizer.XXXXXX)
+chmod 1777 "$reports" # a daemon may become another user
+export ASAN_OPTIONS=log_path=$reports/report:detect_leaks=1:quarantine_size_mb=64:malloc_context_size=12
+export UBSAN_OPTIONS=log_path=$reports/report:print_stacktrace=1
+export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 3 ? 3 * $(nproc) : 8))}
+log=$build/meson-logs/testlog.json
+rm -f "$log"
+status=0
+meson test -C "$build" --no-rebuild --print-errorlogs --no-suite soak "${suites[@]/#/--suite=}" "${@:3}" || status=1
+python3 tools/test_summary.py "$log" || status=1
+if ! rmdir "$reports" 2>/dev/null; then
+  grep -hE 'ERROR|runtime error|SUMMARY' "$reports"/* | sort | uniq -c >&2 || true
+  echo "sanitize.sh: the sanitizers found errors; the reports are in $reports" >&2
+  status=1
+fi
+exit "$status"
