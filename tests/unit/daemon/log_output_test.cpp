@@ -29,7 +29,7 @@ struct log_reader {
     into = holdfast::net::unique_fd(ends[1]);
   }
   /// The next line without its break; empty when none comes in time.
-  std::string line(int patience_ms = holdfast::timing::deadline / std::chrono::milliseconds(1)) {
+  std::string line(int patience_ms = static_cast<int>(holdfast::timing::deadline / std::chrono::milliseconds(1))) {
     while (read.find('\n') == std::string::npos) {
       pollfd wait{from.get(), POLLIN, 0};
       std::array<char, 4096> piece{};
