@@ -268,7 +268,7 @@ http_client::state::start(http_url where, const client_request& request, std::ch
     result.failure = co_await result.connection->exchange(request, host_header(where), time, result.head);
     // The server closed the kept connection before it read anything. The next round takes another one, at
     // last a new one, so this ends.
-    if (result.failure && reused && result.connection->stale() && safe_to_repeat(request))
+    if (result.failure && reused && result.connection->stale() && safe_to_repeat(request) && !cancelled())
       continue;
     co_return result;
   }

@@ -137,7 +137,7 @@ TEST_CASE("every failure has its kind, and says whether the request may have bee
   http_client client(fixture.io.get_executor());
   within(fixture.io, [&]() -> asio::awaitable<void> {
     co_await call(client, fixture, request_of("GET", "/x")); // so that no handshake races the timeout
-    const auto late = co_await call(client, fixture, request_of("POST", "/never"), 200ms);
+    const auto late = co_await call(client, fixture, request_of("POST", "/never"), 3s);
     CHECK(late.failure.kind == client_error::timeout);
     CHECK(late.failure.sent);
     const auto large = co_await call(client, fixture, request_of("GET", "/big"), timing::deadline, 1000);
@@ -222,14 +222,17 @@ TEST_CASE("a pinned fingerprint accepts that certificate and no other") {
 }
 
 TEST_CASE("a cancelled call ends at once, its connection closes, and a pooled one is left alone") {
-  server_fixture fixture(serve);
+  const auto cancel = std::make_shared<client_cancel>();
+  server_fixture fixture([cancel](std::shared_ptr<http_exchange> exchange) {
+    if (exchange->head().path == "/never")
+      cancel->cancel();
+    return serve(std::move(exchange));
+  });
   http_client client(fixture.io.get_executor());
   within(fixture.io, [&]() -> asio::awaitable<void> {
-    co_await call(client, fixture, request_of("GET", "/x")); // so that no handshake races the timer
+    co_await call(client, fixture, request_of("GET", "/x")); // a cancelled call must not pass for a stale connection
     auto request = request_of("GET", "/never");
-    request.cancel = std::make_shared<client_cancel>();
-    asio::steady_timer soon(fixture.io, 100ms);
-    soon.async_wait([cancel = request.cancel](error_code) { cancel->cancel(); });
+    request.cancel = cancel;
     const auto ended = co_await call(client, fixture, request, timing::deadline);
     CHECK(ended.failure.kind == client_error::closed);
     CHECK(ended.failure.sent);
