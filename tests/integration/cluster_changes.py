@@ -11,6 +11,7 @@ import shutil
 import sys
 import tempfile
 import threading
+import uuid
 
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, run_tests, wait_member
@@ -28,7 +29,7 @@ def writing(nodes, last):
     def work(node):
         client = node.client(timeout=5)
         for number in itertools.count():
-            name = f"w-{id(over)}-{node.address}-{number}"
+            name = f"w-{uuid.uuid4()}-{number}"
             if quietly(lambda: client.call("POST", "profiles", {"Name": name})):
                 written.append(name)
             if over.wait(sized(0.2, 0.02)):

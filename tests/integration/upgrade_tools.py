@@ -8,6 +8,7 @@ import shutil
 import ssl
 import threading
 import time
+import uuid
 
 from cluster_harness import TRANSPORT
 from cluster_tools import expect
@@ -99,7 +100,7 @@ class Clients:
         self.context = client_context()  # one for all: making it takes longer than a handshake
         first = cluster.active().client()
         self.token = "Bearer " + first.call("GET", f"users/{USER}/token?ttl=1y")["Token"]
-        self.names = [f"counter-{id(self)}-{number}" for number in range(count)]
+        self.names = [f"counter-{uuid.uuid4()}" for _ in range(count)]
         for name in self.names:
             first.call("POST", "profiles", {"Name": name, "Description": "0"})
         self.writes, self.reads = {name: [] for name in self.names}, {name: [] for name in self.names}

@@ -129,7 +129,7 @@ def check_guard_given_up(cluster):
         wait_for(lambda: others & set(cluster.rig.holders()), 15, "another holder")
         expect("does not answer" in first.vip_status()["Trouble"], f"{first.vip_status()}")
     finally:
-        for pid in (keeper, guard):
+        for pid in (guard, keeper):  # the keeper last, because it kills a silent guard
             os.kill(pid, signal.SIGCONT)
     wait_for(lambda: not first.vip_status()["Trouble"], 15, "the first one to be fit again")
     for whole in (False, True):
@@ -348,7 +348,7 @@ def check_script_guard_hangs(cluster):
         cluster.writer.wait_after(time.monotonic(), 1)
         expect(cluster.rig.holders() == [active.k], f"held by {cluster.rig.holders()}, not by {active.k}")
     finally:
-        for pid in (keeper, guard):
+        for pid in (guard, keeper):  # the keeper last, because it kills a silent guard
             os.kill(pid, signal.SIGCONT)
     wait_for(lambda: not active.vip_status()["Trouble"], 15, "the node to be fit again")
     cluster.active()

@@ -285,9 +285,10 @@ TEST_CASE("profiles that refer to each other in a long chain are merged without 
   costly_world w;
   constexpr auto most = holdfast::msg::limit("merged-profiles");
   msg::transaction tx;
+  // All set the same param. Merging distinct ones is quadratic, and a slow host would reach the CPU budget first.
   for (std::size_t n = 0; n <= most; ++n)
     tx.mutations.push_back({"profiles", "z" + std::to_string(n),
-                            numbered(R"({"Name":"z#","Params":{"p#":1},"Profiles":["z)", n, n + 1) +
+                            numbered(R"({"Name":"z#","Params":{"p":#},"Profiles":["z)", n, n + 1) +
                                 std::to_string(n + 1) + "\"]}"});
   tx.mutations.push_back(
       {"profiles", "z" + std::to_string(most + 1), R"({"Name":"end","Params":{"last":1}})"});
