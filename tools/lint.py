@@ -75,8 +75,8 @@ def tidy_command(name: str, flags: dict[Path, list[str]]) -> list[str]:
     """A header gets the flags of the nearest source. Included headers are not reported: each new one has its own run."""
     path = Path(name).resolve()
     nearest = max(flags, key=lambda source: len(os.path.commonpath([source, path])))
-    kind = "-xc++-header" if path.suffix == ".hpp" else "-xc++"
-    return ["clang-tidy", "--quiet", "--header-filter=^$", name, "--", kind, "-w", f"-I{Path.cwd()}", *flags[nearest]]
+    return ["clang-tidy", "--quiet", "--header-filter=^$", "--checks=-clang-diagnostic-*", name, "--",
+            "-xc++", "-w", f"-I{Path.cwd()}", *flags[nearest]]
 
 
 def commands(files: list[Path], build: Path) -> Iterator[list[str]]:

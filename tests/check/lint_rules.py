@@ -54,6 +54,7 @@ def check(source, real_build, root, build):
     git("mv", "old", "moved")
     expect_findings(set())
     commit()
+    (root / "clean.hpp").write_text("#pragma once\n\nconsteval int one() {\n  return 1;\n}\n")
     (root / "moved/run").write_text("#!/bin/bash\n" + "cat $2\n" * 20)
     commit()
     git("mv", "moved", "moved again")
