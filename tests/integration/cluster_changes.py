@@ -8,6 +8,7 @@ import copy
 import itertools
 import pathlib
 import shutil
+import signal
 import sys
 import tempfile
 import threading
@@ -17,6 +18,7 @@ from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, run_tests, wait_member
 from harness import USER, Workplace, wait_for
 from members_differ import SCRIPT, hand_over
+from steady import freeze
 from timing import sized
 from vip_rig import Rig, VipCluster, Watch, sh
 
@@ -99,7 +101,9 @@ def leave_and_dissolve(cli, cluster):
         expect("ha dissolve" in cli.refused(last, "leave"), "the last one cannot leave")
         status, _, text = first.client().request("POST", "/api/v3/system/consensus/dissolve", {})
         expect(status == 409 and b"was removed" in text, f"nor one that left dissolve anything: {status} {text}")
+        freeze(last)  # the removals started a CA rotation, and both files must be from the same moment of it
         as_member = {path: path.read_bytes() for path in last.root.rglob("ha-state*")}
+        last.process.send_signal(signal.SIGCONT)
         cli.ha(last, "dissolve")
 
     def stands_alone():

@@ -116,7 +116,10 @@ def test_rights(cluster):
         for path in ("info", "profiles", "system/consensus/id", "system/consensus/peers"):
             expect(node.client(authorization="").request("GET", f"/api/v3/{path}")[0] == 401, f"STA-11 {path}")
             wrong = "Basic " + base64.b64encode(b"rocketskates:wrong").decode()
-            expect(node.client(authorization=wrong).request("GET", f"/api/v3/{path}")[0] == 403, f"wrong: {path}")
+            # After several wrong passwords the server responds with 429 for a while, without checking the next one.
+            statuses = wait_for(lambda: {node.client(authorization=wrong).request("GET", f"/api/v3/{path}")[0]} - {429},
+                                10, "the login throttle to end")
+            expect(statuses == {403}, f"wrong password for {path}: {statuses}")
         forged = node.client().request("GET", "/api/v3/profiles", headers={"X-Holdfast-Client": "6.6.6.6:1"})
         expect(forged[0] == 200, "a header of members means nothing from a client")
         # A page of this member is its own, whichever member its requests are passed on to.

@@ -6,6 +6,7 @@ killed actor is restarted. A replicated state that fails again and again ends th
     kill_actors.py DAEMON [--writers N]
 """
 import argparse
+import json
 import threading
 
 from harness import Workplace, wait_for
@@ -62,7 +63,11 @@ def given_up(node):
     client.call("POST", "profiles", {"Name": "kept"})
 
     def runs_again(restarts):
-        row = rows(client)["consensus"]
+        status, _, body = client.request("GET", "/api/v3/system/actors/consensus")
+        if status == 503:
+            return False  # authentication reads the store, which restarts together with consensus
+        assert status == 200, (status, body)
+        row = json.loads(body)
         return row["State"] == "running" and row["Restarts"] == restarts
 
     for restarts in range(MOST_RESTARTS + 1):
