@@ -24,7 +24,7 @@ reports=$(mktemp -d -t holdfast-sanitizer.XXXXXX)
 chmod 1777 "$reports" # a daemon may become another user
 export ASAN_OPTIONS=log_path=$reports/report:detect_leaks=1:quarantine_size_mb=64:malloc_context_size=12
 export UBSAN_OPTIONS=log_path=$reports/report:print_stacktrace=1
-export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 3 ? 3 * $(nproc) : 8))}
+export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 4 ? 2 * $(nproc) : 8))}
 log=$build/meson-logs/testlog.json
 rm -f "$log"
 status=0

@@ -42,7 +42,7 @@ tools/install_ruff.sh "$build" || echo "test.sh: ruff could not be installed fro
 phase_done install
 
 # Most tests wait more than they compute. The upper limit bounds their memory.
-export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 3 ? 4 * $(nproc) : 12))}
+export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 4 ? 3 * $(nproc) : 12))}
 
 echo "== build"
 if [ "$changed" = yes ]; then
