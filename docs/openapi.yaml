@@ -948,6 +948,22 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/position:
+    get:
+      summary: "Get the log index that a current backup must reach, and the secrets encrypted for the recovery key."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/key:
+    put:
+      summary: "Set the public recovery key. Replacing a different key requires force."
+      parameters: [{$ref: "#/components/parameters/force"}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [PublicKey], properties: {PublicKey: {type: string}}}}}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/finishUpgrade:
     post:
       summary: "Move the cluster's log to the newest format, once all members run the new version."

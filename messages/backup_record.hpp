@@ -1,6 +1,7 @@
 // Which member's timer makes the backups of a cluster, and when it last did. In the replicated store:
 //
 //   _cluster  backup  {Member, NamedMs, MadeMs}
+//   _cluster  recovery-key  {PublicKey}: X25519, base64; backups get the secrets encrypted for it
 //
 // Pure; any thread.
 // Requirements: B-11.
@@ -16,6 +17,9 @@
 namespace holdfast::msg {
 
 inline constexpr std::string_view backup_key = "backup";
+inline constexpr std::string_view recovery_key_key = "recovery-key";
+/// Written by `ha dissolve`. Its revision tells a backup that the epochs of a pair have restarted.
+inline constexpr std::string_view dissolved_key = "dissolved";
 
 struct backup_record {
   std::string member;         ///< ConsensusID; empty: nobody was named yet

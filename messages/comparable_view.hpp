@@ -4,7 +4,9 @@
 #include "messages/object_view.hpp"
 
 #include <functional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace holdfast::msg {
 
@@ -21,6 +23,8 @@ public:
   /// O(changes × log n); O(n) when the state was loaded anew in between.
   virtual void scan_changes(const object_view* before, std::string_view prefix,
                             const change_visitor& visit) const = 0;
+  /// Every prefix that has, or had, objects.
+  [[nodiscard]] virtual std::vector<std::string> prefixes() const { return {}; }
 };
 
 } // namespace holdfast::msg

@@ -68,6 +68,7 @@ api_instance::api_instance(instance_parts parts)
   add_verify_routes(router_, system_);
   add_trust_routes(router_, system_);
   add_standby_routes(router_, system_);
+  add_backup_routes(router_, system_);
   add_system_routes(router_, system_);
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });

@@ -5,6 +5,7 @@
 #include "net/unique_fd.hpp"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -261,6 +262,21 @@ pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key)
 void write_api_certificate(const fs::path& cert, const fs::path& key, const pem_pair& pem) {
   write_durably(key, pem.key);
   write_durably(cert, pem.cert);
+}
+
+bool is_operator_certificate(const std::string& pem) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in(
+      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &BIO_free);
+  const x509_ptr cert(in ? PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr) : nullptr, &X509_free);
+  if (!cert) {
+    ERR_clear_error();
+    return false;
+  }
+  auto* issuer = X509_get_issuer_name(cert.get());
+  std::array<char, 16> organization{};
+  X509_NAME_get_text_by_NID(issuer, NID_organizationName, organization.data(), organization.size());
+  return std::string_view(organization.data()) != "Holdfast" ||
+         X509_NAME_cmp(issuer, X509_get_subject_name(cert.get())) != 0;
 }
 
 } // namespace holdfast::net

@@ -43,4 +43,7 @@ struct certificate_names {
 void write_api_certificate(const std::filesystem::path& cert, const std::filesystem::path& key,
                            const pem_pair& pem);
 
+/// Whether an operator supplied this certificate (PEM), so that the daemon could not make it again.
+[[nodiscard]] bool is_operator_certificate(const std::string& pem);
+
 } // namespace holdfast::net

@@ -10,6 +10,7 @@
 #include "messages/limits.hpp"
 #include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
+#include "net/tls/api_certificate.hpp"
 
 namespace holdfast::api {
 
@@ -329,6 +330,7 @@ awaitable<std::string> with_health_of_api(std::string health, system_services& w
   // Reading a certificate takes a third of a millisecond, and this is asked every second.
   if (auto shown = with.node.certificate(); shown.cert != with.certificate_read) {
     with.certificate_ends_s = certificate_end(shown);
+    with.operator_certificate = net::is_operator_certificate(shown.cert);
     with.certificate_read = std::move(shown.cert);
   }
   add_to(answer, "\"ApiCertificateEnds\":" + std::to_string(with.certificate_ends_s));
@@ -336,6 +338,8 @@ awaitable<std::string> with_health_of_api(std::string health, system_services& w
   if (read.view)
     add_to(answer, "\"JobLogBytes\":" + std::to_string(job_log_room(*read.view)) +
                        ",\"JobLogLimitBytes\":" + std::to_string(most_logged_by_all));
+  if (const auto lost = read.view ? unprotected_secrets(*read.view, with) : ""; !lost.empty())
+    add_to(answer, "\"NotInBackups\":" + json::quoted(lost));
   co_return std::move(answer.body);
 }
 

@@ -19,6 +19,9 @@ struct system_services {
   bool default_password = false;        ///< the default password was in use at the last look
   std::string certificate_read{};       ///< PEM of the certificate that ends at the next one
   std::int64_t certificate_ends_s = 0;
+  bool operator_certificate = false; ///< of certificate_read
+  msg::revision params_read{};       ///< the revision of params for which has_secure_params holds
+  bool has_secure_params = false;
 };
 
 /// users/<name>/token and /password (contract §1.2).
@@ -33,6 +36,10 @@ void add_consensus_routes(router& into, system_services& with);
 void add_trust_routes(router& into, system_services& with);
 /// system/standby, system/standby/fence, contact and stream (messages/standby.hpp).
 void add_standby_routes(router& into, system_services& with);
+/// system/backup/position and key (B-11).
+void add_backup_routes(router& into, system_services& with);
+/// What a restore would lose because no recovery key is set. Empty: nothing.
+[[nodiscard]] std::string unprotected_secrets(const msg::object_view& view, system_services& with);
 /// system/consensus/verify (WAL-09).
 void add_verify_routes(router& into, system_services& with);
 /// system/actors and system/cert (architecture §9, contract §8.2).

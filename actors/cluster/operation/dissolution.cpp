@@ -8,7 +8,7 @@ namespace holdfast::cluster {
 
 namespace {
 
-constexpr std::string_view dissolved_key = "dissolved";
+using msg::dissolved_key;
 
 bool read_dissolved_mark(const msg::object_view& view, rapidjson::Document& out) {
   const auto stored = view.get(msg::cluster_prefix, dissolved_key);
@@ -22,7 +22,7 @@ msg::transaction dissolving_transaction(const msg::object_view& view, const std:
   const std::string secrets(msg::cluster_secrets_prefix);
   msg::transaction tx;
   view.scan(prefix, "", [&](std::string_view key, const msg::object_ref& stored) {
-    if (key != dissolved_key && key != msg::backup_key) {
+    if (key != dissolved_key && key != msg::backup_key && key != msg::recovery_key_key) {
       tx.preconditions.push_back({prefix, std::string(key), msg::expectation::revision, stored->rev});
       tx.mutations.push_back({prefix, std::string(key), std::nullopt});
     }

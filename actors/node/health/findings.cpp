@@ -99,6 +99,7 @@ public:
     look_at_gate();
     look_at_installed();
     look_at_backup();
+    look_at_recovery_key();
     look_at_password();
     look_at_job_logs();
     look_at_timing();
@@ -231,6 +232,17 @@ private:
         add("upgrade-waits", severity::note, member.id,
             fmt::format("{} installed, {} runs", installed, text(member.health, "Version")),
             "when all members have it installed: holdfast ha upgrade");
+    }
+  }
+
+  /// A warning once the timer makes backups, because the operator then relies on them.
+  void look_at_recovery_key() {
+    for (const auto& member : members_) {
+      if (const auto lost = text(member.health, "NotInBackups"); !lost.empty())
+        return add("no-recovery-key",
+                   member.health.HasMember("BackupAgeS") ? severity::warning : severity::note, "",
+                   "no recovery key is set: a restore from backup would lose " + lost,
+                   "run `holdfast backup key FILE`, and store that file away from the servers");
     }
   }
 

@@ -36,6 +36,7 @@ inline constexpr rule rule_table[] = {
     {"gate-open"},
     {"upgrade-waits", an_election},
     {"backup-old"},
+    {"no-recovery-key"},
     {"timing-mixed"},
     {"default-password"},
     {"job-logs-full"},

@@ -48,6 +48,15 @@ void state_snapshot::scan(
   });
 }
 
+std::vector<std::string> state_snapshot::prefixes() const {
+  std::vector<std::string> out;
+  state_.prefixes.visit_all([&out](const pmap::shared_string& name, const prefix_table&) {
+    out.emplace_back(name.view());
+    return true;
+  });
+  return out;
+}
+
 void state_snapshot::scan_changes(const msg::object_view* before, std::string_view prefix,
                                   const change_visitor& visit) const {
   const auto objects_of = [prefix](const state_snapshot& view) {

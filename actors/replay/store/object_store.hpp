@@ -47,6 +47,7 @@ public:
   [[nodiscard]] msg::store_usage usage() const override;
   void scan_changes(const msg::object_view* before, std::string_view prefix,
                     const change_visitor& visit) const override;
+  [[nodiscard]] std::vector<std::string> prefixes() const override;
 
   /// For the snapshot encoder.
   [[nodiscard]] const store_state& state() const { return state_; }

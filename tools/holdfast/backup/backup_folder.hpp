@@ -4,15 +4,18 @@
 //   wal/000001/          a run: one base and all that followed it, the source's bytes (wal/log.hpp). `holdfast wal check`
 //                        reads it
 //   wal/000002/          the next run. It begins with a base of its own
-//   content/ab/<64 hex>  files and ISOs by SHA-256
+//   content/ab/<64 hex>  files and ISOs by SHA-256; <64 hex>.gone: the server deleted it before it was copied
+//   content/checked      empty; its mtime is the end of the last complete backup
+//   keys/000001.json     secrets encrypted for the recovery key (recovery_keys.hpp)
 //
-// A run is never cut: old entries go when a whole run is older than --keep. A new one begins after `most_generations` cuts of
-// the source's log, where entries are missing that the source has cut before they were fetched, and where its log is another
-// line. Runs may overlap; of two the later one counts. Blocking. Requirements: B-11, C-27.
+// A run is never truncated. A new one begins after `most_generations` compactions of the source's log, after a gap, after
+// corruption, and when the source's history diverges. Runs with one history form a branch and may overlap. The branch with the
+// highest number is current. Blocking. Requirements: B-11, C-27.
 #pragma once
 
 #include "messages/file_records.hpp"
 #include "messages/standby_records.hpp"
+#include "tools/holdfast/client/document.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -24,15 +27,23 @@
 
 namespace holdfast::cli {
 
+/// The folder, or what the user asked for, is wrong: no other member helps.
+struct folder_failure : failure {
+  using failure::failure;
+};
+
 /// A log without a hole.
 struct backup_run {
   /// Generations of the log in one run. Each is a file that stays open while the run is written.
   static constexpr std::size_t most_generations = 64;
 
   std::uint64_t number = 0;       ///< from 1; names its folder
-  std::uint64_t first = 0;        ///< index of its base: the first moment that it can restore
+  std::uint64_t first = 0;        ///< first restorable index: that of its base, until retention raises it
   std::uint64_t last = 0;         ///< its last entry
   std::uint64_t last_time_ms = 0; ///< log time of that entry
+  std::uint64_t branch = 1;
+  /// When a source last confirmed this run, or its branch was found abandoned, by the source's clock. 0: neither happened.
+  std::uint64_t until_ms = 0;
   bool operator==(const backup_run&) const = default;
 };
 
@@ -45,18 +56,31 @@ struct backup_gap {
 
 /// backup.json.
 struct backup_record {
-  static constexpr std::uint64_t newest_format = 1;
+  static constexpr std::uint64_t newest_format = 2;
   static constexpr std::size_t most_runs = 4096;
 
   std::string cluster_id;       ///< of the log; another cluster's never comes into this folder
   msg::epoch epoch;             ///< the highest one that was seen
   std::vector<backup_run> runs; ///< by number, ascending; at least one
+  std::uint64_t format =
+      newest_format;           ///< format 1 has none of the following fields, nor a run's branch and until_ms
+  std::string source{};        ///< ConsensusID of the last source
+  std::uint64_t dissolved = 0; ///< index of the last `ha dissolve` before `epoch`; epochs restart there
+  std::uint64_t branch = 1;    ///< of the next run
+  std::uint64_t key_files = 0; ///< how many keys/ must hold
+  bool unconfirmed = false;    ///< the log ends at an index that no source confirmed as current
   bool operator==(const backup_record&) const = default;
 };
 [[nodiscard]] std::string to_json(const backup_record& record);
 /// Nothing for what is no such record, or of a newer format.
 [[nodiscard]] std::optional<backup_record> parse_backup(std::string_view json);
-/// Ascending. Pure.
+/// The run that reaches furthest in a branch (0: the current one). Null if there is no such branch.
+[[nodiscard]] const backup_run* head_run(const backup_record& record, std::uint64_t branch = 0);
+/// Adds the member "Sha256" to a JSON object: the digest of the object without it.
+[[nodiscard]] std::string with_checksum(std::string object);
+[[nodiscard]] bool has_checksum(std::string_view object);
+
+/// By branch, then ascending. Pure.
 [[nodiscard]] std::vector<backup_gap> gaps_of(const backup_record& record);
 
 [[nodiscard]] std::string run_path(const std::string& folder, std::uint64_t number);
@@ -74,6 +98,7 @@ void drop_content(const std::string& folder, const std::set<msg::blob_id>& named
 struct restore_target {
   std::optional<std::uint64_t> index;   ///< up to this entry
   std::optional<std::uint64_t> time_ms; ///< up to the last entry that is not later; neither: up to the end
+  std::uint64_t branch = 0;             ///< 0: the newest branch that has the target
 };
 /// Of "latest", an index, or a time as RFC 3339 has it. Throws failure.
 [[nodiscard]] restore_target read_target(const std::string& word);

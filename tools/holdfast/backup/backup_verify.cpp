@@ -1,19 +1,19 @@
 #include "tools/holdfast/backup/backup_work.hpp"
 
-#include "tools/holdfast/backup/log_replay.hpp"
+#include "tools/holdfast/backup/backup_index.hpp"
+#include "tools/holdfast/backup/content_file.hpp"
+#include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/backup/moment.hpp"
-#include "tools/holdfast/client/running_digest.hpp"
-
-#include <wal/verify.hpp>
+#include "tools/holdfast/backup/recovery_keys.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/client/progress_bar.hpp"
 
 #include <fmt/format.h>
+#include <wal/verify.hpp>
 
 #include <filesystem>
-#include <fstream>
 #include <map>
-#include <optional>
 #include <ostream>
-#include <set>
 #include <vector>
 
 namespace holdfast::cli {
@@ -23,32 +23,39 @@ namespace {
 class backup_check {
 public:
   backup_check(const std::string& folder, std::ostream& out)
-      : folder_(folder), out_(out), record_(read_backup(folder)) {}
+      : folder_(folder), out_(out), index_(require_backup_index(folder)),
+        problems_(check_key_files(folder, record_)) {}
 
-  void operator()() {
-    for (std::size_t i = 0; i < record_.runs.size(); ++i)
-      check_run(i);
-    check_files();
+  void operator()(const progress_sink& show) {
+    const auto& head = *head_run(record_);
+    if (!index_.problem.empty())
+      problems_.push_back(index_.problem + "; the next backup run saves it");
+    if (record_.unconfirmed)
+      problems_.push_back(fmt::format(
+          "writes after index {} may be missing: the last backup was interrupted, or its source was "
+          "not confirmed as current. Run the backup again",
+          head.last));
+    check_files(show);
+    for (const auto& run : record_.runs)
+      check_run(run, &run == &head);
+    for (const auto& [id, path] : corrupt_)
+      problems_.push_back(path + " is corrupt: delete it, then run the backup again");
     for (const auto& gap : gaps_of(record_))
       out_ << fmt::format(
-          "no moment between index {} and {} can be restored: the server had dropped those entries\n",
+          "indexes {} to {} cannot be restored: the server compacted them before they were copied\n",
           gap.from, gap.to);
-    if (problems_.empty()) {
-      const auto& newest = record_.runs.back();
-      out_ << fmt::format(
-          "sound: {} entries replayed, {} state hashes equal, {} files. It goes from index {} to {} ({})\n",
-          entries_, hashes_, files_, record_.runs.front().first, newest.last,
-          moment_text(newest.last_time_ms));
-      return;
-    }
     for (const auto& one : problems_)
-      out_ << one << '\n';
-    throw failure{fmt::format("{}: {} problems", folder_, problems_.size())};
+      out_ << printable(one) << '\n';
+    if (!problems_.empty())
+      throw failure{fmt::format("{}: {} problems", folder_, problems_.size())};
+    out_ << fmt::format(
+        "sound: {} entries replayed, {} state hashes equal, {} files. It goes from index {} to {} ({})\n",
+        entries_, hashes_, files_.size(), record_.runs.front().first, head.last,
+        moment_text(head.last_time_ms));
   }
 
 private:
-  void check_run(std::size_t at) {
-    const auto& run = record_.runs[at];
+  void check_run(const backup_run& run, bool head) {
     const auto path = run_path(folder_, run.number);
     const auto report = wal::verify_directory(wal::posix_file_system(), path, {});
     if (!report) {
@@ -57,90 +64,85 @@ private:
     }
     for (const auto& one : report->problems)
       problems_.push_back(path + ": " + one);
-    const auto found = replay_run(path, {}, watch(at));
-    if (!found.error.empty())
-      problems_.push_back(found.error);
-    else if (found.index < run.last)
+    const auto found = scan_content(folder_, run, {}, watch(run));
+    if (!found.log.error.empty())
       problems_.push_back(
-          fmt::format("{} ends at index {}, and index {} was there", path, found.index, run.last));
-    else if (at + 1 == record_.runs.size())
-      note_needed(*found.state);
+          fmt::format("{}. This run is readable up to index {}", found.log.error, found.log.index));
+    for (const auto& [id, use] : found.uses) {
+      if (use.in_log || (files_.contains(id) && !corrupt_.contains(id)))
+        continue;
+      const auto line =
+          fmt::format("indexes {} to {} of branch {} are incomplete: the content of {} is {} ({})",
+                      use.ranges.front().from, use.ranges.back().to, run.branch, use.name,
+                      corrupt_.contains(id) ? "corrupt" : "missing", to_string(id));
+      if (is_gone(folder_, id) && !(head && use.names > 0))
+        out_ << printable(line) << "; the server deleted it before it was copied\n";
+      else
+        problems_.push_back(line);
+    }
+    if (const auto warning =
+            head && found.log.state ? recovery_warning(folder_, record_, *found.log.state) : "";
+        !warning.empty())
+      out_ << printable(warning) << '\n';
   }
 
-  /// The base with which the next run begins must be the state that this one's entries lead to.
-  replay_watch watch(std::size_t at) {
-    const auto next = at + 1 < record_.runs.size() ? record_.runs[at + 1].first : 0;
-    const auto last = record_.runs[at].last;
-    const auto known = expected_;
-    expected_.reset();
+  /// Where a run begins, every other run of its branch must have the same state.
+  replay_watch watch(const backup_run& run) {
+    for (const auto& one : record_.runs)
+      starts_.try_emplace({one.branch, one.first});
     replay_watch out;
     out.hash = [this](std::uint64_t index, bool equal) {
       ++hashes_;
       if (!equal)
         problems_.push_back(fmt::format("the state at index {} is not the one that the cluster had", index));
     };
-    out.state = [this, next, last, known, first = record_.runs[at].first](std::uint64_t index,
-                                                                          const msg::state_digest& digest) {
+    out.state = [this, branch = run.branch](std::uint64_t index, const msg::state_digest& digest) {
       ++entries_;
-      if (known && index == first && *known != digest)
+      const auto start = starts_.find({branch, index});
+      if (start != starts_.end() && std::exchange(start->second, digest).value_or(digest) != digest)
         problems_.push_back(fmt::format(
             "the snapshot of index {} is not the state that the entries before it lead to", index));
-      if (next != 0 && index == next && index <= last)
-        expected_ = digest;
     };
     return out;
   }
 
-  void note_needed(const replay::state_snapshot& state) {
-    for (const auto prefix : msg::naming_prefixes)
-      state.scan(prefix, {}, [&](std::string_view key, const msg::object_ref& object) {
-        if (msg::may_name_blobs(prefix, key))
-          for (const auto& one : msg::blobs_named_by(prefix, object->json))
-            needed_.emplace(one.id, std::string(prefix.substr(1)) + "/" + std::string(key));
-        return true;
-      });
-  }
-
-  void check_files() {
-    std::error_code error;
-    for (const auto& one : std::filesystem::recursive_directory_iterator(folder_ + "/content", error)) {
+  void check_files(const progress_sink& show) {
+    std::error_code absent;
+    std::uint64_t bytes = 0;
+    for (const auto& one : std::filesystem::recursive_directory_iterator(folder_ + "/content", absent)) {
       const auto id = msg::parse_blob_id(one.path().filename().string());
-      if (!id || !one.is_regular_file())
-        continue;
-      ++files_;
-      needed_.erase(*id);
-      if (digest_of(one.path().string()) != msg::to_string(*id))
-        problems_.push_back(one.path().string() +
-                            " is damaged: delete it, and the next run fetches it again");
+      if (id && one.is_regular_file() && files_.insert(*id).second)
+        bytes += one.file_size();
     }
-    for (const auto& [id, name] : needed_)
-      problems_.push_back(fmt::format("the content of {} is missing ({})", name, msg::to_string(id)));
-  }
-
-  static std::string digest_of(const std::string& path) {
-    std::ifstream file{path, std::ios::binary};
-    running_digest digest;
-    std::vector<char> chunk(std::size_t{1} << 16);
-    while (file.read(chunk.data(), static_cast<std::streamsize>(chunk.size())) || file.gcount() > 0)
-      digest.add({chunk.data(), static_cast<std::size_t>(file.gcount())});
-    return file.bad() ? std::string() : digest.hex();
+    progress_bar bar(show, "files", std::exchange(bytes, 0));
+    for (const auto& id : files_) {
+      const auto path = content_path(folder_, id);
+      if (!has_digest(path, id, [&](std::string_view piece) { bar.at(bytes += piece.size()); }))
+        corrupt_.emplace(id, path);
+    }
   }
 
   const std::string& folder_;
   std::ostream& out_;
-  backup_record record_;
+  backup_index index_;
+  const backup_record& record_ = index_.record;
   std::vector<std::string> problems_;
-  std::map<msg::blob_id, std::string> needed_; ///< content of the newest state, and a name that it has
-  std::optional<msg::state_digest> expected_;  ///< at the base of the next run
+  std::set<msg::blob_id> files_;
+  std::map<msg::blob_id, std::string> corrupt_;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::optional<msg::state_digest>>
+      starts_; ///< by branch and index
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_ = 0;
-  std::uint64_t files_ = 0;
 };
 
 } // namespace
 
+void verify_backup(const std::string& folder, std::ostream& out, const progress_sink& show) {
+  backup_check{folder, out}(show);
+}
+
 void verify_backup(const std::string& folder, std::ostream& out) {
-  backup_check{folder, out}();
+  verify_backup(folder, out, {});
 }
 
 } // namespace holdfast::cli

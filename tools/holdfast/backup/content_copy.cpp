@@ -2,35 +2,21 @@
 
 #include "net/http/http_status.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
-#include "tools/holdfast/client/running_digest.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
-#include <fstream>
 #include <utility>
 
-#include <fcntl.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 namespace holdfast::cli {
 
 namespace {
 
-constexpr unsigned most_tries = 4;
 constexpr std::chrono::seconds pause_after_trouble{2};
 constexpr unsigned longest_pause = 150; ///< times as long
 
 struct called_off {};
-
-/// Makes a file's bytes, or a folder's names, durable.
-bool sync_path(const std::string& path) {
-  const int handle = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool done = handle >= 0 && ::fsync(handle) == 0;
-  if (handle >= 0)
-    ::close(handle);
-  return done;
-}
 
 } // namespace
 
@@ -48,11 +34,37 @@ content_copy::~content_copy() {
 }
 
 void content_copy::want(const msg::blob& what) {
+  enqueue({what, 0, false});
+}
+
+void content_copy::want_if_held(const msg::blob& what) {
+  enqueue({what, 0, true});
+}
+
+void content_copy::enqueue(const wish& one) {
   const std::lock_guard lock(mutex_);
-  if (!known_.insert(what.id).second)
+  if (!disk_error_.empty() || (!one.if_held && !known_.insert(one.what.id).second))
     return;
-  waiting_.emplace(clock::now(), wish{what, 0});
+  wanted_ += one.what.size;
+  waiting_.emplace(clock::now(), one);
   changed_.notify_all();
+}
+
+void content_copy::store(const msg::blob& what, std::string_view bytes) {
+  if (is_intact(what, {}))
+    return;
+  content_writer file(content_path(folder_, what.id), ".body");
+  file.write(bytes);
+  static_cast<void>(file.commit(what.id)); // otherwise it is fetched like any other content
+}
+
+std::map<msg::blob_id, content_copy::failed_fetch> content_copy::take_failures() {
+  const std::lock_guard lock(mutex_);
+  if (!disk_error_.empty())
+    throw folder_failure{disk_error_};
+  if (!missing_.empty())
+    reconnect_ = true;
+  return std::exchange(missing_, {});
 }
 
 bool content_copy::idle() {
@@ -80,66 +92,87 @@ void content_copy::work() {
     waiting_.erase(waiting_.begin());
     busy_ = true;
     lock.unlock();
-    const auto result = fetch(next.what);
+    const auto failed = fetch(next);
     lock.lock();
-    if (result == outcome::trouble && (++next.tries < most_tries || patient_))
-      waiting_.emplace(clock::now() + pause_after_trouble * std::min(next.tries, longest_pause), next);
-    else
-      settle(next, result == outcome::there);
     busy_ = false;
+    current_ = 0;
+    if (failed && patient_ && !failed->gone && disk_error_.empty()) {
+      waiting_.emplace(clock::now() + pause_after_trouble * std::min(++next.tries, longest_pause), next);
+      reconnect_ = true;
+      continue;
+    }
+    done_ += next.what.size;
+    known_.erase(next.what.id); // retention may delete it before it is named again
+    if (failed)
+      missing_[next.what.id] = *failed;
+    else
+      missing_.erase(next.what.id);
   }
 }
 
-/// Named once more it is wanted once more: old runs may have taken it with them.
-void content_copy::settle(const wish& one, bool there) {
-  known_.erase(one.what.id);
-  if (there)
-    missing_.erase(one.what.id);
-  else
-    missing_.insert(one.what.id);
+bool content_copy::is_intact(const msg::blob& what, const piece_handler& on_piece) const {
+  const auto path = content_path(folder_, what.id);
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 && static_cast<std::uint64_t>(file.st_size) == what.size &&
+         (file.st_ctim.tv_sec < changed_since_ || has_digest(path, what.id, on_piece));
 }
 
-/// The file has its name only when it is whole, has the right digest, and is on the disk.
-content_copy::outcome content_copy::fetch(const msg::blob& what) {
-  const auto path = content_path(folder_, what.id);
-  if (std::filesystem::exists(path))
-    return outcome::there;
-  const auto part = path + ".part";
+void content_copy::count(std::size_t bytes) {
+  current_ += bytes;
+  const std::lock_guard lock(mutex_);
+  if (ends_)
+    throw called_off{};
+}
+
+void content_copy::download(const wish& one) {
+  if (!server_)
+    server_ = connect_();
+  std::optional<content_writer> file;
+  answer_sink sink;
+  sink.begin = [&](const reply&) {
+    file.emplace(content_path(folder_, one.what.id));
+    current_ = 0;
+  };
+  sink.take = [&](std::string_view bytes) {
+    file->write(bytes);
+    count(bytes.size());
+  };
+  request ask;
+  ask.path = "system/standby/content/" + msg::to_string(one.what.id);
+  if (!one.if_held)
+    ask.parameters = {{"size", std::to_string(one.what.size)}};
+  server_->download(std::move(ask), sink);
+  if (!file || !file->commit(one.what.id))
+    throw broken_off{"the bytes from the server have the wrong digest"};
+}
+
+std::optional<content_copy::failed_fetch> content_copy::fetch(const wish& one) {
+  if (reconnect_.exchange(false)) {
+    server_.reset();
+    unreachable_.clear();
+  }
   try {
-    std::filesystem::create_directories(std::filesystem::path(path).parent_path());
-    if (!server_)
-      server_ = connect_();
-    std::ofstream file;
-    running_digest digest;
-    answer_sink sink;
-    sink.begin = [&](const reply&) {
-      file.close();
-      file.open(part, std::ios::binary | std::ios::trunc);
-      digest = running_digest();
-    };
-    sink.take = [&](std::string_view bytes) {
-      file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-      digest.add(bytes);
-      const std::lock_guard lock(mutex_);
-      if (ends_)
-        throw called_off{};
-    };
-    request ask;
-    ask.path = "system/standby/content/" + msg::to_string(what.id);
-    ask.parameters = {{"size", std::to_string(what.size)}};
-    server_->download(std::move(ask), sink);
-    file.close();
-    if (file.fail() || digest.hex() != msg::to_string(what.id) || !sync_path(part))
-      return outcome::trouble;
-    std::filesystem::rename(part, path);
-    return sync_path(std::filesystem::path(path).parent_path().string()) ? outcome::there : outcome::trouble;
+    if (is_intact(one.what, [this](std::string_view bytes) { count(bytes.size()); }))
+      return std::nullopt;
+    if (!unreachable_.empty())
+      return failed_fetch{unreachable_};
+    download(one);
+    return std::nullopt;
   } catch (const called_off&) {
-    return outcome::trouble;
+    return failed_fetch{"cancelled"};
+  } catch (const folder_failure& error) {
+    const std::lock_guard lock(mutex_);
+    disk_error_ = error.what();
+    waiting_.clear();
+    return failed_fetch{disk_error_};
   } catch (const error_answer& refused) {
-    return refused.status == http_status::not_found ? outcome::gone : outcome::trouble;
-  } catch (const std::exception&) {
-    server_.reset(); // another member may have it
-    return outcome::trouble;
+    return failed_fetch{refused.what(), one.if_held && refused.status == http_status::not_found};
+  } catch (const broken_off& error) {
+    server_.reset();
+    return failed_fetch{error.what()};
+  } catch (const std::exception& error) {
+    unreachable_ = error.what();
+    return failed_fetch{unreachable_};
   }
 }
 

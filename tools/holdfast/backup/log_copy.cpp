@@ -2,8 +2,12 @@
 
 #include "messages/cluster_records.hpp"
 #include "messages/entry_kinds.hpp"
+#include "messages/json_text.hpp"
 #include "messages/wall_clock.hpp"
+#include "tools/holdfast/backup/backup_index.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
+#include "tools/holdfast/backup/recovery_keys.hpp"
+#include "tools/holdfast/backup/retention.hpp"
 
 #include <fmt/format.h>
 
@@ -20,8 +24,6 @@ namespace {
 constexpr auto save_pause = std::chrono::seconds(1);
 /// The source keeps two generations of its log: after so many cuts a newcomer's base is younger than that of the run.
 constexpr std::uint64_t cuts_until_younger_base = 2;
-
-constexpr unsigned most_refusals = 4;
 
 std::uint64_t since_epoch_ms(msg::log_time time) {
   return time.ms < 0 ? 0 : static_cast<std::uint64_t>(time.ms);
@@ -78,17 +80,17 @@ std::uint64_t common_end(const std::string& own_fence, const std::string& fence,
 
 log_copy::log_copy(log_copy_options options) : options_(std::move(options)) {
   make_folder(options_.folder + "/wal");
-  if (std::filesystem::exists(options_.folder + "/backup.json")) {
-    try {
-      record_ = read_backup(options_.folder);
-    } catch (const failure& error) {
-      throw folder_failure{error.what()};
-    }
-  }
+  auto index = load_backup_index(options_.folder);
+  record_ = std::move(index.record);
+  if (!index.problem.empty() && !record_.runs.empty())
+    options_.tell("warning: " + index.problem);
   number_ = record_.runs.empty() ? 1 : record_.runs.back().number;
   while (std::filesystem::exists(
       run_path(options_.folder, number_ + 1))) // it was begun, and maybe nothing came yet
     ++number_;
+  if (!record_.runs.empty() && record_.runs.back().number == number_ &&
+      record_.runs.back().branch != record_.branch)
+    ++number_; // interrupted just after its branch was abandoned
   open_run(number_);
   recall();
 }
@@ -108,7 +110,7 @@ void log_copy::open_run(std::uint64_t number) {
   log_ = std::move(log->instance);
   if (!log->report.rotten())
     return;
-  options_.tell(fmt::format("{} is damaged ({}): a new run begins. See holdfast backup verify",
+  options_.tell(fmt::format("{} is corrupt ({}): a new run begins. See holdfast backup verify",
                             run_path(options_.folder, number), log->report.damages.front().what));
   next_run();
 }
@@ -131,16 +133,33 @@ void log_copy::recall() {
     options_.tell(found.error + ": a new run begins. See holdfast backup verify");
     return next_run();
   }
-  const auto fence = found.state->get(msg::cluster_prefix, msg::fence_key);
-  fence_ = fence ? fence->json : std::string_view();
+  found.state->scan(msg::cluster_prefix, {}, [this](std::string_view key, const msg::object_ref& object) {
+    note_cluster_record(key, object->json);
+    return true;
+  });
   begun_ms_ = found.first_time_ms;
-  run().last = found.index;
-  run().last_time_ms = found.time_ms;
+  run().last = std::max(run().last, found.index); // a truncated log must stay detectable
+  run().last_time_ms = std::max(run().last_time_ms, found.time_ms);
+}
+
+/// `json` is empty for a deletion.
+void log_copy::note_cluster_record(std::string_view key, std::string_view json) {
+  if (key == msg::fence_key)
+    fence_ = json;
+  if (rapidjson::Document doc; key == msg::global_key)
+    ha_id_ = msg::parse_object(json, doc) ? msg::text_at(doc, "HaID") : std::string();
+  if (!key.starts_with(msg::standby_keys) && !key.starts_with(msg::member_key("")))
+    return;
+  const std::string node(key.substr(key.find('/') + 1));
+  if (json.empty())
+    nodes_.erase(node);
+  else
+    nodes_.insert(node);
 }
 
 backup_run& log_copy::run() {
   if (record_.runs.empty() || record_.runs.back().number != number_)
-    record_.runs.push_back({number_, log_->base().index.value, log_->base().index.value, 0});
+    record_.runs.push_back({number_, log_->base().index.value, log_->base().index.value, 0, record_.branch});
   return record_.runs.back();
 }
 
@@ -173,6 +192,7 @@ bool log_copy::run_is_long() const {
 msg::stream::hello log_copy::hello() {
   trouble_.clear();
   live_ = false;
+  source_is_behind_ = false;
   receiver_.reset();
   if (run_is_long())
     next_run();
@@ -181,6 +201,8 @@ msg::stream::hello log_copy::hello() {
   out.seen = record_.epoch;
   const auto fence = msg::parse_fence(fence_);
   out.own = fence ? fence->now.which : record_.epoch;
+  if (epochs_restarted())
+    out.seen = out.own = {};
   out.last = last();
   out.term = log_->last_term().value;
   if (out.last == 0)
@@ -207,9 +229,7 @@ bool log_copy::take(const msg::stream_frame& frame, std::vector<msg::stream_fram
       return false;
   } else if (std::holds_alternative<stream::live>(frame)) {
     live_ = true;
-    refused_ = 0;
     save();
-    drop_old_runs();
   } else if (!std::holds_alternative<stream::beat>(frame)) {
     return true;
   }
@@ -217,50 +237,106 @@ bool log_copy::take(const msg::stream_frame& frame, std::vector<msg::stream_fram
   return true;
 }
 
-/// A member that lags behind the folder catches up soon. When none of them ever can go on here, their log is another line.
 bool log_copy::leave(const msg::stream::bye& bye) {
-  if (bye.code == msg::bye_code::behind && last() > 0 && ++refused_ >= most_refusals) {
-    options_.tell(fmt::format("no server can go on after index {}: a new run begins", last()));
-    refused_ = 0;
-    next_run();
-    return end({});
-  }
-  return end(bye.text.empty() ? "the server ended the stream" : bye.text);
+  if (bye.code == msg::bye_code::fenced)
+    return end("this server is outdated: another node was promoted after it. Back up from the active node, "
+               "or use a new folder");
+  if (bye.code != msg::bye_code::behind || last() == 0)
+    return end(bye.text.empty() ? "the server closed the stream" : bye.text);
+  const bool current = expected_ && expected_->confirmed && source_.last >= expected_->index;
+  source_is_behind_ = source_.last < last() && !current;
+  if (source_is_behind_)
+    return end(fmt::format("the server's log ends at index {}, but the backup already reaches {}",
+                           source_.last, last()));
+  if (source_.first <= last() + 1) // otherwise the logs do not overlap, which is only a gap
+    abandon_branch("the server's log differs from the backup");
+  next_run();
+  return end({});
+}
+
+/// The log gets another cluster id on each node of a pair and at `ha recover`.
+bool log_copy::is_same_service(const msg::stream::welcome& source) const {
+  if (record_.cluster_id == source.cluster || (record_.cluster_id.empty() && nodes_.empty()))
+    return true;
+  if (knows_epoch(source.history, record_.epoch) || knows_epoch(fence_, source.now) ||
+      knows_epoch(source.history, {1, record_.source}))
+    return true;
+  const bool same_name = expected_ && (expected_->ha_id == ha_id_ || epochs_restarted());
+  return same_name && nodes_.contains(source.node);
 }
 
 bool log_copy::greet(const msg::stream::welcome& source) {
   if (source.version != msg::stream_version)
-    return end("the server speaks another version of the log's stream: use the holdfast of its version");
-  const bool one_pair = knows_epoch(source.history, record_.epoch) || knows_epoch(fence_, source.now);
-  if (!record_.cluster_id.empty() && record_.cluster_id != source.cluster && !one_pair)
+    return end("the server uses another version of the log stream: use the holdfast of its version");
+  if (!is_same_service(source))
     throw folder_failure{options_.folder +
-                         " holds the backup of another cluster: give this one a folder of its own"};
-  if (source.now < record_.epoch)
-    return end("this server was overtaken: node " + record_.epoch.node + " was active after it");
-  record_.cluster_id = source.cluster;
-  const auto common = common_end(fence_, source.history, last());
-  if (common < last()) {
-    leave_line(common);
-    return end({});
+                         " holds the backup of another cluster, or of this one before it was restored. "
+                         "Keep that folder, and give this server a new one"};
+  if (epochs_restarted()) {
+    record_.dissolved = expected_->dissolved;
+    record_.epoch = {};
+    fence_ = source.history;
   }
+  if (expected_ && expected_->ha_id && expected_->dissolved < record_.dissolved)
+    return end("this server is outdated: its cluster was dissolved. Back up from the node that remained");
+  if (source.now < record_.epoch)
+    return end("this server is outdated: node " + record_.epoch.node + " was active after it");
+  source_ = source;
+  record_.cluster_id = source.cluster;
+  record_.source = source.node;
   record_.epoch = source.now;
-  return true;
+  const auto common = common_end(fence_, source.history, last());
+  if (common == last())
+    return true;
+  abandon_branch(fmt::format("a node was promoted without entries {} to {}", common + 1, last()));
+  next_run();
+  return end({});
 }
 
-/// The server's log parts from the one here after `common`: what follows was never acknowledged by two nodes, or was given up.
-void log_copy::leave_line(std::uint64_t common) {
+/// Retention counts from now, so that the operator has the whole period to recover the abandoned writes.
+void log_copy::abandon_branch(const std::string& why) {
   options_.tell(fmt::format(
-      "another node became active: of the log that was copied, entries {} to {} do not count any more",
-      common + 1, last()));
-  std::erase_if(record_.runs, [common](const backup_run& one) { return one.first > common; });
-  for (auto& one : record_.runs)
-    one.last = std::min(one.last, common);
+      "warning: {0}. Branch {1} remains restorable with --branch {1}; the backup continues on branch {2}",
+      why, record_.branch, record_.branch + 1));
+  const auto* head = head_run(record_, record_.branch);
+  for (auto& one : record_.runs) {
+    if (&one == head)
+      one.until_ms = expected_ ? expected_->time_ms : since_epoch_ms({msg::wall_ms()});
+  }
+  ++record_.branch;
+  mark_unconfirmed();
   save();
-  next_run();
+}
+
+void log_copy::mark_unconfirmed() {
+  record_.unconfirmed = record_.unconfirmed || expected_.has_value();
+}
+
+void log_copy::reached(const source_position& position) {
+  // A run that began empty was never compared with its predecessors by the server.
+  if (run().until_ms == 0) {
+    auto earlier = record_;
+    earlier.runs.pop_back();
+    const auto* head = head_run(earlier, run().branch);
+    if (head != nullptr &&
+        ((position.confirmed && head->last > last()) || runs_diverge(options_.folder, *head, run()))) {
+      ++run().branch;
+      abandon_branch("the server's log differs from the backup");
+    }
+  }
+  record_.key_files = store_secrets(options_.folder, record_, position.secrets);
+  expected_ = position;
+  if (position.confirmed) {
+    run().until_ms = position.time_ms;
+    record_.unconfirmed = false;
+    expected_.reset();
+  }
+  save();
 }
 
 bool log_copy::begin_base(const msg::stream::base& base) {
-  if (last() > 0) // the server does not have the entries that follow here
+  mark_unconfirmed();
+  if (last() > 0 || (!record_.runs.empty() && record_.runs.back().number == number_)) // a gap follows
     next_run();
   auto begun = log_->begin_install({base.generation}, base.file_bytes);
   if (!begun)
@@ -281,7 +357,7 @@ bool log_copy::take_piece(const msg::stream::piece& piece) {
     return true;
   if (const auto whole = receiver_->finish(); !whole) {
     require(log_->abandon_install(std::move(receiver_)));
-    return end("a snapshot arrived damaged: " + whole.failure().what);
+    return end("a snapshot arrived corrupt: " + whole.failure().what);
   }
   require(log_->commit_install(std::move(receiver_)));
   receiver_.reset();
@@ -296,11 +372,12 @@ bool log_copy::take_piece(const msg::stream::piece& piece) {
 
 bool log_copy::take_entries(const msg::stream::entries& entries) {
   if (entries.now < record_.epoch)
-    return end("the server was overtaken by another active node");
+    return end("the server was replaced by another active node");
   if (entries.what.empty())
     return true;
   if (entries.first != last() + 1)
     return end(fmt::format("the server sent entry {} after entry {}", entries.first, last()));
+  mark_unconfirmed();
   const auto records = records_of(entries);
   require(log_->append(records));
   const auto chain = log_->chain_at(log_->last_index());
@@ -315,7 +392,7 @@ bool log_copy::take_entries(const msg::stream::entries& entries) {
   record_.epoch = entries.now;
   for (const auto& entry : entries.what)
     note(entry);
-  run().last = last();
+  run().last = std::max(run().last, last());
   if (live_ || clock::now() - saved_ >= save_pause) // in real time any entry may be the server's last
     save();
   return run_is_long() ? end({}) : true;
@@ -329,10 +406,15 @@ void log_copy::note(const msg::logged_entry& entry) {
     return; // of a newer version: the bytes are kept all the same
   run().last_time_ms = std::max(run().last_time_ms, since_epoch_ms(decoded.tx.time));
   for (const auto& change : decoded.tx.mutations) {
+    const auto id = change.prefix == msg::bodies_prefix ? msg::parse_blob_id(change.key) : std::nullopt;
+    if (const auto body = id && change.json && options_.body ? decode_body(*change.json) : std::nullopt)
+      options_.body({*id, body->size()}, *body);
+  }
+  for (const auto& change : decoded.tx.mutations) {
+    if (change.prefix == msg::cluster_prefix)
+      note_cluster_record(change.key, change.json.value_or(""));
     if (!change.json)
       continue;
-    if (change.prefix == msg::cluster_prefix && change.key == msg::fence_key)
-      fence_ = *change.json;
     const auto& naming = msg::naming_prefixes;
     if (std::find(naming.begin(), naming.end(), change.prefix) == naming.end() ||
         !msg::may_name_blobs(change.prefix, change.key))
@@ -342,33 +424,14 @@ void log_copy::note(const msg::logged_entry& entry) {
   }
 }
 
-/// Whole runs alone, and never the one that is written.
-void log_copy::drop_old_runs() {
+void log_copy::expire(std::uint64_t now_ms) {
   const auto keep = static_cast<std::uint64_t>(options_.keep.count());
-  if (keep == 0 || record_.runs.size() < 2)
+  const auto now =
+      std::min(now_ms, since_epoch_ms({msg::wall_ms()})); // one clock that is ahead expires nothing
+  if (keep == 0 || keep >= now || record_.runs.empty())
     return;
-  // A server whose clock was ahead for a moment makes no run old.
-  const auto newest = std::min(record_.runs.back().last_time_ms,
-                               static_cast<std::uint64_t>(std::max<std::int64_t>(msg::wall_ms(), 0)));
-  std::vector<backup_run> old;
-  while (record_.runs.size() > 1 && record_.runs.front().last_time_ms + keep < newest) {
-    old.push_back(record_.runs.front());
-    record_.runs.erase(record_.runs.begin());
-  }
-  if (old.empty())
-    return;
-  save(); // first: nobody looks for what is gone
-  std::error_code ignored;
-  for (const auto& one : old)
-    std::filesystem::remove_all(run_path(options_.folder, one.number), ignored);
-  std::set<msg::blob_id> named;
-  replay_watch watch;
-  watch.content = [&named](const msg::blob& content) { named.insert(content.id); };
-  const auto damaged = [&](const backup_run& one) {
-    return !replay_run(run_path(options_.folder, one.number), {}, watch).error.empty();
-  };
-  if (std::none_of(record_.runs.begin(), record_.runs.end(), damaged))
-    drop_content(options_.folder, named);
+  for (const auto& line : expire_backup(options_.folder, record_, now - keep))
+    options_.tell(line);
 }
 
 } // namespace holdfast::cli

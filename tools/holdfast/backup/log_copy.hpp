@@ -4,6 +4,8 @@
 
 #include "messages/stream_frame.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
+#include "tools/holdfast/backup/content_index.hpp"
+#include "tools/holdfast/backup/source_position.hpp"
 #include "tools/holdfast/client/document.hpp"
 
 #include <wal/log.hpp>
@@ -12,27 +14,34 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace holdfast::cli {
-
-/// The folder, or what the user asked for, is wrong: no other member helps.
-struct folder_failure : failure {
-  using failure::failure;
-};
 
 struct log_copy_options {
   std::string folder;
   std::chrono::milliseconds keep{0};                 ///< of log time; 0: everything
   std::function<void(const msg::blob&)> wants;       ///< content that the log names; maybe more than once
   std::function<void(const std::string& line)> tell; ///< for people
+  body_handler body{}; ///< small files in new entries, before `wants` names them; may be null
 };
 
 class log_copy {
 public:
   /// Opens the folder, or begins one. Throws folder_failure.
   explicit log_copy(log_copy_options options);
+
+  /// What the next connection's source reported. Only a confirmed source can make the folder abandon entries.
+  void expect(const source_position& position) { expected_ = position; }
+  /// Records that the copy has reached this position, with the source's secrets.
+  void reached(const source_position& position);
+  /// Applies `keep`. No content may be in transit. `now_ms` is the source's time.
+  void expire(std::uint64_t now_ms);
+  /// The last connection ended because the folder has more entries than its source.
+  [[nodiscard]] bool source_is_behind() const { return source_is_behind_; }
+  [[nodiscard]] const backup_record& record() const { return record_; }
 
   /// The first message of a connection.
   [[nodiscard]] msg::stream::hello hello();
@@ -60,8 +69,13 @@ private:
   void next_run();
   void recall();
   void note(const msg::logged_entry& entry);
-  void leave_line(std::uint64_t common);
-  void drop_old_runs();
+  void note_cluster_record(std::string_view key, std::string_view json);
+  void abandon_branch(const std::string& why);
+  void mark_unconfirmed();
+  [[nodiscard]] bool is_same_service(const msg::stream::welcome& source) const;
+  [[nodiscard]] bool epochs_restarted() const {
+    return expected_ && expected_->dissolved > record_.dissolved;
+  }
   void require(const wal::status& done) const;
   [[nodiscard]] bool run_is_long() const;
   [[nodiscard]] backup_run& run();
@@ -74,7 +88,11 @@ private:
   std::string fence_;          ///< `_cluster fence` as it stands at the end of the log here
   std::uint64_t begun_ms_ = 0; ///< log time of the run's base
   std::string trouble_;
-  unsigned refused_ = 0; ///< connections in a row that could not go on after the last entry here
+  std::string ha_id_;                       ///< at the end of the log
+  std::set<std::string> nodes_;             ///< members and standbys at the end of the log
+  std::optional<source_position> expected_; ///< until it is reached
+  msg::stream::welcome source_;
+  bool source_is_behind_ = false;
   bool live_ = false;
   clock::time_point saved_;
 };

@@ -2,7 +2,6 @@
 
 #include "actors/replay/log/base_payload.hpp"
 #include "messages/entry_kinds.hpp"
-#include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/backup/seen_files.hpp"
 #include "tools/holdfast/client/document.hpp"
 
@@ -11,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -34,15 +32,20 @@ public:
     auto log = wal::log::open(*files, directory, {}, {});
     if (!log)
       return damaged(log.failure().what);
-    if (!log->report.damages.empty()) {
-      const auto& found = log->report.damages.front();
-      return damaged(
-          fmt::format("{}/{} is damaged at byte {}: {}", directory, found.file, found.offset, found.what));
+    std::string corruption;
+    for (const auto& found : log->report.damages) {
+      if (!found.in_spare && corruption.empty())
+        corruption =
+            fmt::format("{}/{} is corrupt at byte {}: {}", directory, found.file, found.offset, found.what);
     }
     if (auto error = load_base(*log->instance); !error.empty())
-      return damaged(directory + "/" + error);
+      return damaged(corruption.empty() ? directory + "/" + error : corruption);
+    reached_ = to_.time_ms && out_.first_time_ms > *to_.time_ms;
+    out_.next_time_ms = out_.first_time_ms;
     if (auto error = take_entries(*log->instance); !error.empty())
-      return damaged(directory + ": " + error);
+      corruption = directory + ": " + error;
+    if (!reached_ && !(to_.index && store_.applied_index() >= *to_.index))
+      out_.error = std::move(corruption);
     out_.state = store_.snapshot();
     out_.index = store_.applied_index();
     out_.time_ms = to_ms(store_.state().time);
@@ -78,18 +81,23 @@ private:
   void tell_base() {
     if (watch_.state)
       watch_.state(store_.applied_index(), store_.digest());
-    if (!watch_.content)
+    if (!watch_.content && !watch_.name)
       return;
     const auto view = store_.snapshot();
     for (const auto prefix : msg::naming_prefixes)
       view->scan(prefix, {}, [&](std::string_view key, const msg::object_ref& object) {
-        tell_content(prefix, key, object->json);
+        tell_content(prefix, key, {}, object->json);
         return true;
       });
   }
 
-  void tell_content(std::string_view prefix, std::string_view key, std::string_view json) const {
+  void tell_content(std::string_view prefix, std::string_view key, std::string_view before,
+                    std::string_view json) const {
     if (!msg::may_name_blobs(prefix, key))
+      return;
+    if (watch_.name)
+      watch_.name(store_.state(), prefix, key, before, json);
+    if (!watch_.content)
       return;
     for (const auto& one : msg::blobs_named_by(prefix, json))
       watch_.content(one);
@@ -105,9 +113,14 @@ private:
       for (const auto& record : *records) {
         if (to_.index && record.index.value > *to_.index)
           return {};
-        auto error = take(record);
-        if (!error.empty() || reached_)
+        if (reached_) {
+          check_order(record);
+          continue;
+        }
+        if (auto error = take(record); !error.empty())
           return error;
+        if (reached_)
+          continue;
         out_.term = record.term.value;
         if (watch_.state)
           watch_.state(record.index.value, store_.digest());
@@ -115,6 +128,20 @@ private:
       next += records->size();
     }
     return {};
+  }
+
+  /// Concurrent writes and members' clocks disorder times slightly. A far earlier time says nothing about the target.
+  void check_order(const wal::record& record) {
+    constexpr std::uint64_t tolerance_ms = 5'000;
+    constexpr std::uint64_t plausible_ms = std::uint64_t{30} * 24 * 3'600'000;
+    if (record.kind != static_cast<std::uint8_t>(msg::entry_kind::command))
+      return;
+    const auto time = to_ms(msg::decode_transaction(record.payload).tx.time);
+    const auto target = to_.time_ms.value_or(0);
+    const auto earliest = std::min(target, to_ms(store_.state().time));
+    if (time != 0 && time <= target && time + plausible_ms > earliest &&
+        time + tolerance_ms < out_.next_time_ms)
+      out_.out_of_order = record.index.value;
   }
 
   std::string take(const wal::record& record) {
@@ -148,15 +175,21 @@ private:
   }
 
   void take_transaction(std::uint64_t index, msg::transaction transaction) {
-    reached_ = to_.time_ms && to_ms(transaction.time) > *to_.time_ms;
+    out_.next_time_ms = to_ms(transaction.time);
+    reached_ = to_.time_ms && out_.next_time_ms > *to_.time_ms;
     if (reached_)
       return;
     const auto result = store_.apply(index, std::move(transaction));
-    if (!watch_.content)
-      return;
-    for (const auto& change : result.changes)
-      if (change.what != msg::change::action::remove && names_content(change.prefix))
-        tell_content(change.prefix, change.key, change.object->json);
+    for (const auto& change : result.changes) {
+      if (!names_content(change.prefix))
+        continue;
+      if (change.what == msg::change::action::remove)
+        tell_content(change.prefix, change.key, change.object->json, {});
+      else
+        tell_content(change.prefix, change.key,
+                     change.original ? std::string_view(change.original->json) : std::string_view(),
+                     change.object->json);
+    }
   }
 
   static bool names_content(std::string_view prefix) {
@@ -171,66 +204,11 @@ private:
   bool reached_ = false;
 };
 
-/// Whether the run goes back as far as the target. Only the content of its base tells its time.
-bool begins_in_time(const replayed_log& log, const restore_target& to) {
-  if (to.index)
-    return log.first <= *to.index;
-  return !to.time_ms || log.first_time_ms <= *to.time_ms;
-}
-
-std::string moment_of(const backup_run& run) {
-  return fmt::format("index {} ({})", run.last, moment_text(run.last_time_ms));
-}
-
-/// The target lies behind the end of the run before, and there is a run after it that begins later.
-[[noreturn]] void refuse_gap(const backup_run& before, std::uint64_t next) {
-  throw failure{fmt::format(
-      "the folder does not have that moment: the server had dropped those entries before they were "
-      "fetched. The nearest ones are {} before it and index {} after it",
-      moment_of(before), next)};
-}
-
 } // namespace
 
 replayed_log replay_run(const std::string& wal_directory, const restore_target& to,
                         const replay_watch& watch) {
   return run_replay(to, watch)(wal_directory);
-}
-
-replayed_log replay_to(const std::string& folder, const backup_record& record, const restore_target& to) {
-  const auto& newest = record.runs.back();
-  if (to.index && *to.index > newest.last)
-    throw failure{
-        fmt::format("the folder does not have index {}: it ends at {}", *to.index, moment_of(newest))};
-  for (auto run = record.runs.rbegin(); run != record.runs.rend(); ++run) {
-    if (to.index && run->first > *to.index)
-      continue;
-    auto here = to; // what follows `last` may be of another line of the log
-    here.index = std::min(to.index.value_or(run->last), run->last);
-    const auto path = run_path(folder, run->number);
-    replay_watch watch;
-    watch.hash = [&path](std::uint64_t index, bool equal) {
-      if (!equal)
-        throw failure{
-            fmt::format("{}: the state at index {} is not the one that the server had", path, index)};
-    };
-    auto log = replay_run(path, here, watch);
-    if (!log.error.empty())
-      throw failure{log.error};
-    if (!log.at_time && log.index < *here.index)
-      throw failure{
-          fmt::format("{} ends at index {}, and must reach {}: the folder is not whole. Restore to an "
-                      "earlier moment, or from another copy",
-                      path, log.index, *here.index)};
-    if (!begins_in_time(log, to))
-      continue;
-    const bool ends_early = to.index ? run->last < *to.index : to.time_ms && run->last_time_ms < *to.time_ms;
-    if (run != record.runs.rbegin() && ends_early && std::prev(run)->first > run->last + 1)
-      refuse_gap(*run, std::prev(run)->first);
-    return log;
-  }
-  throw failure{
-      fmt::format("the folder does not go back that far: it begins at index {}", record.runs.front().first)};
 }
 
 } // namespace holdfast::cli

@@ -12,7 +12,7 @@
 namespace holdfast::cli {
 
 struct replayed_log {
-  std::string error; ///< damage, with the file and the offset; nothing else is set then
+  std::string error; ///< corruption before the target; `state` is then the last readable one, or null
   replay::snapshot_ptr state;
   std::uint64_t first = 0; ///< index of the base
   std::uint64_t first_time_ms = 0;
@@ -20,6 +20,9 @@ struct replayed_log {
   std::uint64_t term = 0;  ///< of that entry
   std::uint64_t time_ms = 0;
   bool at_time = false; ///< the next entry is later than the target's time
+  std::uint64_t next_time_ms = 0; ///< of that entry
+  /// The last entry that is not later than the target's time but follows one that is: the server's clock jumped. 0: none.
+  std::uint64_t out_of_order = 0;
 };
 
 /// What a caller wants to hear while a log is replayed. Any may be null.
@@ -30,6 +33,10 @@ struct replay_watch {
   std::function<void(std::uint64_t index, const msg::state_digest& digest)> state;
   /// Content that an object names, when it is written and for all objects of the base. Maybe more than once.
   std::function<void(const msg::blob& content)> content;
+  /// An object that may name content was changed, or is in the base. `before` and `after` are JSON; empty: it does not exist.
+  std::function<void(const replay::store_state& state, std::string_view prefix, std::string_view key,
+                     std::string_view before, std::string_view after)>
+      name;
 };
 
 /// Up to the target, or to the end of the run where that comes first. Before the base there is nothing: then the state is that

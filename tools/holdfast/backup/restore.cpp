@@ -1,11 +1,21 @@
 #include "tools/holdfast/backup/backup_work.hpp"
 
 #include "actors/replay/log/base_payload.hpp"
+#include "messages/backup_record.hpp"
 #include "messages/cluster_records.hpp"
 #include "messages/param_secret.hpp"
+#include "messages/system_secrets.hpp"
 #include "net/random.hpp"
+#include "net/tls/api_certificate.hpp"
+#include "tools/holdfast/backup/backup_index.hpp"
+#include "tools/holdfast/backup/content_file.hpp"
+#include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
 #include "tools/holdfast/backup/moment.hpp"
+#include "tools/holdfast/backup/recovery_keys.hpp"
+#include "tools/holdfast/backup/restore_point.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/client/progress_bar.hpp"
 
 #include <raft/codec.hpp>
 #include <wal/log.hpp>
@@ -44,6 +54,8 @@ void forget_cluster(replay::object_store& store) {
   for (const auto prefix : {msg::cluster_prefix, msg::cluster_secrets_prefix}) {
     std::vector<std::string> keys;
     store.snapshot()->scan(prefix, {}, [&keys](std::string_view key, const msg::object_ref& object) {
+      if (key == msg::recovery_key_key) // so that the new node's backups are protected too
+        return true;
       // The secret of secure params belongs to the data. It stays, unless the cluster's roots sealed it.
       if (key != msg::secure_param_secret || !object->json.starts_with("{\"Val\""))
         keys.emplace_back(key);
@@ -61,10 +73,18 @@ void forget_cluster(replay::object_store& store) {
 }
 
 /// The state as a node finds it that has just cut its log.
-replay::snapshot_ptr lone_state(const replayed_log& log) {
+replay::snapshot_ptr lone_state(const replayed_log& log, const std::string& param_secret) {
   replay::object_store store;
   store.load(log.state->state());
   forget_cluster(store);
+  if (!param_secret.empty()) {
+    msg::transaction recover;
+    recover.principal = "restore";
+    recover.time = store.state().time;
+    recover.mutations.push_back({std::string(msg::cluster_secrets_prefix),
+                                 std::string(msg::secure_param_secret), msg::secret_json(param_secret)});
+    store.apply(store.applied_index() + 1, std::move(recover));
+  }
   store.apply(store.applied_index() + 1, msg::activation{{}, store.state().active.epoch});
   store.apply(store.applied_index() + 1, msg::compact_mark{store.state().generation + 1});
   return store.snapshot();
@@ -122,26 +142,55 @@ void write_identity(const std::string& root, const wal::synced_hint& end, const 
   require(pair.save(meta));
 }
 
-/// Content of the state, and a name that it has.
-std::map<msg::blob_id, std::string> named_content(const msg::object_view& state) {
-  std::map<msg::blob_id, std::string> out;
-  for (const auto prefix : msg::naming_prefixes)
-    state.scan(prefix, {}, [&](std::string_view key, const msg::object_ref& object) {
-      if (msg::may_name_blobs(prefix, key))
-        for (const auto& one : msg::blobs_named_by(prefix, object->json))
-          out.emplace(one.id, std::string(prefix.substr(1)) + "/" + std::string(key));
-      return true;
-    });
-  return out;
+/// Copies into the daemon's content area, or only checks in a dry run. `read` feeds the bytes to its argument.
+bool restore_file(const restore_wish& wish, const msg::blob_id& id,
+                  const std::function<bool(const piece_handler&)>& read) {
+  const auto name = msg::to_string(id);
+  if (wish.dry_run) {
+    running_digest digest;
+    return read([&digest](std::string_view bytes) { digest.add(bytes); }) && digest.hex() == name;
+  }
+  const auto path = wish.base_root + "/tftpboot/.holdfast/blobs/" + name.substr(0, 2) + "/" + name;
+  content_writer file(path);
+  if (!read([&file](std::string_view bytes) { file.write(bytes); }) || !file.commit(id, false))
+    return false;
+  fs::permissions(path, fs::perms{0444});
+  return true;
 }
 
-/// Into the place where the daemon keeps content. It checks each file's digest before it serves it.
-void copy_content(const std::string& folder, const std::string& root, const msg::blob_id& id) {
-  const auto name = msg::to_string(id);
-  const auto to = fs::path(root) / "tftpboot" / ".holdfast" / "blobs" / name.substr(0, 2);
-  fs::create_directories(to);
-  fs::copy_file(content_path(folder, id), to / name);
-  fs::permissions(to / name, fs::perms::owner_read | fs::perms::group_read | fs::perms::others_read);
+/// Returns how many files were restored, and adds a line to `lost` for each other name.
+std::size_t restore_files(const restore_wish& wish, const restore_point& point,
+                          std::vector<std::string>& lost) {
+  auto wanted = named_content(*point.log.state);
+  const auto all = wanted.size();
+  std::uint64_t bytes = 0;
+  for (const auto& one : wanted)
+    bytes += one.first.size;
+  progress_bar bar(wish.show, "files", std::exchange(bytes, 0));
+  std::erase_if(wanted, [&](const auto& one) {
+    return restore_file(wish, one.first.id, [&](const piece_handler& take) {
+      return read_pieces(content_path(wish.folder, one.first.id), [&](std::string_view piece) {
+        take(piece);
+        bar.at(bytes += piece.size());
+      });
+    });
+  });
+  const auto from_log = [&](const msg::blob& what, std::string_view body) {
+    const auto read = [body](const piece_handler& take) {
+      take(body);
+      return true;
+    };
+    if (wanted.contains(what) && restore_file(wish, what.id, read))
+      wanted.erase(what);
+  };
+  if (!wanted.empty())
+    static_cast<void>(scan_content(wish.folder, point.run, from_log));
+  for (const auto& [what, names] : wanted) {
+    const auto* state = fs::exists(content_path(wish.folder, what.id)) ? "corrupt" : "not";
+    for (const auto& name : names)
+      lost.push_back(fmt::format("the content of {} is {} in the backup", name, state));
+  }
+  return all - wanted.size();
 }
 
 void sync_disk_of(const std::string& root) {
@@ -150,7 +199,7 @@ void sync_disk_of(const std::string& root) {
   if (handle >= 0)
     ::close(handle);
   if (!done)
-    throw failure{root + " cannot be brought to the disk"};
+    throw failure{root + " cannot be synced: check that disk"};
 }
 
 void require_empty(const std::string& root) {
@@ -160,51 +209,113 @@ void require_empty(const std::string& root) {
     throw failure{root + " is not empty: nothing was changed. Name a folder that does not exist yet"};
 }
 
-void write_node(const restore_wish& wish, const replayed_log& log, const std::vector<msg::blob_id>& content) {
-  fs::create_directories(wish.base_root);
-  fs::permissions(wish.base_root, fs::perms::owner_all);
-  const auto node = net::random_uuid();
-  const auto self = raft::parse_node_id(node);
-  if (!self)
-    throw failure{"no identity could be made"};
-  const auto state = lone_state(log);
-  const auto term = std::max<std::uint64_t>(log.term, 1);
-  write_log(wish.base_root, state->state(), term, *self);
-  for (const auto& id : content)
-    copy_content(wish.folder, wish.base_root, id);
-  sync_disk_of(wish.base_root);
-  write_identity(wish.base_root, {{state->applied_index()}, {term}}, node);
+/// A base root under construction. Unless finish() succeeds, it is left as it was found: absent or empty.
+class new_base_root {
+public:
+  explicit new_base_root(std::string path)
+      : path_(std::move(path)), created_(fs::create_directories(path_)) {}
+  ~new_base_root() {
+    std::error_code ignored;
+    if (finished_)
+      return;
+    for (const auto* name : {"wal", "raft", "tftpboot", "restored.base", "server.crt", "server.key"})
+      fs::remove_all(fs::path(path_) / name, ignored);
+    if (created_)
+      fs::remove(path_, ignored);
+  }
+  new_base_root(const new_base_root&) = delete;
+  new_base_root& operator=(const new_base_root&) = delete;
+
+  void begin(const replayed_log& log, const recovered_secrets& secrets) {
+    fs::permissions(path_, fs::perms::owner_all);
+    for (const auto* name : {"wal", "raft", "tftpboot/.holdfast"}) {
+      fs::create_directories(fs::path(path_) / name);
+      fs::permissions(fs::path(path_) / name, fs::perms::owner_all);
+    }
+    const auto state = lone_state(log, secrets.param_secret);
+    end_ = {{state->applied_index()}, {std::max<std::uint64_t>(log.term, 1)}};
+    write_log(path_, state->state(), end_.term.value, raft::parse_node_id(node_).value());
+    if (!secrets.certificate.empty())
+      net::write_api_certificate(path_ + "/server.crt", path_ + "/server.key",
+                                 {secrets.certificate, secrets.certificate_key});
+  }
+
+  void finish() {
+    // The daemon's own modes, so that a TFTP server can reach the files.
+    fs::permissions(path_ + "/tftpboot", fs::perms{0755});
+    fs::permissions(path_, fs::perms{0751});
+    sync_disk_of(path_);
+    write_identity(path_, end_, node_);
+    finished_ = true;
+  }
+
+private:
+  std::string path_;
+  bool created_;
+  bool finished_ = false;
+  std::string node_ = net::random_uuid();
+  wal::synced_hint end_;
+};
+
+void require_complete(const restore_wish& wish, const std::vector<std::string>& lost) {
+  if (lost.empty() || wish.partial)
+    return;
+  std::string lines;
+  for (const auto& line : lost)
+    lines += "\n  " + printable(line);
+  throw failure{"the restore would be incomplete, so nothing was written:" + lines +
+                "\n`holdfast backup list` shows the restorable ranges; --partial restores everything else"};
+}
+
+void restore_node(const restore_wish& wish, std::ostream& out) {
+  require_empty(wish.base_root);
+  const auto index = require_backup_index(wish.folder);
+  auto point = find_restore_point(wish.folder, index.record, wish.to, wish.partial);
+  const auto& log = point.log;
+  if (!index.problem.empty())
+    point.warnings.push_back(index.problem);
+  const auto secrets = recover_secrets(wish.folder, index.record, *log.state, wish.recovery_key);
+  std::vector<std::string> lost;
+  if (!secrets.lost.empty() && !wish.recovery_key.empty())
+    lost.push_back("this recovery key does not recover " + secrets.lost);
+  else if (!secrets.lost.empty() && secrets.encrypted)
+    lost.push_back(secrets.lost + " cannot be restored without --recovery-key FILE");
+  else if (!secrets.lost.empty())
+    point.warnings.push_back(
+        "this backup has no recovery key, so " + secrets.lost +
+        " cannot be restored. If you exported the "
+        "secret of secure params, import it (PUT system/param-secret) before any new value is set");
+  require_complete(wish, lost);
+
+  std::optional<new_base_root> root;
+  if (!wish.dry_run)
+    root.emplace(wish.base_root).begin(log, secrets);
+  const auto files = restore_files(wish, point, lost);
+  require_complete(wish, lost);
+  if (root)
+    root->finish();
+
+  out << fmt::format("index {}, {}: {} objects, {} files\n", log.index, moment_text(log.time_ms),
+                     log.state->state().objects, files);
+  out << fmt::format("state hash {:016x}{:016x}\n", log.state->digest().commands,
+                     log.state->digest().contents);
+  lost.insert(lost.end(), point.warnings.begin(), point.warnings.end());
+  for (const auto& line : lost)
+    out << "warning: " << printable(line) << '\n';
+  if (wish.dry_run)
+    out << "nothing was written\n";
+  else
+    out << fmt::format("{0} is now a standalone node. Passwords are unchanged, and old tokens are invalid. "
+                       "Make the daemon's user "
+                       "the owner of the folder, then run: holdfastd --base-root {0}\n",
+                       wish.base_root);
 }
 
 } // namespace
 
 void restore_backup(const restore_wish& wish, std::ostream& out) {
   try {
-    require_empty(wish.base_root);
-    const auto log = replay_to(wish.folder, read_backup(wish.folder), wish.to);
-    std::vector<msg::blob_id> content;
-    std::vector<std::string> missing;
-    for (const auto& [id, name] : named_content(*log.state)) {
-      if (fs::exists(content_path(wish.folder, id)))
-        content.push_back(id);
-      else
-        missing.push_back(name);
-    }
-    out << fmt::format("index {}, {}: {} objects, {} files\n", log.index, moment_text(log.time_ms),
-                       log.state->state().objects, content.size());
-    const auto hash = log.state->digest();
-    out << fmt::format("state hash {:016x}{:016x}\n", hash.commands, hash.contents);
-    for (const auto& name : missing)
-      out << "the content of " << name << " is not in the backup\n";
-    if (wish.dry_run) {
-      out << "nothing was written\n";
-      return;
-    }
-    write_node(wish, log, content);
-    out << fmt::format(
-        "{0} is a node that stands alone. Its users have their passwords, and no old token counts. Give the "
-        "folder to the user that the daemon runs as, then: holdfastd --base-root {0}\n",
-        wish.base_root);
+    restore_node(wish, out);
   } catch (const fs::filesystem_error& error) {
     throw failure{error.what()};
   }

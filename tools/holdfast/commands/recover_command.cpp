@@ -3,6 +3,8 @@
 #include "tools/holdfast/commands/commands.hpp"
 
 #include "actors/cluster/files/lone_survivor.hpp"
+#include "tools/holdfast/backup/content_index.hpp"
+#include "tools/holdfast/client/printable.hpp"
 
 #include <fmt/format.h>
 
@@ -22,12 +24,37 @@ void check_owner(const std::string& root) {
   if (::stat((root + "/raft").c_str(), &facts) != 0)
     throw failure{root + " is not the base root of a node: it has no folder raft/"};
   if (facts.st_uid != ::geteuid())
-    throw failure{fmt::format("{0} belongs to the user with the number {1}: run this as that user "
+    throw failure{fmt::format("{0} belongs to user id {1}: run this as that user "
                               "(sudo -u '#{1}' holdfast ha recover …)",
                               root, facts.st_uid)};
 }
 
-void recover(const std::string& base_root, const std::string& wal, std::ostream& out) {
+/// Files replicate outside the log, so the survivor with the longest log may lack one that another survivor has.
+std::string missing_files_report(const std::string& wal, const std::string& file_root) {
+  const auto log = replay_run(wal, {});
+  if (!log.error.empty())
+    throw failure{log.error + ". Nothing was changed: choose another member"};
+  std::string out;
+  for (const auto& [what, names] : named_content(*log.state)) {
+    const auto hex = to_string(what.id);
+    const auto has = [&file_root, size = what.size](const std::string& path) {
+      std::error_code absent;
+      return std::filesystem::file_size(file_root + "/.holdfast/" + path, absent) == size;
+    };
+    if (what.size == 0 || log.state->get(msg::bodies_prefix, hex) ||
+        has("blobs/" + hex.substr(0, 2) + "/" + hex) || has("young/" + hex))
+      continue;
+    for (const auto& name : names)
+      out += fmt::format("  {} ({} bytes, SHA-256 {})\n", printable(name), what.size, hex);
+  }
+  if (out.empty())
+    return "It has every file that its log names.\n";
+  return "These files are MISSING in " + file_root + ":\n" + out +
+         "Another survivor or a backup may have the last copy. Upload them from there after the recovery.\n";
+}
+
+void recover(const std::string& base_root, const std::string& wal, const std::string& file_root,
+             std::ostream& out) {
   const auto root = std::filesystem::absolute(base_root).lexically_normal().string();
   check_owner(root);
   std::string error;
@@ -35,21 +62,19 @@ void recover(const std::string& base_root, const std::string& wal, std::ostream&
   if (!survivor)
     throw failure{error + ". Nothing was changed."};
   const auto& state = survivor->state();
-  out << fmt::format("This is member {} of the cluster {}, at {}.\n"
-                     "It holds the log up to index {} of term {}.\n\n"
-                     "Run this command on every member that is left and answer nothing: the one with the "
-                     "highest term, and\n"
-                     "among equals with the highest index, knows most and is the one to go on with. What was "
-                     "acknowledged\n"
-                     "and only the lost members had is gone.\n\n"
-                     "It then goes on alone, as a new cluster of that name. All other members, also those "
-                     "that are left, are\n"
-                     "given up: never start them on their data again, or they serve as the old cluster "
-                     "beside it. Empty\n"
-                     "their base roots and enroll them anew.\n\n"
-                     "Type the cluster's name to go on: ",
-                     state.consensus_id, state.ha_id, state.consensus_addr, survivor->last_index(),
-                     survivor->last_term())
+  const auto files = missing_files_report(wal.empty() ? root + "/wal" : wal,
+                                          file_root.empty() ? root + "/tftpboot" : file_root);
+  out << fmt::format(
+             "This is member {} of the cluster {}, at {}.\n"
+             "It holds the log up to index {} of term {}.\n{}\n"
+             "Run this command on every survivor without confirming. Continue on the one with the\n"
+             "highest term, then the highest index. Writes that only the lost members had are lost.\n\n"
+             "That member becomes a new cluster with the same name. Never start the others on their\n"
+             "old data, or they may serve as a second cluster. Rename their base roots, and keep them\n"
+             "until `holdfast files verify` and `holdfast ha doctor` report no lost file.\n\n"
+             "Type the cluster's name to continue: ",
+             state.consensus_id, state.ha_id, state.consensus_addr, survivor->last_index(),
+             survivor->last_term(), files)
       << std::flush;
   std::string typed;
   std::getline(std::cin, typed);
@@ -57,7 +82,7 @@ void recover(const std::string& base_root, const std::string& wal, std::ostream&
     throw failure{"that is not the name of the cluster: nothing was changed"};
   if (const auto failed = survivor->go_on_alone(); !failed.empty())
     throw failure{failed + ": repeat the command before this member is started"};
-  out << "\nDone. Start this member; once it serves, enroll the others anew (holdfast system ha enroll).\n";
+  out << "\nDone. Start this member; once it serves, enroll the others again (holdfast system ha enroll).\n";
 }
 
 } // namespace
@@ -66,17 +91,19 @@ void add_recover_command(CLI::App& ha, context& c) {
   struct recover_words {
     std::string root = "/var/lib/dr-provision";
     std::string wal;
+    std::string file_root;
   };
   const auto words = std::make_shared<recover_words>();
-  auto* verb =
-      ha.add_subcommand("recover", "go on with this stopped member alone when a majority is lost for "
-                                   "good; asks before it changes anything");
+  auto* verb = ha.add_subcommand("recover", "recover from permanent quorum loss with this stopped member; "
+                                            "asks before it changes anything");
   verb->add_option("--base-root", words->root, "the stopped member's base root")
       ->envname("RS_BASE_ROOT")
       ->capture_default_str();
-  verb->add_option("--wal-root", words->wal, "its log, where the daemon has it elsewhere")
+  verb->add_option("--wal-root", words->wal, "its log folder, if that is outside the base root")
       ->envname("RS_WAL_ROOT");
-  verb->callback([words, &c] { recover(words->root, words->wal, *c.out); });
+  verb->add_option("--file-root", words->file_root, "its file root, if that is outside the base root")
+      ->envname("RS_FILE_ROOT");
+  verb->callback([words, &c] { recover(words->root, words->wal, words->file_root, *c.out); });
 }
 
 } // namespace holdfast::cli

@@ -1,0 +1,153 @@
+// system/backup: the position that a current backup must reach, and the recovery key. In a cluster the active member responds.
+#include "actors/api/system/system_services.hpp"
+
+#include "actors/api/objects/secure/secure_values.hpp"
+#include "messages/backup_record.hpp"
+#include "messages/log_line.hpp"
+#include "messages/param_secret.hpp"
+#include "messages/system_secrets.hpp"
+#include "net/digest.hpp"
+#include "net/random.hpp"
+#include "net/sealed_value.hpp"
+#include "net/tls/api_certificate.hpp"
+
+namespace holdfast::api {
+
+namespace {
+
+using boost::asio::awaitable;
+
+std::string stored_recovery_key(const msg::object_view& view) {
+  const auto stored = view.get(msg::cluster_prefix, msg::recovery_key_key);
+  rapidjson::Document doc;
+  return stored && msg::parse_object(stored->json, doc) ? msg::text_at(doc, "PublicKey") : std::string();
+}
+
+/// A backup token must not reveal secrets, so the caller cannot choose the key. "Id" changes whenever the content does.
+std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair& pem) {
+  const auto key = stored_recovery_key(view);
+  const bool installed = net::is_operator_certificate(pem.cert);
+  msg::json_object secrets;
+  secrets.text("ParamSecret", read_param_secret(view));
+  if (installed)
+    secrets.text("Cert", pem.cert).text("Key", pem.key);
+  const auto plain = secrets.take();
+  const auto sealed = net::seal_value(key, plain);
+  msg::json_object out;
+  out.text("Id", net::sha256_hex(sealed ? key + plain : installed ? pem.cert : std::string()));
+  out.text("RecoveryKey", key).flag("HasCertificate", installed);
+  if (sealed)
+    out.raw("Sealed", sealed->json());
+  return out.take();
+}
+
+awaitable<net::http_response> get_backup_position(request_context& ctx, system_services& with) {
+  const bool local = ctx.head().query_value("consistency") == "local";
+  const auto place = with.shared.place ? with.shared.place() : nullptr;
+  const bool paired = place && place->paired && !with.node.ha_state()->consensus_enabled;
+  rapidjson::Document pair(rapidjson::kObjectType);
+  if (paired && !local) {
+    msg::standby_call call = msg::confirm_position{};
+    const auto confirmed = co_await with.node.standby(std::move(call));
+    if (!msg::parse_object(confirmed.json, pair) || http_status::is_error(confirmed.status))
+      throw api_error(
+          {"system", "backup", ctx.head().method_name, confirmed.messages, http_status::service_unavailable});
+  }
+  const auto time_ms = static_cast<std::uint64_t>(with.shared.now().ms);
+  const auto view = co_await ctx.view(paired ? msg::consistency::local : msg::consistency::linear);
+  const auto dissolved = view->get(msg::cluster_prefix, msg::dissolved_key);
+  const auto stored = view->get(msg::cluster_prefix, msg::fence_key);
+  const auto fence =
+      stored ? msg::parse_fence(stored->json).value_or(msg::fence_record{}) : msg::fence_record{};
+  co_return json_response(msg::json_object()
+                              .flag("Confirmed", !local)
+                              .flag("Alone", msg::flag_at(pair, "Alone"))
+                              .number("Index", std::max(view->applied_index(), msg::number_at(pair, "Index")))
+                              .number("Time", time_ms)
+                              .text("HaID", with.node.ha_state()->ha_id)
+                              .number("Epoch", fence.now.which.number)
+                              .text("Node", fence.now.which.node)
+                              .number("Dissolved", dissolved ? dissolved->rev.value : 0)
+                              .raw("Secrets", secrets_for_backup(*view, with.node.certificate()))
+                              .take());
+}
+
+/// Also creates the secret of secure params, so that a backup has it before the first value is sealed.
+msg::transaction recovery_key_transaction(const msg::object_view& view, const std::string& key) {
+  constexpr std::size_t secret_bytes = 32;
+  msg::transaction tx;
+  const auto put = [&](std::string_view prefix, std::string_view name, std::string json) {
+    const auto stored = view.get(prefix, name);
+    tx.preconditions.push_back({std::string(prefix), std::string(name),
+                                stored ? msg::expectation::revision : msg::expectation::absent,
+                                stored ? stored->rev : msg::revision{}});
+    tx.mutations.push_back({std::string(prefix), std::string(name), std::move(json)});
+  };
+  put(msg::cluster_prefix, msg::recovery_key_key, msg::json_object().text("PublicKey", key).take());
+  if (!view.get(msg::cluster_secrets_prefix, msg::secure_param_secret))
+    put(msg::cluster_secrets_prefix, msg::secure_param_secret,
+        msg::secret_json(net::random_text(secret_bytes)));
+  return tx;
+}
+
+awaitable<net::http_response> put_recovery_key(request_context& ctx, system_services&) {
+  const auto refuse = [&ctx](std::string why, unsigned status) {
+    return api_error({"system", "backup", ctx.head().method_name, {std::move(why)}, status});
+  };
+  const auto body = co_await ctx.json_body(1024);
+  rapidjson::Document doc;
+  const auto key = msg::parse_object(body, doc) ? msg::text_at(doc, "PublicKey") : std::string();
+  if (!net::seal_value(key, "probe"))
+    throw refuse("PublicKey must be an X25519 public key in base64; holdfast backup key creates one",
+                 http_status::unprocessable_content);
+  const auto view = co_await ctx.view();
+  const auto stored = stored_recovery_key(*view);
+  if (stored == key)
+    co_return empty_response();
+  if (!stored.empty() && !ctx.force())
+    throw refuse(
+        "Another recovery key is set. --force replaces it; keep the old key for the backups made so far",
+        http_status::conflict);
+  auto tx = recovery_key_transaction(*view, key);
+  const auto written = co_await ctx.write(std::move(tx), view);
+  if (written.status == msg::write_status::conflict)
+    throw refuse("The recovery key was not set because of a concurrent change: repeat the command",
+                 http_status::conflict);
+  msg::log_line("recovery_key_set")
+      .with("principal", ctx.who->name())
+      .journal(ctx.who->name() + " set the recovery key.")
+      .info();
+  co_return empty_response();
+}
+
+} // namespace
+
+std::string unprotected_secrets(const msg::object_view& view, system_services& with) {
+  if (view.get(msg::cluster_prefix, msg::recovery_key_key))
+    return {};
+  // A standalone node's log holds the secret unencrypted, so its backup restores secure params without a key.
+  const bool encrypted =
+      !with.node.ha_state()->roots.empty() && view.get(msg::cluster_secrets_prefix, msg::secure_param_secret);
+  if (encrypted &&
+      std::exchange(with.params_read, view.last_change("params")) != view.last_change("params")) {
+    with.has_secure_params = false;
+    view.scan("params", {}, [&with](std::string_view, const msg::object_ref& param) {
+      with.has_secure_params =
+          std::string_view(param->json).find(R"("Secure":true)") != std::string_view::npos;
+      return !with.has_secure_params;
+    });
+  }
+  if (encrypted && with.has_secure_params)
+    return with.operator_certificate ? "all secure param values and the installed API certificate"
+                                     : "all secure param values";
+  return with.operator_certificate ? "the installed API certificate" : "";
+}
+
+void add_backup_routes(router& into, system_services& with) {
+  into.add(net::http_method::get, "system/backup/position", admit::right("system", "backup"),
+           bind_handler(get_backup_position, with));
+  into.add(net::http_method::put, "system/backup/key", admit::superuser(),
+           bind_handler(put_recovery_key, with));
+}
+
+} // namespace holdfast::api
