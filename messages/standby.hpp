@@ -40,6 +40,7 @@ struct show_standby {
 struct ask_epoch {
   static constexpr std::string_view name = "fence";
   std::string body;
+  std::string fingerprint{}; ///< of this node's API certificate
 };
 /// Open to everybody: a node that follows for the first time and this one prove to each other that they have the same token.
 struct meet_standby {
@@ -54,7 +55,12 @@ struct change_standby_role {
   bool force = false;
   std::string principal;
 };
-using standby_call = std::variant<show_standby, ask_epoch, meet_standby, change_standby_role>;
+/// Asks the other nodes now: {"Index","Alone"}, the end of the active node's log. 503 if this node may be outdated.
+struct confirm_position {
+  static constexpr std::string_view name = "position";
+};
+using standby_call =
+    std::variant<show_standby, ask_epoch, meet_standby, change_standby_role, confirm_position>;
 using standby_call_ptr = std::shared_ptr<const standby_call>;
 
 /// Somebody wants the log. The API has authenticated him and upgraded the connection.
@@ -130,6 +136,7 @@ struct standby_life {
   /// The log is copied to `aside`, then cut after this index.
   std::optional<std::uint64_t> cut_after;
   std::string aside;
+  std::string file_root{}; ///< if set, its files and ISOs move next to `aside`
 };
 
 // ---- Between the room and the sink.
@@ -167,6 +174,7 @@ struct sink_news {
   bool foreign = false;
   std::optional<epoch> fenced; ///< the source refused this node's epoch and named that one
   std::string trouble;
+  bool differs = false; ///< with `forked`: the logs differ at an unknown index within the current epoch
 };
 using sink_news_ptr = std::shared_ptr<const sink_news>;
 

@@ -105,6 +105,19 @@ struct role_record {
 /// Nothing for what is no such record: a node with such a file does not start.
 [[nodiscard]] std::optional<role_record> parse_role(std::string_view json);
 
+/// Another node of the pair, for status calls.
+struct pair_node {
+  std::string id; ///< ConsensusID
+  std::string name;
+  std::string api_url;
+  std::string api_fingerprint; ///< as that node signed it; empty: not known
+  bool observer = false;
+  bool reachable = false;
+  bool active = false;
+
+  bool operator==(const pair_node&) const = default;
+};
+
 /// This node's place in its pair, for whoever acts on it: the virtual address, health/active, refusals that name the active.
 struct standby_place {
   bool paired = false;
@@ -114,6 +127,7 @@ struct standby_place {
   bool whole = false;   ///< the log here is that of the pair: what it says of roots and token counts
   std::string active_id;
   std::string active_url;
+  std::vector<pair_node> others{};
   bool operator==(const standby_place&) const = default;
 };
 using standby_place_ptr = std::shared_ptr<const standby_place>;

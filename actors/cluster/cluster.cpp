@@ -214,7 +214,7 @@ msg::member_row cluster::row_of(const msg::member_info& member, const msg::conse
     row.virt_interface = known_.state->virt_interface;
     row.virt_interface_script = known_.state->virt_interface_script;
     row.consensus_addr = known_.state->consensus_addr;
-    row.api_url = known_.state->api_url;
+    row.api_url = without_inferred_url(*known_.state, config_).api_url;
     row.api_fingerprint = config_.api_fingerprint();
     row.observer = known_.state->observer;
   }
@@ -267,7 +267,22 @@ void cluster::on_newcomer_down(const std::string& raft_id, const std::string& re
 
 msg::consensus_status cluster::present(msg::consensus_status raw) const {
   raw.rows.clear();
-  if (known_.members()) {
+  for (const auto& node : pair_nodes(known_, config_)) {
+    auto& row = raw.rows.emplace_back();
+    row.consensus_id = node.id;
+    row.name = node.name;
+    row.api_url = node.api_url;
+    row.api_fingerprint = node.api_fingerprint;
+    row.observer = node.observer;
+    row.offline = !node.reachable;
+    row.passive = !node.active;
+    if (node.id != known_.state->consensus_id)
+      continue;
+    row.virt_interface = known_.state->virt_interface;
+    row.virt_interface_script = known_.state->virt_interface_script;
+    row.handled = known_.own_handled;
+  }
+  if (known_.members() && raw.rows.empty()) {
     for (const auto& member : known_.members()->members)
       raw.rows.push_back(row_of(member, raw));
   }

@@ -91,6 +91,7 @@ struct cluster_config {
   std::string name; ///< what people call this member: --drp-id, else the host's name
   std::string hostname;
   std::uint16_t api_port = 0;
+  bool has_static_ip = true;
   std::uint16_t consensus_port = 0; ///< where an enrolment names an address alone
   net::peer_limits link_limits;
   raft::limits limits;

@@ -3,6 +3,7 @@
 #include "messages/entry_kinds.hpp"
 #include "messages/wall_clock.hpp"
 #include "net/base64.hpp"
+#include <algorithm>
 
 namespace holdfast::cluster {
 
@@ -72,6 +73,24 @@ std::vector<msg::routed_member> known_members(const known_facts& known, const cl
     one.observer = member.observer;
     one.votes = member.votes;
   }
+  return out;
+}
+
+msg::ha_state without_inferred_url(msg::ha_state state, const cluster_config& config) {
+  if (!config.has_static_ip && !state.enabled && state.consensus_addr.empty())
+    state.api_url.clear();
+  return state;
+}
+
+std::vector<msg::pair_node> pair_nodes(const known_facts& known, const cluster_config& config) {
+  const auto place = config.place ? config.place->get() : nullptr;
+  const auto& own = *known.state;
+  if (!place || !place->paired || own.consensus_enabled)
+    return {};
+  auto out = place->others;
+  out.push_back({own.consensus_id, config.name, own.api_url, config.api_fingerprint(), own.observer, true,
+                 place->serves});
+  std::ranges::sort(out, {}, &msg::pair_node::id);
   return out;
 }
 

@@ -19,4 +19,9 @@ namespace holdfast::cluster {
 [[nodiscard]] std::vector<msg::routed_member> known_members(const known_facts& known,
                                                             const cluster_config& config);
 
+/// A standalone node without --static-ip only guesses its ApiUrl, so clients and enrolment must not depend on it.
+[[nodiscard]] msg::ha_state without_inferred_url(msg::ha_state state, const cluster_config& config);
+/// The nodes of this node's pair, itself included, by ConsensusID. Empty outside a pair.
+[[nodiscard]] std::vector<msg::pair_node> pair_nodes(const known_facts& known, const cluster_config& config);
+
 } // namespace holdfast::cluster

@@ -42,7 +42,11 @@ void routing::show() {
       now->active_url = record->api_url;
   }
   now->credentials = links_.shown();
-  now->known = known_members(known_, config_);
+  for (const auto& node : pair_nodes(known_, config_))
+    now->known.push_back(
+        {node.id, node.name, {}, node.api_url, node.api_fingerprint, node.observer, node.active});
+  if (now->known.empty())
+    now->known = known_members(known_, config_);
   if (now->clustered) {
     journal_members(now->known);
     journal_active(now->active_id);

@@ -73,6 +73,7 @@ void standby::put_own_data_away() {
   next.follows = true;
   next.cut_after = 0;
   next.aside = config_.base_root + "/backup/" + backup_stamp() + "/wal";
+  next.file_root = config_.file_root;
   msg::log_line("own_data_backed_up").with("path", next.aside).warn();
   config_.begin_life(std::move(next));
 }
@@ -89,6 +90,8 @@ awaitable<msg::cluster_answer_ptr> standby::call(msg::standby_call_ptr what) {
     answer = co_await work().roles.answer_epoch(*question);
   } else if (const auto* newcomer = std::get_if<msg::meet_standby>(what.get())) {
     answer = co_await work().contacts.answer(*newcomer);
+  } else if (std::holds_alternative<msg::confirm_position>(*what)) {
+    answer = co_await work().roles.confirm_position();
   } else {
     const auto now = co_await status();
     answer.json = to_json(*now);
@@ -107,6 +110,8 @@ awaitable<msg::standby_status_ptr> standby::status() {
   out->first_copy_of = facts_.sink.base_of;
   out->diverged_files = facts_.diverged_files;
   out->trouble = facts_.trouble.empty() ? facts_.sink.trouble : facts_.trouble;
+  if (!facts_.conflict.empty())
+    out->trouble = facts_.conflict;
   if (const auto place = config_.place->get()) {
     out->active_id = place->active_id;
     out->active_url = place->active_url;

@@ -56,6 +56,9 @@ struct standby_config {
   std::shared_ptr<void> life;
   /// `head` behind a door (runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
   msg::sink_actor head_door;
+  std::string file_root{};
+  std::string
+      former_url{}; ///< this node's API before its address changed; if it is a clone, the original runs there
 };
 
 } // namespace holdfast::standby

@@ -3,6 +3,7 @@
 #include "messages/log_line.hpp"
 #include "messages/wall_clock.hpp"
 #include "net/base64.hpp"
+#include "net/random.hpp"
 #include "runtime/counting_actor.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -39,6 +40,15 @@ void standby_part::tell(const std::string& action, const std::string& node, std:
   notice->key = node;
   notice->object = std::move(object);
   caf::anon_send(config_.watchers, msg::notice_atom::value, msg::notice_ptr(std::move(notice)));
+}
+
+presence standby_part::own_presence() const {
+  static const auto process = net::random_hex(16);
+  const auto state = config_.ha_state();
+  const bool active = facts_.paired ? facts_.role.role == msg::standby_role::active && facts_.conflict.empty()
+                                    : !state->passive;
+  const bool established = !state->roots.empty() && (facts_.role.complete || state->consensus_enabled);
+  return {process, state->consensus_id, facts_.role.own, active, established, facts_.serving_since_ms};
 }
 
 } // namespace holdfast::standby

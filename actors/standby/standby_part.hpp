@@ -2,6 +2,7 @@
 // event loop with coroutines. Whoever works on after an await holds `life` and looks at `facts_.closed`.
 #pragma once
 
+#include "actors/standby/roles/presence.hpp"
 #include "actors/standby/standby_config.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -30,6 +31,9 @@ struct standby_facts {
   std::uint64_t diverged_files = 0; ///< (fork_healer)
   std::string trouble;              ///< for people
   bool closed = false;              ///< nothing more begins
+  std::string conflict;   ///< why this node neither serves nor follows until its restart (role_keeper)
+  std::string caller_url; ///< of a node that has probed this one and is to be probed in turn (contact_host)
+  std::uint64_t serving_since_ms = 0; ///< (role_keeper)
 };
 
 struct standby_tools {
@@ -48,6 +52,7 @@ protected:
   void begin(const char* what, std::function<boost::asio::awaitable<void>()> work) const;
   /// This node as the others are to know it.
   [[nodiscard]] msg::standby_record own_record() const;
+  [[nodiscard]] presence own_presence() const;
   /// Tells watchers of events: type `standby`, for instance action `lost` with the node as key.
   void tell(const std::string& action, const std::string& node, std::string object = "null") const;
 

@@ -1,7 +1,9 @@
 #include "consensus_group.hpp"
 
+#include "actors/cluster/files/tree_backup.hpp"
 #include "actors/replay/log/log_adoption.hpp"
 #include "actors/replay/log/log_cutting.hpp"
+#include "messages/log_line.hpp"
 
 #include <atomic>
 #include <filesystem>
@@ -25,6 +27,10 @@ std::string change_log(const msg::standby_life& plan, const replay::log_writer_c
     if (std::filesystem::create_directories(folder, failed))
       std::filesystem::permissions(folder, std::filesystem::perms::owner_all, failed);
   }
+  if (const auto failed =
+          cluster::put_tree_away(plan.file_root, std::filesystem::path(plan.aside).parent_path());
+      !failed.empty())
+    msg::log_line("files_not_backed_up").with("reason", failed).warn();
   std::string error;
   if (plan.cut_after)
     error = replay::cut_log(*disk.fs, disk.where, disk.options, *plan.cut_after, plan.aside);

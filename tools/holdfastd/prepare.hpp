@@ -27,6 +27,7 @@ struct prepared {
   std::optional<cluster::join_intent> join;   ///< a join that goes on
   std::optional<net::private_key> member_key; ///< set by a start that is not refused (member_key.hpp)
   standby::start_role pair; ///< this node's role in a synchronous pair; raft/standby.json says it too
+  std::string former_url;   ///< see pair_start.hpp
   cluster::host_facts host;
   net::pem_pair certificate;
   std::optional<std::string> first_password; ///< of the first user; none: its file cannot be read any more

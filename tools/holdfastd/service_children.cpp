@@ -166,6 +166,8 @@ node::child_group service::standby_child() {
     config.keep_trust = keeps_trust();
     config.begin_life = [this](msg::standby_life plan) { begin_standby_life(std::move(plan)); };
     config.base_root = with_.layout.root;
+    config.file_root = with_.layout.tftpboot;
+    config.former_url = with_.former_url;
     config.api_port = settings_.api_port;
     config.options = {settings_.active_url(), settings_.ha_token, settings_.ha_sync_wait,
                       settings_.ha_sync_strict};

@@ -20,6 +20,8 @@ public:
   [[nodiscard]] net::http_client& client() { return *client_; }
 
 private:
+  void trust_pair(const boost::asio::any_io_executor& loop, const msg::routing_view& view);
+
   std::unique_ptr<net::http_client> client_;
   std::shared_ptr<const net::peer_credentials> credentials_; ///< what client_ was made with
 };

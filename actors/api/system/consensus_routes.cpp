@@ -7,10 +7,15 @@
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
+#include "messages/enrolment_state.hpp"
+#include "messages/json_text.hpp"
 #include "messages/limits.hpp"
 #include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
+#include <algorithm>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
 
@@ -26,7 +31,54 @@ awaitable<msg::consensus_status> status_of(system_services& with) {
     bare.node_id = with.node.ha_state()->consensus_id;
     co_return bare;
   }
+  const auto pair = co_await pair_status(with);
+  if (pair && !with.node.ha_state()->consensus_enabled) {
+    const auto active = std::ranges::find(status->rows, false, &msg::member_row::passive);
+    status->active_id = status->leader_id =
+        active != status->rows.end() ? active->consensus_id : std::string();
+    for (auto& row : status->rows) {
+      if (const auto stream = std::ranges::find(pair->streams, row.consensus_id, &msg::stream_row::node);
+          stream != pair->streams.end())
+        row.handled = stream->files;
+      else if (!row.passive && row.consensus_id != status->node_id) // it has at least what it sent here
+        row.handled = status->applied_index;
+    }
+  }
   co_return std::move(*status);
+}
+
+/// Whether a standby that was heard within a second has the active node's whole log. An in-sync standby receives the content
+/// of a file before its name.
+awaitable<bool> pair_is_safe(system_services& with) {
+  const auto status = co_await status_of(with);
+  const auto pair = co_await pair_status(with);
+  if (!pair)
+    co_return false;
+  if (pair->role == msg::standby_role::active)
+    co_return std::ranges::any_of(pair->streams, [&status](const msg::stream_row& row) {
+      return row.electable && row.silent_ms < 1000 && row.on_disk >= status.last_index;
+    });
+  if (pair->state != msg::sync_state::in_sync || with.node.ha_state()->observer)
+    co_return false;
+  msg::standby_call call = msg::confirm_position{};
+  const auto confirmed = co_await with.node.standby(std::move(call));
+  const auto later = co_await status_of(with);
+  rapidjson::Document position;
+  co_return msg::parse_object(confirmed.json, position) &&
+      later.applied_index >= msg::number_at(position, "Index");
+}
+
+awaitable<bool> wait_for_safe_pair(request_context& ctx, system_services& with,
+                                   std::chrono::milliseconds limit) {
+  const auto until = std::chrono::steady_clock::now() + limit;
+  boost::asio::steady_timer pause(ctx.exchange->executor());
+  for (;;) {
+    const bool safe = co_await pair_is_safe(with);
+    if (safe || !msg::synchronous(*with.node.ha_state()) || std::chrono::steady_clock::now() >= until)
+      co_return safe;
+    pause.expires_after(std::chrono::milliseconds(50));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
 }
 
 awaitable<net::http_response> get_id(request_context&, system_services& with) {
@@ -191,7 +243,7 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
                           ",\"Seconds\":" + std::to_string(seconds) + "}");
 }
 
-/// STA-07, STA-08, B-04. Without a cluster the answer is false at once: no other member can catch up.
+/// STA-07, STA-08, B-04. Without a cluster or pair the answer is false at once: no other member can catch up.
 awaitable<net::http_response> post_fail_over_safe(request_context& ctx, system_services& with) {
   using namespace std::chrono_literals;
   std::chrono::milliseconds limit{0};
@@ -205,8 +257,10 @@ awaitable<net::http_response> post_fail_over_safe(request_context& ctx, system_s
                        http_status::not_acceptable});
     limit = std::chrono::duration_cast<std::chrono::milliseconds>(*span);
   }
-  if (!with.node.ha_state()->consensus_enabled)
-    co_return json_response("false");
+  if (!with.node.ha_state()->consensus_enabled) {
+    const bool safe = co_await wait_for_safe_pair(ctx, with, limit);
+    co_return json_response(safe ? "true" : "false");
+  }
   co_await ctx.json_body(operator_body);
   const msg::is_fail_over_safe call{limit};
   co_return co_await ask_cluster(ctx, with, call);

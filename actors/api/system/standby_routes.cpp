@@ -44,6 +44,8 @@ awaitable<net::http_response> ask_standby(request_context& ctx, system_services&
 
 awaitable<net::http_response> post_fence(request_context& ctx, system_services& with) {
   msg::ask_epoch call;
+  if (const auto place = with.shared.place ? with.shared.place() : nullptr; place && place->paired)
+    call.fingerprint = net::pem_fingerprint(with.node.certificate().cert);
   call.body = co_await ctx.json_body(standby_body);
   co_return co_await ask_standby(ctx, with, std::move(call));
 }

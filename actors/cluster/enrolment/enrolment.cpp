@@ -94,7 +94,7 @@ awaitable<enrolment_ground> enrolment::ground() {
     else if (!asked.value->guard_ready)
       out.vip_missing = asked.value->guard_missing.empty() ? "a guard that runs" : asked.value->guard_missing;
   }
-  out.current = *known_.state;
+  out.current = without_inferred_url(*known_.state, config_);
   out.drp_id = config_.drp_id;
   out.members = known_.members() ? known_.members()->members.size() : 1;
   out.removed = (known_.members() && known_.members()->removed) || known_.told_out;
@@ -309,7 +309,7 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
 /// What the operator's settings make of this node's own state, with the first root and token of the cluster.
 msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
                                        const std::vector<msg::trust_root>& earlier) const {
-  auto next = enrolled_state(*known_.state, posted, config_.api_port);
+  auto next = enrolled_state(without_inferred_url(*known_.state, config_), posted, config_.api_port);
   // HST-10: the address clients use.
   next.active_uri = net::https_url(net::without_prefix(posted.virt_addr), config_.api_port);
   next.consensus_join = next.api_url;

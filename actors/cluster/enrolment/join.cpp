@@ -139,7 +139,7 @@ net::peer_settings join::trial_settings(const msg::ha_state& posted) const {
 
 /// What the operator's settings make of this node's own state.
 msg::ha_state join::joined_state(const msg::ha_state& posted) const {
-  auto next = enrolled_state(*known_.state, posted, config_.api_port);
+  auto next = enrolled_state(without_inferred_url(*known_.state, config_), posted, config_.api_port);
   next.consensus_join = posted.consensus_join;
   next.active_uri = posted.active_uri;
   next.roots = posted.roots;
@@ -176,7 +176,20 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
   pinned.fingerprint = intent.fingerprint;
   client.reconfigure(pinned);
 
-  const auto agreed = co_await agree(client, intent, posted);
+  auto agreed = co_await agree(client, intent, posted);
+  const auto names_own_id = [&intent](const std::string& reason) {
+    return reason.starts_with("ConsensusID " + intent.state.consensus_id);
+  };
+  // A node that was never enrolled can share a member's id only by being its clone.
+  if (agreed.status == 422 && intent.before.roots.empty() &&
+      std::ranges::any_of(agreed.messages, names_own_id)) {
+    intent.state.consensus_id = net::random_uuid();
+    msg::log_line("clone_joins")
+        .with("old_id", intent.before.consensus_id)
+        .with("new_id", intent.state.consensus_id)
+        .warn();
+    agreed = co_await agree(client, intent, posted);
+  }
   if (agreed.status >= 400)
     co_return agreed;
   intent.backup_dir = new_backup_dir(config_.base_root, config_.wal, std::time(nullptr));
@@ -197,11 +210,12 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
 awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent& intent,
                                            const msg::ha_state& posted) {
   auto settings = trial_settings(posted);
+  settings.node_id = intent.state.consensus_id;
   std::optional<net::peer_credentials> shown;
   std::optional<reach_door> door;
   std::string unfit;
   try {
-    shown = make_credentials(posted.roots, known_.state->consensus_id, posted.consensus_addr, config_);
+    shown = make_credentials(posted.roots, settings.node_id, posted.consensus_addr, config_);
     door.emplace(config_.executor, settings, *shown);
   } catch (const std::exception& error) {
     unfit = error.what();

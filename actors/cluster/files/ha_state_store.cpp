@@ -28,7 +28,7 @@ std::string guidance(const std::string& root) {
 std::string edited_field(const msg::ha_state& now, const msg::ha_state& kept) {
   if (now.consensus_id != kept.consensus_id)
     return "ConsensusID";
-  if (!msg::enrolled(kept))
+  if (kept.roots.empty()) // also a pair has keys that exist nowhere else
     return {};
   if (now.ha_id != kept.ha_id)
     return "HaID";
@@ -44,6 +44,9 @@ std::string edited_field(const msg::ha_state& now, const msg::ha_state& kept) {
 /// HST-12: a node that others may want to reach says where; a stand-alone node without an address of its own
 /// keeps the field as it is.
 void refresh_api_url(msg::ha_state& state, const ha_options& from, const host_facts& host) {
+  if (!state.consensus_enabled &&
+      !state.virt_addr.empty()) // a cluster derives it from its replicated settings
+    state.active_uri = net::https_url(net::without_prefix(state.virt_addr), from.api_port);
   if (!from.static_ip.empty())
     state.api_url = net::https_url(from.static_ip, from.api_port);
   else if (const auto at = net::parse_endpoint(state.consensus_addr))
@@ -87,6 +90,7 @@ void heed_options(msg::ha_state& state, const ha_options& from, const host_facts
     if (out.refusal.empty())
       out.refusal = check_interface(state, host);
     out.by_options = !out.refusal.empty();
+    out.begins_pair = true;
     return;
   }
   for (const auto& option : from.given) {
@@ -144,7 +148,18 @@ io_error ha_state_store::save(msg::ha_state state) {
   // newer.
   if (auto error = write_atomically(files_, root_ + "/raft", std::string(copy_name), copy); !error.empty())
     return error;
-  return write_atomically(files_, root_, std::string(state_name), text);
+  if (auto error = write_atomically(files_, root_, std::string(state_name), text);
+      !error.empty() || !msg::synchronous(state))
+    return error;
+  // An operator may edit Passive back to its previous value. That must not look like an interrupted write.
+  const auto digest = net::sha256_hex(text);
+  return write_atomically(files_, root_ + "/raft", std::string(copy_name),
+                          std::string(copy_mark) + " " + digest + " " + digest + "\n\n" + text);
+}
+
+bool ha_state_store::has_role_file() const {
+  io_error error;
+  return files_.read(root_ + "/raft/standby.json", largest_state, error).has_value() || !error.empty();
 }
 
 ha_state_load ha_state_store::load(const ha_options& from, const host_facts& host,
@@ -184,6 +199,23 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
     out.refusal = std::string(state_name) +
                   (damage.empty() ? " is not marked valid" : " is damaged: " + damage) +
                   ", and this node is a member of a cluster." + guidance(root_);
+    return out;
+  }
+  const bool paired = copy ? msg::synchronous(copy->state) : has_role_file();
+  const bool has_keys = copy ? !copy->state.roots.empty() : paired;
+  if (copy && (paired || has_keys) && parsed &&
+      parsed->legacy) { // {"Passive":...} changes the role and nothing else
+    auto state = copy->state;
+    state.passive = parsed->state.passive;
+    out = load_valid(std::move(state), *bytes, from, host, known, rewrite::always);
+    out.passive_edited = true;
+    return out;
+  }
+  if (has_keys || (paired && bytes && !parsed)) {
+    out.refusal = path_ + " cannot be used (" + (damage.empty() ? "it is incomplete" : damage) +
+                  "), and this node belongs to a pair. Passive must be true or false, in lower case and "
+                  "without quotes." +
+                  guidance(root_);
     return out;
   }
   known_identity keep = known;
@@ -234,10 +266,13 @@ ha_state_load ha_state_store::load_valid(msg::ha_state state, std::string_view b
       out.passive_edited = state.passive != copy->state.passive;
       write = true;
     }
+    write =
+        write || (msg::synchronous(state) && copy->previous_digest != copy->state_digest); // as 0.2.0 left it
   } else {
     write = true; // The copy is missing or rotten: write both again.
   }
   const auto before = state;
+  out.previous_api_url = state.api_url;
   if (msg::enrolled(state)) // others learn of a bad address when they are enrolled
     out.refusal = check_against_host(state, host);
   if (!out.refusal.empty())
@@ -315,6 +350,12 @@ ha_state_store::repair_report ha_state_store::repair(const known_identity& known
     out.text = "the copy belongs to " + copy->state.consensus_id + " but the consensus data to " +
                known.consensus_id +
                ": restore this node's own backup, or remove the node from the cluster and enroll it again";
+    return out;
+  }
+  if (!copy && !known.clustered && has_role_file()) {
+    out.text = "there is no valid copy, so this node lacks the keys of its pair or cluster. Restore "
+               "ha-state.json from a "
+               "backup of this host, or rename the base root and join the other node again";
     return out;
   }
   if (!copy && (known.consensus_id.empty() || known.clustered)) {

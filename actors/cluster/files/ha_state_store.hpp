@@ -5,6 +5,7 @@
 //   line 1   "holdfast-ha-copy 1 <sha256 of line 3> <sha256 of the ha-state.json before this change, or ->"
 //   line 2   empty
 //   line 3   the state as in ha-state.json
+// In a pair the copy is written once more afterwards, with both digests equal, to mark the change as complete.
 // So a start can tell an update cut short (ha-state.json is the one before the copy: the copy is rolled
 // forward) from a hand that edited the file (it is neither: HST-07). The ConsensusID is also kept by the
 // consensus room in its own metadata, and comes in here as `known_identity`: a missing or damaged file never
@@ -42,6 +43,8 @@ struct ha_state_load {
   /// `Passive` is not what this node wrote last: somebody changed it while the daemon did not run (TRB-06).
   bool passive_edited = false;
   bool by_options = false; ///< refused for what flags or environment ask for: no file is to be mended
+  bool begins_pair = false; ///< the options have just made a standalone node part of a pair
+  std::string previous_api_url{};
 };
 
 class ha_state_store {
@@ -78,6 +81,7 @@ private:
   };
   enum class rewrite : std::uint8_t { when_changed, always };
   [[nodiscard]] std::optional<copy_content> read_copy() const;
+  [[nodiscard]] bool has_role_file() const;
   [[nodiscard]] ha_state_load load_valid(msg::ha_state state, std::string_view bytes, const ha_options& from,
                                          const host_facts& host, const known_identity& known, rewrite when);
   [[nodiscard]] ha_state_load fill(const msg::parsed_ha_state* legacy, const ha_options& from,

@@ -1,5 +1,6 @@
 #include "actors/standby/fork/diverged_file.hpp"
 
+#include "messages/file_records.hpp"
 #include "messages/json_depth.hpp"
 #include "messages/json_text.hpp"
 
@@ -11,6 +12,7 @@ namespace {
 
 /// Store prefixes that begin so are the server's own.
 constexpr char hidden_mark = '_';
+constexpr std::uint64_t file_line_format = 2;
 
 /// The revision that the writer of `tx` saw there.
 std::optional<std::uint64_t> revision_before(const msg::transaction& tx, const msg::mutation& change) {
@@ -46,6 +48,7 @@ std::optional<diverged_change> change_in(const rapidjson::Value& from) {
     return std::nullopt;
   if (from.HasMember("Replaced"))
     out.replaced = msg::number_at(from, "Replaced");
+  out.is_file = msg::number_at(from, "Format") == file_line_format;
   out.object = msg::json_of(object->value);
   return out;
 }
@@ -66,7 +69,8 @@ std::string to_line(const diverged_head& head) {
 std::string to_lines(std::uint64_t index, const msg::transaction& change, std::uint64_t& hidden) {
   std::string out;
   for (const auto& one : change.mutations) {
-    if (one.prefix.empty() || one.prefix.front() == hidden_mark) {
+    const auto file_kind = one.key.ends_with('/') ? std::string_view() : msg::public_name(one.prefix);
+    if (file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
       ++hidden;
       continue;
     }
@@ -74,8 +78,10 @@ std::string to_lines(std::uint64_t index, const msg::transaction& change, std::u
     line.number("Index", index)
         .number("Time", static_cast<std::uint64_t>(std::max<std::int64_t>(0, change.time.ms)))
         .text("Principal", change.principal)
-        .text("Prefix", one.prefix)
+        .text("Prefix", file_kind.empty() ? std::string_view(one.prefix) : file_kind)
         .text("Key", one.key);
+    if (!file_kind.empty())
+      line.number("Format", file_line_format);
     if (const auto replaced = revision_before(change, one))
       line.number("Replaced", *replaced);
     out += line.raw("Object", one.json.value_or("null")).take() + '\n';

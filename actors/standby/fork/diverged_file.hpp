@@ -2,7 +2,8 @@
 // A head line {"Epoch","Node","From","To","Active"}, then one line a change
 // {"Index","Time","Principal","Prefix","Key","Replaced","Object"}; Replaced: the revision that stood there before, 0 for none,
 // missing where the writer did not look; Object null: deleted. Hidden prefixes are counted in the last line {"Hidden":n}, not
-// shown. Pure. Requirements: C-11.
+// shown. A line with "Format":2 is a file, ISO or plugin provider; its content is diverged/content/<SHA-256>. Pure.
+// Requirements: C-11.
 #pragma once
 
 #include "messages/standby_records.hpp"
@@ -31,6 +32,7 @@ struct diverged_change {
   std::optional<std::uint64_t>
       replaced;                ///< revision that stood there before; 0: none did; nothing: not known
   std::string object = "null"; ///< JSON text
+  bool is_file = false;        ///< `object` is a file record
 };
 
 [[nodiscard]] std::string to_line(const diverged_head& head);

@@ -1,9 +1,12 @@
 #include "actors/standby/fork/diverged_folder.hpp"
+#include "messages/file_records.hpp"
+#include "net/base64.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <span>
 
 namespace holdfast::standby {
@@ -27,7 +30,68 @@ bool begins_with(wal::file_system& fs, const std::string& path, const std::strin
   return got && *got == head.size() && there == head;
 }
 
+/// Makes `part` durable under its final name.
+std::string name_kept_content(const std::string& part, const std::filesystem::path& path) {
+  auto& disk = wal::posix_file_system();
+  const auto file = disk.open(part, wal::open_mode::read);
+  auto done = file ? (*file)->sync() : wal::status(file.failure());
+  if (done)
+    done = disk.rename(part, path.string());
+  return told(done ? disk.sync_directory(path.parent_path().string()) : done);
+}
+
+std::string keep_one_content(const std::string& folder, const std::string& file_root, const std::string& hex,
+                             const msg::transaction& change) {
+  namespace fs = std::filesystem;
+  const auto path = folder + "/" + hex;
+  const auto part = path + std::string(unfinished_ending);
+  if (fs::exists(path))
+    return {};
+  fs::create_directories(folder);
+  fs::remove(part);
+  for (const auto& one : change.mutations) {
+    if (one.prefix != msg::bodies_prefix || one.key != hex || !one.json || one.json->size() < 2)
+      continue;
+    const auto bytes =
+        net::from_base64(std::string_view(*one.json).substr(1, one.json->size() - 2)).value_or("");
+    const auto file = wal::posix_file_system().open(part, wal::open_mode::create);
+    const auto written =
+        file ? (*file)->write_at(0, std::as_bytes(std::span{bytes})) : wal::status(file.failure());
+    return written ? name_kept_content(part, path) : told(written);
+  }
+  // In this order, because a small body moves from young/ to blobs/.
+  for (const auto& place : {"young/" + hex, "blobs/" + hex.substr(0, 2) + "/" + hex}) {
+    const auto from = file_root + "/.holdfast/" + place;
+    std::error_code error;
+    fs::create_hard_link(from, part, error);
+    if (error == std::errc::no_such_file_or_directory)
+      continue;
+    if (error)
+      fs::copy_file(from, part);
+    return name_kept_content(part, path);
+  }
+  return {};
+}
+
 } // namespace
+
+std::string keep_diverged_content(const std::string& base_root, const std::string& file_root,
+                                  const msg::transaction& change) {
+  try {
+    for (const auto& one : change.mutations) {
+      const auto file = one.json && !msg::public_name(one.prefix).empty() ? msg::parse_file_record(*one.json)
+                                                                          : std::nullopt;
+      auto error = file ? keep_one_content(base_root + "/diverged/content", file_root,
+                                           to_string(file->content.id), change)
+                        : "";
+      if (!error.empty())
+        return error;
+    }
+    return {};
+  } catch (const std::filesystem::filesystem_error& error) {
+    return error.what();
+  }
+}
 
 std::uint64_t count_diverged(wal::file_system& fs, const std::string& base_root) {
   const auto names = fs.list(base_root + "/diverged");
@@ -54,7 +118,9 @@ std::string diverged_writer::begin(const diverged_head& head, std::time_t now) {
   name_ = find(first, epoch + std::string(diverged_ending));
   if (!name_.empty())
     return {};
-  name_ = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now)) + epoch;
+  do // two forks within one second must not share a file
+    name_ = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now++)) + epoch;
+  while (fs_.open(path(), wal::open_mode::read));
   const auto folder = root_ + "/diverged";
   if (auto made = fs_.make_directory(folder); !made)
     return told(made);

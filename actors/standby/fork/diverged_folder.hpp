@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/standby/fork/diverged_file.hpp"
+#include "messages/transaction.hpp"
 
 #include <wal/file_system.hpp>
 
@@ -15,6 +16,11 @@ namespace holdfast::standby {
 
 /// Whole files that nobody has removed yet.
 [[nodiscard]] std::uint64_t count_diverged(wal::file_system& fs, const std::string& base_root);
+
+/// Links or copies the content that `change` names into diverged/content/, because the sweep deletes it once the log is
+/// truncated. Durable. Content that was replaced and deleted earlier is skipped.
+[[nodiscard]] std::string keep_diverged_content(const std::string& base_root, const std::string& file_root,
+                                                const msg::transaction& change);
 
 /// One file in the making. It gets its name once it is whole and synced: what a crash leaves is never taken for one.
 class diverged_writer {

@@ -2,6 +2,7 @@
 
 #include "actors/standby/fork/diverged_folder.hpp"
 #include "actors/standby/roles/role_keeper.hpp"
+#include "messages/comparable_view.hpp"
 #include "messages/entry_kinds.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
@@ -15,6 +16,7 @@
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <map>
 #include <span>
 #include <utility>
 
@@ -36,19 +38,46 @@ void tell_step(const char* step) {
   msg::log_line("standby_step").with("step", step).info();
 }
 
-/// The lines of the objects in these entries, up to `last`.
-std::string lines_of(const msg::log_piece& piece, std::uint64_t last, std::uint64_t& hidden) {
-  std::string out;
+using changes_by_index = std::map<std::uint64_t, msg::transaction>;
+
+/// The transactions in these entries, up to `last`.
+changes_by_index changes_in(const msg::log_piece& piece, std::uint64_t last) {
+  changes_by_index out;
   for (const auto& entry : piece.entries) {
     if (entry.index.value > last || !entry.payload ||
         entry.kind != static_cast<std::uint8_t>(msg::entry_kind::command))
       continue;
-    const auto decoded = msg::decode_entry(entry.kind, std::as_bytes(std::span{*entry.payload}));
-    const auto* change = std::get_if<msg::transaction>(&decoded.command);
+    auto decoded = msg::decode_entry(entry.kind, std::as_bytes(std::span{*entry.payload}));
+    auto* change = std::get_if<msg::transaction>(&decoded.command);
     if (decoded.error == msg::codec_error::none && change != nullptr)
-      out += to_lines(entry.index.value, *change, hidden);
+      out.emplace(entry.index.value, std::move(*change));
   }
   return out;
+}
+
+/// For compacted entries: the objects that were last written from index `from` up to, but not including, `end`.
+changes_by_index changes_in(const msg::object_view& view, std::uint64_t from, std::uint64_t end) {
+  changes_by_index out;
+  for (const auto& prefix : dynamic_cast<const msg::comparable_view&>(view).prefixes())
+    view.scan(prefix, {}, [&](std::string_view key, const msg::object_ref& object) {
+      if (object->rev.value >= from && object->rev.value < end)
+        out[object->rev.value].mutations.push_back({prefix, std::string(key), std::string(object->json)});
+      return true;
+    });
+  return out;
+}
+
+/// Blocking. An empty string, or what failed.
+std::string record_changes(diverged_writer& file, const standby_config& config,
+                           const changes_by_index& changes, std::uint64_t& hidden) {
+  for (const auto& [index, change] : changes) {
+    auto error = keep_diverged_content(config.base_root, config.file_root, change);
+    if (error.empty())
+      error = file.add(to_lines(index, change, hidden));
+    if (!error.empty())
+      return error;
+  }
+  return {};
 }
 
 } // namespace
@@ -97,6 +126,8 @@ std::optional<std::uint64_t> fork_healer::fork_index() const {
     return common;
   // Within one epoch: the active node has lost entries that are still here, and goes on from where its log ends.
   const auto& sink = facts_.sink;
+  if (sink.differs) // everything since the start of the epoch is kept for review
+    return std::max<std::uint64_t>(facts_.fence.now.index, 1) - 1;
   return sink.on_disk > sink.source_last ? std::optional(sink.source_last) : std::nullopt;
 }
 
@@ -176,7 +207,7 @@ fork_healer::failure_t fork_healer::give_up_own_line(std::uint64_t common) {
     msg::log_line("diverged_file_incomplete")
         .with("from", common + 1)
         .with("to", own.first_index - 1)
-        .with("reason", "the log does not reach back to the fork; the copy of the log has the objects")
+        .with("reason", "these entries were compacted: their objects are listed, but not their deletions")
         .warn();
   auto error = co_await keep_changes(std::move(head), std::max(common + 1, own.first_index));
   if (!error.empty())
@@ -192,7 +223,7 @@ fork_healer::failure_t fork_healer::keep_changes(diverged_head head, std::uint64
     co_return error;
   if (file.there_already())
     co_return std::string();
-  error = co_await write_changes(first, head.to);
+  error = co_await write_changes(head.from, first, head.to);
   if (!error.empty())
     co_return error;
   tell_step("diverged_file");
@@ -210,9 +241,22 @@ fork_healer::failure_t fork_healer::keep_changes(diverged_head head, std::uint64
   co_return std::string();
 }
 
-fork_healer::failure_t fork_healer::write_changes(std::uint64_t first, std::uint64_t last) {
+fork_healer::failure_t fork_healer::write_changes(std::uint64_t fork, std::uint64_t first,
+                                                  std::uint64_t last) {
   auto& file = *state_->file;
   std::uint64_t hidden = 0;
+  if (fork < first) {
+    const auto read = co_await config_.ask->ask(config_.replay, log_answer_limit, msg::read_atom::value,
+                                                msg::consistency::local);
+    if (!read || !read.value->view || read.value->view->applied_index() + 1 < first)
+      co_return "the store is not loaded yet";
+    auto add = [&, view = read.value->view] {
+      return record_changes(file, config_, changes_in(*view, fork, first), hidden);
+    };
+    auto error = co_await on_disk(std::move(add));
+    if (!error.empty())
+      co_return error;
+  }
   for (auto next = first; next <= last;) {
     const auto asked = co_await config_.ask->ask(config_.log_writer, log_answer_limit,
                                                  msg::stream_atom::value, next, entries_bytes);
@@ -222,7 +266,7 @@ fork_healer::failure_t fork_healer::write_changes(std::uint64_t first, std::uint
       co_return "entry " + std::to_string(next) + " of the log cannot be read " + asked.error;
     const auto& piece = **asked.value;
     next = piece.entries.back().index.value + 1;
-    auto add = [&file, lines = lines_of(piece, last, hidden)] { return file.add(lines); };
+    auto add = [&] { return record_changes(file, config_, changes_in(piece, last), hidden); };
     auto error = co_await on_disk(std::move(add));
     if (!error.empty())
       co_return error;
@@ -232,7 +276,7 @@ fork_healer::failure_t fork_healer::write_changes(std::uint64_t first, std::uint
 }
 
 fork_healer::failure_t fork_healer::cut(std::uint64_t common, const msg::log_digest& own) {
-  if (own.base_index > common && facts_.role.complete) {
+  if ((own.base_index > common || facts_.sink.differs) && facts_.role.complete) {
     auto record = facts_.role; // nothing whole is here until a base has come
     record.complete = false;
     auto error = co_await note(std::move(record), "incomplete");

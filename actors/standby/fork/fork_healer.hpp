@@ -37,7 +37,7 @@ private:
   failure_t give_up_own_line(std::uint64_t common);
   /// `first`: the first entry that this log still has of the node's own line.
   failure_t keep_changes(diverged_head head, std::uint64_t first);
-  failure_t write_changes(std::uint64_t first, std::uint64_t last);
+  failure_t write_changes(std::uint64_t fork, std::uint64_t first, std::uint64_t last);
   failure_t cut(std::uint64_t common, const msg::log_digest& own);
   failure_t follow();
   /// Writes the role, and says so.

@@ -25,6 +25,11 @@ std::string signed_epoch_text(const heard_epoch& what, std::string_view nonce) {
                                          to_string(what.role), std::to_string(what.index)});
 }
 
+/// Signed separately, because release 0.2.0 checks the signature over the other fields only.
+std::string signed_fingerprint_text(const heard_epoch& what, std::string_view nonce) {
+  return signed_parts("holdfast certificate", {nonce, what.node, what.fingerprint});
+}
+
 std::string signed_claim_text(const epoch_claim& what) {
   return signed_parts("holdfast asker",
                       {what.node, std::to_string(what.now.number), what.now.node, what.api_url});
@@ -89,6 +94,8 @@ std::string sign_answer(const heard_epoch& own, std::string_view nonce, const ne
       .text("Role", to_string(own.role))
       .number("Index", own.index)
       .text("Signature", signature_of(signed_epoch_text(own, nonce), key))
+      .text("Fingerprint", own.fingerprint)
+      .text("FingerprintSignature", signature_of(signed_fingerprint_text(own, nonce), key))
       .take();
 }
 
@@ -101,6 +108,10 @@ std::optional<heard_epoch> read_answer(std::string_view json, std::string_view n
   heard_epoch out{node, record->own, record->role, msg::number_at(doc, "Index")};
   if (!signature_holds(signed_epoch_text(out, nonce), msg::text_at(doc, "Signature"), public_key))
     return std::nullopt;
+  out.fingerprint = msg::text_at(doc, "Fingerprint");
+  if (!signature_holds(signed_fingerprint_text(out, nonce), msg::text_at(doc, "FingerprintSignature"),
+                       public_key))
+    out.fingerprint.clear();
   return out;
 }
 

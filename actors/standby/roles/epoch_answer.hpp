@@ -1,7 +1,7 @@
 // What a node says of its epoch to whoever asks: POST system/standby/fence
 //
 //   {"Nonce": 16 to 128 characters, "Asker": {"Id","Epoch","Node","ApiUrl","Signature"}}
-//       →  {"Epoch","Node","Role","Index","Signature"}
+//       →  {"Epoch","Node","Role","Index","Signature","Fingerprint","FingerprintSignature"}
 //
 // Epoch and Node are the highest epoch that the node heard of. The signature is made with the member's key over the nonce, the
 // ConsensusID of the one who answers, and all fields, so that nobody in the path can answer for it or repeat an old answer.

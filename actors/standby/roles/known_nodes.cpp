@@ -114,6 +114,18 @@ std::string known_nodes::silent() const {
   return out;
 }
 
+std::vector<msg::pair_node> known_nodes::list(instant since) const {
+  const auto lately = heard(since);
+  std::vector<msg::pair_node> out;
+  for (const auto& [node, one] : nodes_) {
+    const bool reachable = std::ranges::count(lately, node, &heard_epoch::node) != 0;
+    out.push_back({node, one.record.name, url_of(node), one.said.fingerprint,
+                   one.record.purpose == msg::stream_purpose::observer, reachable,
+                   reachable && one.said.role == msg::standby_role::active});
+  }
+  return out;
+}
+
 void known_nodes::add_missing(std::vector<msg::stream_row>& rows) const {
   for (const auto& [node, one] : nodes_) {
     if (std::ranges::find(rows, node, &msg::stream_row::node) != rows.end())

@@ -41,6 +41,8 @@ public:
   [[nodiscard]] std::vector<heard_epoch> heard(std::chrono::steady_clock::time_point since = {}) const;
   /// Those that may have been promoted and did not answer lately; for people.
   [[nodiscard]] std::string silent() const;
+  /// All of them; reachable if they responded lately and since then.
+  [[nodiscard]] std::vector<msg::pair_node> list(instant since = {}) const;
   /// Adds a row for each that has none.
   void add_missing(std::vector<msg::stream_row>& rows) const;
   /// Empty: not known.

@@ -48,6 +48,8 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->changing = held->detached = false; });
   if (wish.active && config_.ha_state()->observer)
     co_return refuse_switch(409, "This node is an observer (--ha-observer) and is never promoted");
+  if (wish.active && !facts_.conflict.empty())
+    co_return refuse_switch(409, facts_.conflict);
   held->planned = false;
   if (wish.active && held->nodes->empty()) // the pair may have been made a moment ago
     co_await read_records();
@@ -64,11 +66,16 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
     sink.state = held->before_loss;
     sink.source_last = held->source_last;
   }
+  if (may_have_missed_writes())
+    sink.state = msg::sync_state::syncing;
   const auto heard = heard_and_followed(asked_at);
   std::vector<msg::stream_row> rows;
   for (const auto& [node, row] : facts_.streams)
     rows.push_back(row);
-  const role_wish wanted{wish.active, wish.force};
+  auto peers = held->nodes->list(asked_at);
+  std::erase_if(peers, [](const msg::pair_node& one) { return one.observer; });
+  const role_wish wanted{wish.active, wish.force, !peers.empty(),
+                         !std::ranges::all_of(peers, &msg::pair_node::reachable)};
   const auto plan = plan_change(wanted, facts_.role, sink, heard, rows);
   msg::log_line("standby_change_asked")
       .with("wish", wish.active ? "active" : "passive")
@@ -88,6 +95,12 @@ awaitable<bool> role_keeper::learn_others() {
   if (applied)
     co_await read_records();
   co_return applied;
+}
+
+/// In bounded mode the active node continues without a standby that is silent for the sync wait. A standby cannot tell that
+/// from a crash, unless it was paused itself or has seen that node alive since its stream ended.
+bool role_keeper::may_have_missed_writes() const {
+  return !config_.options.strict && facts_.sink.heard < state_->missed_until;
 }
 
 awaitable<bool> role_keeper::await_store() {

@@ -12,6 +12,8 @@ using msg::standby_role;
 /// Node and URL. No node: whoever answers there is the active one.
 std::pair<std::string, std::string> role_keeper::whom_to_follow() const {
   const auto& s = *state_;
+  if (!facts_.conflict.empty())
+    return {};
   const auto heard = s.nodes->heard();
   const heard_epoch* best = nullptr;
   const auto rank = [](const heard_epoch& one) {
@@ -61,6 +63,10 @@ void role_keeper::note_copy() {
   if (sink.state != msg::sync_state::connecting) {
     s.before_loss = sink.state;
     s.source_last = sink.source_last;
+  }
+  for (const auto& one : s.nodes->heard(sink.heard + config_.options.sync_wait)) {
+    if (one.role == standby_role::active && one.index > facts_.synced)
+      s.missed_until = std::chrono::steady_clock::now();
   }
   const bool whole = sink.state == msg::sync_state::in_sync && sink.now.number != 0 && !sink.forked;
   const auto& own = facts_.role;

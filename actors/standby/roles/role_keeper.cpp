@@ -6,6 +6,7 @@
 #include "messages/enrolment_state.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
+#include "messages/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -108,7 +109,7 @@ awaitable<void> role_keeper::start() {
   held->gate.begin_role();
   poke_(); // the other parts see the role before it changes
   if (facts_.role.role == standby_role::active) {
-    if (config_.gate->bar() == msg::write_bar::asking)
+    if (config_.gate->bar() == msg::write_bar::asking || config_.gate->bar() == msg::write_bar::fenced)
       co_await ask_before_serving(first_question_limit);
     else
       serve_on(); // this room alone was started again
@@ -137,6 +138,8 @@ void role_keeper::look() {
   const auto wall = std::chrono::system_clock::now(); // goes on while a virtual machine is paused
   const bool slept = s.looked != state::instant{} &&
                      (now - s.looked > longest_look_gap || wall - s.looked_at > longest_look_gap);
+  if (slept && now - s.looked > config_.options.sync_wait && facts_.sink.heard + 1s > s.looked)
+    s.missed_until = now + 500ms; // frames that were queued during the pause prove nothing
   s.looked = now;
   s.looked_at = wall;
   if (slept && s.serves && !s.changing && !s.asking)
@@ -148,6 +151,7 @@ void role_keeper::look() {
   s.nodes->claim({own->consensus_id, facts_.role.seen, own->api_url, {}}, config_.member_key);
   s.nodes->ask(between_epoch_questions);
   look_at_others();
+  probe_if_due();
   if (facts_.role.role == standby_role::promoting && !std::exchange(s.changing, true))
     begin("promotion", [this] { return go_on_promoting(); });
   if (follows_another(facts_.role.role)) {
@@ -163,6 +167,8 @@ awaitable<void> role_keeper::ask_before_serving(std::chrono::milliseconds limit)
   held->asking = true;
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->asking = false; });
   stop_serving(msg::write_bar::asking);
+  if (!config_.former_url.empty())
+    co_await probe(config_.former_url);
   const auto until = std::chrono::steady_clock::now() + limit;
   bool all = false;
   while (!facts_.closed) {
@@ -228,6 +234,10 @@ awaitable<void> role_keeper::look_at_log_end() {
 
 void role_keeper::serve() {
   auto& s = *state_;
+  if (!facts_.conflict.empty())
+    return stop_serving(msg::write_bar::fenced);
+  if (facts_.serving_since_ms == 0)
+    facts_.serving_since_ms = static_cast<std::uint64_t>(msg::wall_ms());
   s.serves = true;
   s.gate.bar(msg::write_bar::none);
   show_place();
@@ -284,6 +294,8 @@ void role_keeper::show_place() {
   next->carries = s.carries;
   next->passive = facts_.paired && facts_.role.role != standby_role::active;
   next->whole = facts_.paired && facts_.role.complete;
+  if (facts_.paired && !config_.ha_state()->consensus_enabled)
+    next->others = s.nodes->list();
   if (s.serves) {
     next->active_id = config_.ha_state()->consensus_id;
     next->active_url = config_.ha_state()->api_url;
@@ -337,6 +349,7 @@ awaitable<void> role_keeper::step_aside(msg::epoch newer) {
     co_return;
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->changing = false; });
   stop_serving(msg::write_bar::fenced);
+  facts_.conflict.clear(); // the epochs resolve it
   msg::log_line("standby_fenced")
       .with("own_epoch", facts_.role.own.number)
       .with("epoch", newer.number)
@@ -401,7 +414,8 @@ awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question
   if (!was_pair && (!facts_.paired || !state_->known))
     co_return refuse_role(409, "Synchronous replication is not set up on this node");
   const auto& role = facts_.role;
-  heard_epoch own{node->consensus_id, std::max(role.own, role.seen), role.role, facts_.synced};
+  heard_epoch own{node->consensus_id, std::max(role.own, role.seen), role.role, facts_.synced,
+                  question.fingerprint};
   if (role.role == standby_role::yielded && role.seen > role.own) { // its entries are none of that epoch
     own.role = standby_role::passive;
     own.index = 0;

@@ -4,6 +4,7 @@
 //   role_keeper.cpp     what this node is, and what it shows of it
 //   role_following.cpp  whom a passive follows, and what it has reached
 //   role_changes.cpp    promotion, and giving the role up
+//   role_probing.cpp    clones, second active nodes, and the position for a backup
 //   role_store.cpp      raft/standby.json, and the records of the pair in the store
 //
 // Requirements: SYN-07, SYN-09, SYN-10, SYN-11, SYN-12.
@@ -34,6 +35,7 @@ public:
   void look();
   boost::asio::awaitable<msg::cluster_answer> change(msg::change_standby_role wish);
   boost::asio::awaitable<msg::cluster_answer> answer_epoch(msg::ask_epoch question);
+  boost::asio::awaitable<msg::cluster_answer> confirm_position();
   /// Adds the registered nodes that have had no stream since this node serves.
   void show(msg::standby_status& into) const;
   /// This node followed a fork to its end (fork_healer), or had its first copy: its record says so from now on. False: it could
@@ -66,10 +68,13 @@ private:
   void leave_pair();
   void come_back();
   void set_trouble(std::string text);
+  void probe_if_due();
+  work_t probe(std::string url);
 
   // Following.
   void follow();
   void note_copy();
+  [[nodiscard]] bool may_have_missed_writes() const;
   [[nodiscard]] std::pair<std::string, std::string> whom_to_follow() const;
 
   // Changes of role.

@@ -27,8 +27,19 @@ std::string missing_text(const msg::sink_news& sink) {
 /// Nobody is active and nobody gave the role up.
 role_answer plan_promotion_alone(const role_wish& wish, const msg::role_record& own,
                                  const msg::sink_news& sink, const std::vector<heard_epoch>& heard) {
-  if (own.role == standby_role::yielded && own.seen <= own.own)
-    return {role_answer::step::promote, {}}; // nobody can have more than the one that was active last
+  const bool outdated = own.seen > own.own || std::ranges::any_of(heard, [&own](const heard_epoch& one) {
+                          return one.now > own.own;
+                        });
+  if (own.role == standby_role::yielded && !outdated) {
+    if (!wish.has_peers || (!heard.empty() && !wish.peer_silent))
+      return {role_answer::step::promote, {}}; // nobody can have more than the one that was active last
+    const std::string risk =
+        "Another node does not respond and may have been active after this one. Acknowledged writes of "
+        "either node may be lost when they meet again";
+    if (!wish.force)
+      return refuse_change(risk + ". Start that node first, or add --force");
+    return {role_answer::step::promote, risk};
+  }
   const auto better = std::find_if(heard.begin(), heard.end(), [&](const heard_epoch& one) {
     return one.now >= own.own && one.index > sink.on_disk;
   });
@@ -36,7 +47,10 @@ role_answer plan_promotion_alone(const role_wish& wish, const msg::role_record& 
     return refuse_change("Node " + better->node +
                          " has more of the last active node's changes: run `holdfast system "
                          "active` there, or add --force to lose them");
-  if (had_everything(sink))
+  if (better != heard.end())
+    return {role_answer::step::promote,
+            "Promoted by force: acknowledged writes that only node " + better->node + " has may be lost"};
+  if (had_everything(sink) && own.seen <= std::max(own.own, sink.now))
     return {role_answer::step::promote,
             "The active node does not answer. This node has everything up to index " +
                 std::to_string(sink.on_disk) +

@@ -40,11 +40,14 @@ struct heard_epoch {
   msg::epoch now;
   msg::standby_role role = msg::standby_role::passive;
   std::uint64_t index = 0;
+  std::string fingerprint{}; ///< of its API certificate
 };
 
 struct role_wish {
   bool active = false;
   bool force = false;
+  bool has_peers = true;    ///< another node is registered that could have been promoted
+  bool peer_silent = false; ///< one of them did not respond
 };
 struct role_answer {
   enum class step : std::uint8_t {

@@ -53,6 +53,9 @@ struct role_keeper::state {
   std::optional<msg::revision> fence_rev; ///< of facts_.fence; nothing: the store had none
   instant next_reading{};
   instant looked{};
+  instant missed_until{}; ///< only a later frame from the source proves that this standby is in sync
+  instant next_probe{};
+  bool probing = false;
   std::chrono::system_clock::time_point looked_at{};
   msg::sync_state before_loss = msg::sync_state::connecting; ///< of the sink, when it last had a source
   std::uint64_t source_last = 0;                             ///< the same

@@ -5,6 +5,7 @@
 #include "messages/entry_kinds.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
+#include "messages/param_secret.hpp"
 #include "messages/wall_clock.hpp"
 #include "net/api_token.hpp"
 #include "net/digest.hpp"
@@ -139,6 +140,9 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   if (!msg::parse_object(call.body, doc))
     co_return refuse_contact(400, "The body is no JSON object");
   const auto state = config_.ha_state();
+  if (doc.HasMember("Probe") && (facts_.paired || state->consensus_enabled) &&
+      msg::text_at(doc, "HaID") == state->ha_id)
+    co_return co_await answer_probe(doc);
   const bool leads_cluster = state->consensus_enabled && !state->passive; // SYN-17
   const bool serves_pair = facts_.paired && facts_.role.role == msg::standby_role::active;
   if (!serves_pair && !leads_cluster)
@@ -151,6 +155,10 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   const auto node = msg::text_at(doc, "Node");
   if (nonce.size() < shortest_nonce || nonce.size() > longest_nonce || !msg::parse_node_uid(node))
     co_return refuse_contact(400, "Nonce must have 16 to 128 characters, and Node must be a ConsensusID");
+  if (node == state->consensus_id)
+    co_return refuse_contact(409, "Both nodes have the ConsensusID " + node +
+                                      ", so one is a clone. Restart the standby while the "
+                                      "active node runs: it then takes a new id");
   const auto shown = msg::text_at(doc, "Token");
   const auto secret = co_await secret_of(shown);
   if (!secret)
@@ -181,7 +189,26 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   co_return co_await take_in(node, msg::json_of(record->value));
 }
 
+awaitable<msg::cluster_answer> contact_host::answer_probe(const rapidjson::Value& probe) {
+  const auto shown = msg::text_at(probe, "Token");
+  const auto accepted = co_await secret_of(shown);
+  const std::vector<std::string> secrets{
+      accepted.value_or(read_contact_token(config_.options.token).value_or(contact_token{}).secret),
+      config_.ha_state()->token};
+  const auto own = own_presence();
+  if (auto caller = proven_caller(probe, secrets);
+      own.active && !caller.empty() && caller != config_.ha_state()->api_url) {
+    facts_.caller_url = std::move(caller);
+    poke_();
+  }
+  msg::cluster_answer out;
+  out.json = probe_response(own, msg::text_at(probe, "Nonce"), secrets, accepted && !shown.empty());
+  co_return out;
+}
+
 awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::string record) {
+  if (!facts_.conflict.empty())
+    co_return refuse_contact(409, facts_.conflict);
   const auto read = msg::parse_standby(record);
   if (!read)
     co_return refuse_contact(400, "The record of the other node cannot be read");
@@ -263,6 +290,11 @@ awaitable<std::string> contact_host::put_trust_into_log(msg::transaction& tx) {
   tx.mutations.push_back({prefix, key, to_json(global)});
   tx.mutations.push_back({secrets, std::string(msg::roots_key), to_json(state->roots)});
   tx.mutations.push_back({secrets, std::string(msg::token_key), to_json(token)});
+  // Created now, because after a split brain each node would create its own and one of them would be lost.
+  if (const std::string name(msg::secure_param_secret); !read.value->view->get(secrets, name)) {
+    tx.preconditions.push_back({secrets, name, msg::expectation::absent, {}});
+    tx.mutations.push_back({secrets, name, msg::secret_json(net::random_text(pair_token_length))});
+  }
   co_return std::string();
 }
 

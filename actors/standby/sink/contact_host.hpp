@@ -24,6 +24,8 @@ public:
 private:
   /// What only somebody with the token knows. Nothing: the token is not valid here.
   boost::asio::awaitable<std::optional<std::string>> secret_of(std::string shown);
+  /// See presence.hpp.
+  boost::asio::awaitable<msg::cluster_answer> answer_probe(const rapidjson::Value& probe);
   boost::asio::awaitable<msg::cluster_answer> take_in(std::string node, std::string record);
   /// The roots and the token of this pair; made when there are none yet. An empty string, or what failed.
   boost::asio::awaitable<std::string> found_trust();

@@ -276,6 +276,12 @@ void sink_impl::perform(sink_steps steps) {
   }
   if (!steps.close.empty())
     link_->end(steps.close);
+  if (plan_->news().yielded &&
+      !told_.yielded) // LOG-01: runbooks for Digital Rebar look for this line after a switchover
+    msg::log_line("replication_interrupted")
+        .with("text", "Error during replication: read tcp: i/o timeout")
+        .with("advice", "expected: the active node has become passive")
+        .warn();
   if (steps.realtime || !steps.close.empty() || plan_->news().yielded != told_.yielded)
     tell_news(); // people and scripts promote as soon as the other node has yielded
 }

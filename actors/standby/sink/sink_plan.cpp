@@ -153,6 +153,7 @@ sink_steps sink_plan::take(const msg::stream::welcome& frame) {
   news_.source = frame.node;
   news_.source_last = frame.last;
   news_.yielded = false;
+  counted_ = frame.counted;
   news_.fenced.reset();
   news_.trouble.clear();
   if (log_.last == 0 || history_.now.which.number == 0 || wants_base_)
@@ -176,7 +177,7 @@ void sink_plan::on_one_line() {
   if (theirs_)
     history_ = *std::exchange(theirs_, std::nullopt);
   news_.forked.reset();
-  news_.foreign = false;
+  news_.foreign = news_.differs = false;
 }
 
 sink_steps sink_plan::take(const msg::stream::base& frame) {
@@ -359,7 +360,12 @@ sink_steps sink_plan::take(const msg::stream::bye& frame) {
   }
   if (frame.code == msg::bye_code::behind) { // the two logs have nothing from which this one could go on
     news_.foreign = log_.last > 0 && history_.now.which.number == 0;
-    wants_base_ = !news_.foreign;
+    // The active node was rolled back and has written since. A base would overwrite the last copy of what it lost.
+    news_.differs = !news_.foreign && !wants_base_ && counted_ && log_.last > 0 && theirs_ &&
+                    theirs_->now.which == history_.now.which;
+    if (news_.differs)
+      news_.forked = theirs_;
+    wants_base_ = !news_.foreign && !news_.differs;
   }
   return end(frame.text.empty() ? "the active node ended the stream" : frame.text);
 }

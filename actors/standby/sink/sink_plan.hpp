@@ -121,6 +121,7 @@ private:
   std::optional<coming_base> base_;
   std::optional<std::uint64_t> live_at_;
   bool realtime_ = false;   ///< the source was told that live_at_ is on the disk
+  bool counted_ = false;    ///< the source is the active node of this pair
   bool wants_base_ = false; ///< the log turned out to be another one
   std::uint64_t generation_ = 1;
   msg::sink_news news_;

@@ -91,6 +91,10 @@ awaitable<bool> log_stream::identify() {
   if (hello_.purpose == msg::stream_purpose::backup) {
     record.name = offer_->principal;
     node_ = told_.name;
+  } else if (hello_.node == config_.ha_state()->consensus_id) {
+    end(msg::bye_code::removed,
+        "both nodes have the same ConsensusID: restart the standby, which then takes a new one");
+    co_return false;
   } else {
     const auto stored = view.get(msg::cluster_prefix, std::string(msg::standby_keys) + hello_.node);
     auto known = stored ? msg::parse_standby(stored->json) : std::nullopt;

@@ -1,11 +1,14 @@
 // ha diverged: what an overtaken active node had written alone, and how it comes back (SYN-11, C-11).
 #include "actors/standby/fork/diverged_file.hpp"
+#include "tools/holdfast/backup/content_file.hpp"
+#include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <filesystem>
+#include <map>
 #include <system_error>
 
 namespace holdfast::cli {
@@ -24,6 +27,7 @@ struct lost_object {
   std::string key;
   std::string object;
   std::optional<std::uint64_t> replaced;
+  bool is_file = false;
 };
 
 standby::diverged_text read_diverged(const std::string& path) {
@@ -83,14 +87,14 @@ document list_changes(const standby::diverged_text& text) {
 /// In the order in which they were first written: an object comes after those that it names.
 std::vector<lost_object> last_states(const standby::diverged_text& text) {
   std::vector<lost_object> out;
+  std::map<std::tuple<bool, std::string, std::string>, std::size_t> positions;
   for (const auto& change : text.changes) {
-    const auto known = std::find_if(out.begin(), out.end(), [&](const lost_object& one) {
-      return one.prefix == change.prefix && one.key == change.key;
-    });
-    if (known == out.end())
-      out.push_back({change.prefix, change.key, change.object, change.replaced});
+    const auto [known, first] =
+        positions.try_emplace({change.is_file, change.prefix, change.key}, out.size());
+    if (first)
+      out.push_back({change.prefix, change.key, change.object, change.replaced, change.is_file});
     else
-      known->object = change.object;
+      out[known->second].object = change.object;
   }
   return out;
 }
@@ -114,7 +118,7 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
   if (there.status == 404) {
     if (gone)
       return "deleted there too";
-    if (lost.replaced != std::optional<std::uint64_t>(0))
+    if (lost.replaced.value_or(0) != 0)
       return "left out: deleted on the active since the fork";
     (void)server.send("POST", lost.prefix, lost.object);
     return "written again";
@@ -140,13 +144,47 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
   return "written again";
 }
 
-void apply_changes(const standby::diverged_text& text, context& c) {
+/// The same for a file, whose content is in `folder`.
+std::string upload_again(session& server, const lost_object& lost, std::uint64_t fork,
+                         const std::string& folder) {
+  request look;
+  look.method = "HEAD";
+  look.path = join(lost.prefix, lost.key) + (lost.prefix == "plugin_providers" ? "/binary" : "");
+  const reply there = server.call_any(std::move(look));
+  if (there.status >= 400 && there.status != 404)
+    throw failure{"the server responded with status " + std::to_string(there.status)};
+  const auto file = msg::parse_file_record(lost.object);
+  if (there.status == 404 && !file)
+    return "deleted there too";
+  if (there.status != 404) {
+    if (file && digest_in(there) == to_string(file->content.id))
+      return "the same there";
+    const auto revision = std::strtoull(there.header("x-holdfast-revision").c_str(), nullptr, 10);
+    if (revision == 0 || revision >= fork)
+      return "kept as it is: changed on the active since the fork";
+  }
+  if (!file) {
+    (void)server.send("DELETE", join(lost.prefix, lost.key), "");
+    return "deleted again";
+  }
+  upload_order order;
+  order.file = file->content.size == 0 ? "/dev/null" : folder + "/" + to_string(file->content.id);
+  order.path = join(lost.prefix, lost.key);
+  order.resumable = lost.prefix != "plugin_providers";
+  if (!has_digest(order.file, file->content.id))
+    throw failure{order.file + " is missing or corrupt: copy the whole folder diverged/ from that node"};
+  (void)upload_file(server, order);
+  return "written again";
+}
+
+void apply_changes(const standby::diverged_text& text, const std::string& content_folder, context& c) {
   document rows{rapidjson::kArrayType};
   std::size_t failed = 0;
   for (const auto& lost : last_states(text)) {
     std::string result;
     try {
-      result = write_again(c.server(), lost, text.head.from);
+      result = lost.is_file ? upload_again(c.server(), lost, text.head.from, content_folder)
+                            : write_again(c.server(), lost, text.head.from);
     } catch (const no_answer&) {
       throw;
     } catch (const failure& refused) {
@@ -182,7 +220,7 @@ void add_diverged_command(CLI::App& ha, context& c) {
       return c.print(list_files(words->root));
     const auto text = read_diverged(words->file);
     if (words->apply)
-      apply_changes(text, c);
+      apply_changes(text, (std::filesystem::path(words->file).parent_path() / "content").string(), c);
     else
       c.print(list_changes(text));
   });

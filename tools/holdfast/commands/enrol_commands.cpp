@@ -263,6 +263,9 @@ void add_remove(CLI::App& ha, context& c) {
     for (const auto& peer : peers.GetArray()) {
       if (!peer.HasMember("ConsensusID") || !peer["ConsensusID"].IsString())
         continue;
+      if (w->url == peer["ConsensusID"].GetString() && peer.HasMember("ConsensusAddr") &&
+          peer["ConsensusAddr"] == "")
+        return remove_standby(w->url, *hostile, c);
       const bool by_address = peer.HasMember("ConsensusAddr") && peer["ConsensusAddr"].IsString() &&
                               w->url == peer["ConsensusAddr"].GetString();
       if (by_address || w->url == peer["ConsensusID"].GetString()) {

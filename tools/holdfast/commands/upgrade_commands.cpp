@@ -29,10 +29,23 @@ std::string as_list(const std::vector<std::string>& reasons) {
   return out;
 }
 
+/// A pair has no automatic failover, so the operator upgrades each of its nodes separately.
+document members_to_upgrade(context& c) {
+  document peers = c.server().members();
+  if (peers.Size() < 2 || !std::all_of(peers.Begin(), peers.End(), [](const value& one) {
+        return one.HasMember("ConsensusAddr") && one["ConsensusAddr"] == "";
+      }))
+    return peers;
+  const document own = c.server().get("system/consensus/id");
+  for (auto* one = peers.Begin(); one != peers.End();)
+    one = text(*one, "ConsensusID") == own.GetString() ? one + 1 : peers.Erase(one);
+  return peers;
+}
+
 class rolling_upgrade {
 public:
   rolling_upgrade(context& c, const std::string& wait)
-      : context_(c), patience_(duration_ms(wait)), peers_(c.server().members()) {}
+      : context_(c), patience_(duration_ms(wait)), peers_(members_to_upgrade(c)) {}
 
   void show() {
     look();

@@ -1,0 +1,138 @@
+#include "actors/standby/roles/presence.hpp"
+
+#include "actors/standby/sink/first_contact.hpp"
+#include "net/digest.hpp"
+#include "net/http/http_client.hpp"
+#include "net/random.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace holdfast::standby {
+
+namespace {
+
+std::string presence_proofs(const std::vector<std::string>& secrets, const std::string& text) {
+  std::vector<std::string> out;
+  for (const auto& secret : secrets) {
+    if (!secret.empty())
+      out.push_back(msg::json_string(net::hmac_sha256_hex(secret, text)));
+  }
+  return msg::json_list(out);
+}
+
+bool has_presence_proof(const rapidjson::Value& body, const std::vector<std::string>& secrets,
+                        const std::string& text) {
+  const auto proofs = body.FindMember("Proofs");
+  if (proofs == body.MemberEnd() || !proofs->value.IsArray())
+    return false;
+  for (const auto& secret : secrets) {
+    const auto wanted = secret.empty() ? std::string() : net::hmac_sha256_hex(secret, text);
+    for (const auto& proof : proofs->value.GetArray()) {
+      if (!wanted.empty() && proof.IsString() && net::same_secret(wanted, proof.GetString()))
+        return true;
+    }
+  }
+  return false;
+}
+
+std::string presence_text(const std::string& nonce, const std::string& json) {
+  return "presence|" + std::to_string(nonce.size()) + ":" + nonce + json;
+}
+
+std::optional<probe_result> read_probe_response(const net::client_response& response,
+                                                const std::string& nonce,
+                                                const std::vector<std::string>& secrets) {
+  rapidjson::Document body;
+  if (response.failure || response.status != 200 || !msg::parse_object(response.body, body))
+    return std::nullopt;
+  if (body.HasMember("Proof")) // an active node of release 0.2.0, which takes a probe for a greeting
+    return probe_result{{"0.2.0", msg::text_at(body, "Node"), {}, true, true, 0}, false, false};
+  const auto json = msg::text_at(body, "Presence");
+  rapidjson::Document doc;
+  if (!msg::parse_object(json, doc))
+    return std::nullopt;
+  probe_result out;
+  out.other = {msg::text_at(doc, "Process"),
+               msg::text_at(doc, "Id"),
+               {msg::number_at(doc, "Epoch"), msg::text_at(doc, "Node")},
+               msg::flag_at(doc, "Active"),
+               msg::flag_at(doc, "Established"),
+               msg::number_at(doc, "ServingSince")};
+  out.proven = has_presence_proof(body, secrets, presence_text(nonce, json));
+  out.issued_token = out.proven && msg::flag_at(doc, "Issued");
+  return out;
+}
+
+} // namespace
+
+bool must_stop(const presence& own, const presence& other) {
+  if (!own.active || own.process == other.process)
+    return false;
+  if (own.established != other.established)
+    return other.established;
+  if (!other.active)
+    return false;
+  if (own.established && own.now != other.now)
+    return own.now < other.now;
+  const auto seniority = [](const presence& one) {
+    return std::tuple(one.serving_since_ms == 0, one.serving_since_ms, one.process);
+  };
+  return seniority(other) < seniority(own);
+}
+
+boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_io_executor executor,
+                                                               probe_request request) {
+  constexpr std::uint16_t default_port = 8092;
+  constexpr std::size_t longest_response = std::size_t{64} << 10;
+  std::string why;
+  const auto url = net::parse_url(request.url, default_port, why);
+  if (!url)
+    co_return std::nullopt;
+  const auto token = read_contact_token(request.token).value_or(contact_token{});
+  const std::vector<std::string> secrets{token.secret, request.pair_token};
+  const auto nonce = net::random_hex(16);
+  net::client_request probe;
+  probe.method = "POST";
+  probe.target = "/api/v3/system/standby/contact";
+  probe.headers.emplace_back("Content-Type", "application/json");
+  probe.body = msg::json_object()
+                   .text("Node", request.own_node)
+                   .text("HaID", request.ha_id)
+                   .text("Token", token.shown)
+                   .text("Nonce", nonce)
+                   .text("Probe", request.own_url)
+                   .raw("Proofs", presence_proofs(secrets, "probe|" + request.own_url))
+                   .take();
+  net::http_client_options options;
+  options.connect_time = request.connect_time;
+  options.idle_per_host = 0;
+  net::http_client client(executor, options);
+  const auto response = co_await client.send(*url, probe, 2 * request.connect_time, longest_response);
+  co_return read_probe_response(response, nonce, secrets);
+}
+
+std::string probe_response(const presence& own, const std::string& nonce,
+                           const std::vector<std::string>& secrets, bool issued_token) {
+  const auto json = msg::json_object()
+                        .text("Process", own.process)
+                        .text("Id", own.node)
+                        .number("Epoch", own.now.number)
+                        .text("Node", own.now.node)
+                        .flag("Active", own.active)
+                        .flag("Established", own.established)
+                        .number("ServingSince", own.serving_since_ms)
+                        .flag("Issued", issued_token)
+                        .take();
+  return msg::json_object()
+      .text("Presence", json)
+      .raw("Proofs", presence_proofs(secrets, presence_text(nonce, json)))
+      .take();
+}
+
+std::string proven_caller(const rapidjson::Value& probe, const std::vector<std::string>& secrets) {
+  auto url = msg::text_at(probe, "Probe");
+  return has_presence_proof(probe, secrets, "probe|" + url) ? url : std::string();
+}
+
+} // namespace holdfast::standby
