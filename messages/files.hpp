@@ -94,8 +94,8 @@ struct file_piece {
 class source {
 public:
   virtual ~source() = default;
-  /// At most `most` bytes from `at` on. The end of content that was not checked lately is refused when its digest turns
-  /// out wrong: a client gets a broken transfer and never a wrong file.
+  /// At most `most` bytes from `at` on. The first read of content that was not verified lately waits for its
+  /// digest, and is refused if that is wrong.
   virtual void read(std::uint64_t at, std::size_t most, std::function<void(file_piece)> done) = 0;
 };
 using source_ptr = std::shared_ptr<source>;
@@ -260,6 +260,7 @@ using files_actor = caf::typed_actor<
     ///   verify  hashes the content now
     ///   adopt   gives names to files that somebody put into the tree; on the active
     ///   look    the same, but only on a node that is alone; elsewhere it does nothing
+    ///   reload  adopts an edited file again after its content was found changed
     ///   held    answers whether a majority of the voters holds content, whose digest is in place of the path
     caf::replies_to<control_atom, std::string, std::string>::with<std::string>>;
 

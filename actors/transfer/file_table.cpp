@@ -93,6 +93,7 @@ struct file_table::state {
   reference_set references;
   std::unordered_map<msg::blob_id, content_entry> contents; ///< that has a name
   std::unordered_set<msg::blob_id> nameless;                ///< held
+  std::unordered_set<msg::blob_id> lost;
   std::set<std::pair<msg::revision, msg::blob_id>> missing; ///< by the lowest revision of its names
   std::uint64_t names = 0;
   std::uint64_t bytes = 0;
@@ -247,7 +248,23 @@ std::vector<file_table::wanted> file_table::missing(std::size_t most) const {
 }
 
 std::uint64_t file_table::handled(std::uint64_t applied) const {
-  return state_->missing.empty() ? applied : std::min(applied, state_->missing.begin()->first.value - 1);
+  for (const auto& [first, id] : state_->missing) {
+    if (!is_lost(id))
+      return std::min(applied, first.value - 1);
+  }
+  return applied;
+}
+
+void file_table::note_lost(const msg::blob_id& id) {
+  state_->lost.insert(id);
+}
+
+void file_table::keep_lost(const std::function<bool(const msg::blob_id&)>& still_lost) {
+  std::erase_if(state_->lost, std::not_fn(still_lost));
+}
+
+bool file_table::is_lost(const msg::blob_id& id) const {
+  return state_->lost.contains(id);
 }
 
 void file_table::count(msg::files_state& into) const {

@@ -7,6 +7,7 @@
 #include "messages/files.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -43,6 +44,12 @@ public:
   void note_held(const msg::blob_id& id);
   /// It is not (any more): never arrived, rotten, or swept.
   void note_absent(const msg::blob_id& id);
+
+  /// No member has this content. handled() ignores it, because waiting for it would block votes and failover for ever.
+  void note_lost(const msg::blob_id& id);
+  /// Forgets lost content unless `still_lost` holds for it.
+  void keep_lost(const std::function<bool(const msg::blob_id&)>& still_lost);
+  [[nodiscard]] bool is_lost(const msg::blob_id& id) const;
 
   [[nodiscard]] bool is_held(const msg::blob_id& id) const;
   [[nodiscard]] bool is_named(const msg::blob_id& id) const;

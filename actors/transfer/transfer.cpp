@@ -4,6 +4,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -270,6 +271,12 @@ awaitable<std::string> transfer::control(std::string verb, std::string path) {
   const auto& setup = *facts_.setup;
   if (verb == "verify")
     co_return co_await verify(path);
+  if (verb == "reload") { // drawing notices whether the corrupt content is an edited file
+    co_await await_drawing(steady::now() + drawn_patience);
+    if (!parts_->tree.edited().contains(path))
+      co_return std::string();
+    co_return co_await adopt(std::move(path), steady::now() + look_patience);
+  }
   if (verb == "held")
     co_return co_await is_held_by_majority(path);
   if (verb == "look" && (!setup.alone || setup.self.empty()))
@@ -300,12 +307,35 @@ awaitable<std::string> transfer::verify(const std::string& path) {
   std::erase_if(ids, [this](const msg::blob_id& id) { return !table_.is_held(id); });
   const auto all = ids.size();
   const auto bad = co_await parts_->care.verify(std::move(ids));
+  auto tree = co_await verify_tree(path);
   if (bad == 0)
-    co_return std::string();
+    co_return tree;
   const std::string remedy = facts_.setup->alone
                                  ? "there is no other copy: upload the files again that ha doctor names"
                                  : "this member fetches them again from the others";
   co_return std::to_string(bad) + " of " + std::to_string(all) + " contents were wrong; " + remedy;
+}
+
+awaitable<bool> transfer::await_drawing(steady::time_point until) {
+  boost::asio::steady_timer pause(config_.executor);
+  while (drawing_ || !facts_.caught_up || !facts_.moved.empty() || !changed_.empty()) {
+    if (facts_.closed || steady::now() >= until)
+      co_return false;
+    poke();
+    pause.expires_after(std::chrono::milliseconds(10));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+  co_return !facts_.closed;
+}
+
+/// Pending changes are drawn first, so that they do not count as faults.
+awaitable<std::string> transfer::verify_tree(std::string path) {
+  const bool quiet = co_await await_drawing(steady::now() + std::chrono::seconds(30));
+  if (!quiet)
+    co_return "the file tree was not checked, because it is still being updated; try again";
+  drawing_ = true;
+  const std::shared_ptr<void> end(nullptr, [this](void*) { drawing_ = false; });
+  co_return co_await parts_->tree.verify(std::move(path));
 }
 
 /// One at a time: two would give the same file its name. Whoever waits is served by the next one that looks there: every

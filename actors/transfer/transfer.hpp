@@ -80,6 +80,9 @@ private:
   void look_at_doubted(const msg::blob_id& id);
   boost::asio::awaitable<std::string> is_held_by_majority(const std::string& digest);
   boost::asio::awaitable<std::string> verify(const std::string& path);
+  boost::asio::awaitable<std::string> verify_tree(std::string path);
+  /// Until no change waits to be drawn. False: not before `until`.
+  boost::asio::awaitable<bool> await_drawing(std::chrono::steady_clock::time_point until);
   boost::asio::awaitable<std::string> adopt(std::string path, std::chrono::steady_clock::time_point until);
 
   transfer_config config_;

@@ -305,6 +305,13 @@ awaitable<void> transfer::care() {
     co_await parts_->care.look();
     const bool ours_to_draw = co_await parts_->tree.look();
     draw_all_ = draw_all_ || ours_to_draw;
+    if (const auto& edited = parts_->tree.edited(); !edited.empty() && !adopting_.get()) {
+      auto again = [self = shared_from_this(),
+                    path = edited.size() == 1 ? *edited.begin() : std::string()]() -> awaitable<void> {
+        co_await self->adopt(path, steady::now());
+      };
+      boost::asio::co_spawn(config_.executor, std::move(again), boost::asio::detached);
+    }
   } catch (const std::exception& failed) {
     msg::log_line("files_care_failed").with("reason", failed.what()).error();
   }

@@ -119,8 +119,8 @@ awaitable<std::optional<std::string>> find_small_body(request_context& ctx, cons
   co_return body;
 }
 
-awaitable<void> stream_file(request_context& ctx, download_plan plan, msg::source_ptr from,
-                            const error_body& broken) {
+/// False: the first piece could not be read, and nothing was sent.
+awaitable<bool> stream_file(request_context& ctx, download_plan plan, msg::source_ptr from) {
   const auto end = plan.from + plan.length;
   auto* const shared = ctx.shared;
   ++shared->downloads;
@@ -128,7 +128,7 @@ awaitable<void> stream_file(request_context& ctx, download_plan plan, msg::sourc
   const auto wanted = std::min<std::uint64_t>(plan.length, piece_of_download(shared->downloads));
   auto first = co_await read_piece(*from, plan.from, wanted);
   if (first.why || first.bytes.empty())
-    throw api_error(broken);
+    co_return false;
   auto next = [from, shared, at = plan.from, end,
                first = std::optional(std::move(first.bytes))]() mutable -> awaitable<std::string> {
     std::string out;
@@ -146,6 +146,7 @@ awaitable<void> stream_file(request_context& ctx, download_plan plan, msg::sourc
   };
   std::function<awaitable<std::string>()> body = std::move(next);
   co_await ctx.exchange->respond_stream(std::move(plan.head), plan.length, std::move(body));
+  co_return true;
 }
 
 /// Conditions that do not hold are refusals like others, with the headers of the file.
@@ -167,39 +168,63 @@ bool stands_alone(const services& shared) {
   return !stand || !stand->clustered;
 }
 
-awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path) {
+namespace {
+
+/// Returns why the content could not be read; nothing was sent then.
+awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::string& prefix,
+                                           const std::string& path) {
   const auto file = co_await find_name(ctx, prefix, path);
   auto plan = plan_download(ctx.head(), file);
   if (http_status::is_error(plan.head.status)) {
     auto refusal = refused_condition(ctx, prefix, path, std::move(plan.head));
     co_await ctx.exchange->respond(std::move(refusal));
-    co_return;
+    co_return msg::file_refusal{};
   }
   if (plan.head.status == http_status::not_modified || (plan.length == 0 && file.content.size == 0)) {
     co_await ctx.exchange->respond(std::move(plan.head));
-    co_return;
+    co_return msg::file_refusal{};
   }
   if (ctx.head().method == net::http_method::head) {
+    const auto now = co_await ctx.shared->store.read(msg::consistency::local);
+    if (const auto stored =
+            now.view ? now.view->get(msg::store_prefix(prefix), path) : nullptr) // for `ha diverged --apply`
+      plan.head.headers.emplace_back("X-Holdfast-Revision", std::to_string(stored->rev.value));
     std::function<awaitable<std::string>()> nothing = []() -> awaitable<std::string> {
       co_return std::string();
     };
     co_await ctx.exchange->respond_stream(std::move(plan.head), plan.length, std::move(nothing));
-    co_return;
+    co_return msg::file_refusal{};
   }
   auto small = co_await find_small_body(ctx, file.content);
   if (small) {
     plan.head.body = small->substr(plan.from, plan.length);
     co_await ctx.exchange->respond(std::move(plan.head));
-    co_return;
+    co_return msg::file_refusal{};
   }
   require_files(ctx, prefix, path);
   const auto opened = co_await ctx.shared->files->open(file.content, false);
-  if (opened.why)
+  if (opened.why) {
+    if (opened.why.status == http_status::not_found)
+      co_return opened.why;
     throw api_error(file_error(opened.why, prefix, path, ctx.head().method_name));
+  }
   const msg::file_refusal unreadable{http_status::service_unavailable,
                                      "The content of the file cannot be read at this moment"};
-  const auto broken = file_error(unreadable, prefix, path, ctx.head().method_name);
-  co_await stream_file(ctx, std::move(plan), opened.from, broken);
+  const bool sent = co_await stream_file(ctx, std::move(plan), opened.from);
+  co_return sent ? msg::file_refusal{} : unreadable;
+}
+
+} // namespace
+
+/// A copy that turns out corrupt is quarantined, so the second attempt reads from another member or finds an edited file.
+awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path) {
+  auto why = co_await try_send_file(ctx, prefix, path);
+  if (why && stands_alone(*ctx.shared))
+    co_await ctx.shared->files->control("reload", prefix + '/' + path);
+  if (why)
+    why = co_await try_send_file(ctx, prefix, path);
+  if (why)
+    throw api_error(file_error(why, prefix, path, ctx.head().method_name));
 }
 
 } // namespace holdfast::api

@@ -53,7 +53,7 @@ wal::result<std::unique_ptr<blob_reader>> blob_files::open(const msg::blob_id& i
       forget(id);
     return file.failure();
   }
-  // Another program can write into it under its name in the tree: then it is hashed before its end is given out.
+  // Another program can write into it under its name in the tree: then it is hashed before it is served.
   const auto there = disk_.look(path);
   one->suspect = one->suspect || !there || there->size != one->size || !is_marked(*there, id);
   auto out = std::make_unique<stored_reader>(shared_from_this(), msg::blob{id, one->size}, mark_reader(id),

@@ -15,6 +15,8 @@ constexpr std::uint64_t cut_step = std::uint64_t{64} << 20; ///< bytes freed at 
 constexpr auto cut_pause = std::chrono::milliseconds(20);
 constexpr std::int64_t file_ns_per_second = 1'000'000'000;
 constexpr std::size_t kept_bad = 8;
+/// Nanoseconds below the millisecond in the mtime of quarantined content that no program had written to.
+constexpr std::int64_t unwritten_mark = 1000;
 constexpr std::int64_t probe_time = 1'000'000'123'456'000; ///< any time with microseconds
 
 std::string bad_path(const msg::blob_id& id) {
@@ -41,6 +43,11 @@ std::int64_t mark_of(const msg::blob_id& id) {
   for (std::size_t i = 0; i < 4; ++i)
     mix = mix << 8U | id.sha256[i];
   return std::int64_t{mix % 999'999U + 1} * 1000;
+}
+
+bool was_written_to(const disk_entry& file, const msg::blob_id& id) {
+  const auto fraction = file.mtime_ns % file_ns_per_second; // 0 on a file system that keeps no marks
+  return fraction != 0 && fraction != mark_of(id) && fraction % 1'000'000 != unwritten_mark;
 }
 
 wal::status blob_files::load() {
@@ -299,7 +306,9 @@ void blob_files::set_aside(const msg::blob_id& id) {
       return;
     }
     forget(id);
-    (void)disk_.set_time(bad_path(id), now() * 1'000'000); // the order in which they came
+    const auto bad = disk_.look(bad_path(id));
+    const auto mark = bad && was_written_to(*bad, id) ? 2 * unwritten_mark : unwritten_mark;
+    (void)disk_.set_time(bad_path(id), now() * 1'000'000 + mark); // the order in which they came
   }
   trim_bad();
 }

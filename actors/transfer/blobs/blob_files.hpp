@@ -26,6 +26,8 @@ inline constexpr std::size_t disk_piece = std::size_t{256} << 10; ///< bytes rea
 /// Nanoseconds of the mtime of that content: whole microseconds, never 0.
 [[nodiscard]] std::int64_t mark_of(const msg::blob_id& id);
 
+/// Whether a program has written to a file that held this content. Corruption on the disk leaves the mtime unchanged.
+[[nodiscard]] bool was_written_to(const disk_entry& file, const msg::blob_id& id);
 [[nodiscard]] inline wal::byte_view as_bytes(std::string_view text) {
   return std::as_bytes(std::span(text.data(), text.size()));
 }

@@ -77,7 +77,7 @@ public:
   /// after its presence was told.
   virtual std::vector<msg::blob_id> hold(const std::vector<msg::blob_id>& ids) = 0;
   virtual wal::result<std::unique_ptr<blob_reader>> open(const msg::blob_id& id) = 0;
-  /// True when it must be hashed before its end may be given out: nobody read it whole within 24 h.
+  /// True when it must be hashed before it may be served: nobody read it whole within 24 h.
   virtual bool is_doubtful(const msg::blob_id& id) = 0;
   /// Hashes it whole, and notes that.
   virtual blob_health check(const msg::blob_id& id) = 0;

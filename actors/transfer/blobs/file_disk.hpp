@@ -28,6 +28,7 @@ struct disk_entry {
   std::uint64_t links = 1;
   std::int64_t mtime_ns = 0; ///< since the Unix epoch
   std::uint32_t owner = 0;   ///< user id
+  bool readable = true;      ///< every user may read it, and enter it if it is a directory
 };
 
 struct disk_room {

@@ -151,6 +151,8 @@ disk_entry entry_of(std::string name, const struct stat& st) {
   out.links = static_cast<std::uint64_t>(st.st_nlink);
   out.mtime_ns = std::int64_t{st.st_mtim.tv_sec} * ns_per_second + st.st_mtim.tv_nsec;
   out.owner = st.st_uid;
+  const mode_t needed = S_ISDIR(st.st_mode) ? 0555 : 0444;
+  out.readable = (st.st_mode & needed) == needed;
   return out;
 }
 

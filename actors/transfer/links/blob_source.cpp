@@ -110,6 +110,10 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
   }
   if (from->doubtful && !from->check)
     begin_check(*from);
+  if (from->doubtful)
+    out.why = co_await verdict(from);
+  if (out.why)
+    co_return out;
   if (from->lane() == work_lane::bulk)
     co_await take_turn(most);
   auto get = [reader = from->reader, at, most] { return reader->read(at, most); };
@@ -120,12 +124,8 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
     out.why = {503, "This content cannot be read here: " + got.failure().what};
     co_return out;
   }
-  if (from->doubtful && at + got->size() >= from->what.size)
-    out.why = co_await verdict(from);
-  if (!out.why) {
-    facts_.status.served += got->size();
-    out.bytes = std::move(*got);
-  }
+  facts_.status.served += got->size();
+  out.bytes = std::move(*got);
   co_return out;
 }
 
@@ -151,9 +151,9 @@ void sources::begin_check(open_blob& of) {
     }
     if (facts_.closed)
       co_return;
-    to->health.set(health);
     if (lane != work_lane::bulk && health == blob_health::bad)
       co_await care_.doubt(id);
+    to->health.set(health);
   };
   begin("check", std::move(work));
 }
@@ -163,8 +163,16 @@ awaitable<msg::file_refusal> sources::verdict(std::shared_ptr<open_blob> on) {
   auto& health = on->check->health;
   while (!health.get() && std::chrono::steady_clock::now() < until && !facts_.closed)
     co_await health.changed(health.version(), std::chrono::steady_clock::now() + std::chrono::seconds(1));
-  // Gone: its last name was deleted meanwhile; what was opened before is still whole.
-  if (health.get() && *health.get() != blob_health::bad) {
+  // The copy that was opened may since have been found corrupt by another check, and even been replaced.
+  auto reopen = [blobs = &blobs_, id = on->what.id] {
+    auto found = blobs->open(id);
+    return found ? std::shared_ptr<blob_reader>(std::move(*found)) : nullptr;
+  };
+  std::shared_ptr<blob_reader> checked;
+  if (health.get() == blob_health::good)
+    checked = co_await worker_.run(work_lane::urgent, std::move(reopen));
+  if (checked) {
+    on->reader = std::move(checked);
     on->doubtful = false;
     co_return msg::file_refusal{};
   }

@@ -1,7 +1,7 @@
 // Gives out content that is on this disk, or in the log as a small body. Loop thread only.
 //
-// Content that nobody read whole within a day is hashed while it is read, and its last piece waits for the verdict: a
-// client gets a broken transfer and never a wrong file.
+// Content that was modified, or was not verified within a day, is hashed before its first byte is served. Holding back only the
+// end would not protect ranges and resumed downloads.
 #pragma once
 
 #include "actors/transfer/blobs/blob_care.hpp"

@@ -115,12 +115,18 @@ void puller::ask_for_holders(instant now) {
 void puller::count_lost() {
   auto& lost = facts_.status.lost;
   lost.clear();
+  if (!std::ranges::all_of(links_.others(), &msg::member_files::heard))
+    all_heard_since_ = asked_;
+  table_.keep_lost([this](const msg::blob_id& id) { return without_holder_.contains(id); });
   if (!std::ranges::all_of(facts_.setup->members, &msg::file_member::linked))
     return; // a member that is away may have it
+  const bool all_asked = !facts_.source && asked_ - all_heard_since_ >= lost_after;
   for (const auto& [id, since] : without_holder_) {
     if (asked_ - since < lost_after && !plan_.is_lost(id))
       continue;
     add_shown_names(table_, id, lost);
+    if (all_asked)
+      table_.note_lost(id);
   }
 }
 

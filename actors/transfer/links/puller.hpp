@@ -151,6 +151,7 @@ private:
   instant planned_;
   bool plan_anew_ = false; ///< somebody waits for something new
   instant asked_;
+  instant all_heard_since_; ///< every other member has reported on its files since then
   instant counted_at_;
   std::uint64_t counted_ = 0;
   bool lacked_ = false;

@@ -16,9 +16,8 @@ constexpr auto reader_patience = std::chrono::seconds(30);
 constexpr auto arrival_interval = std::chrono::seconds(1);
 /// Who reads that far ahead of the copy gets the bytes from a holder directly.
 constexpr std::uint64_t far_ahead = std::uint64_t{16} << 20;
-/// The holder keeps the end of what it read last a day ago until it has hashed all of it.
-constexpr std::uint64_t kept_end = std::uint64_t{1} << 20;
-constexpr std::chrono::milliseconds end_patience{65'000};
+/// The holder may have to hash the content before it sends the first byte.
+constexpr std::chrono::milliseconds first_byte_patience{65'000};
 
 } // namespace
 
@@ -97,6 +96,13 @@ awaitable<msg::source_result> puller::read_through(msg::blob what) {
         co_return out;
       }
     }
+    if (!here && facts_.status.own.full && (facts_.source || !links_.holders_of(what.id).empty())) {
+      out.size = what.size; // no space for a copy, so it is relayed
+      out.from = std::make_shared<copied_source>(*this, std::make_shared<arrival>(), what, nullptr);
+      co_return out;
+    }
+    if (!here && table_.is_lost(what.id))
+      break;
     co_await news_.changed(news_.version(), std::min(until, steady::now() + arrival_interval));
   }
   out.why = {503, "No member that is reached gives the content " + to_string(what.id) + " now; try again"};
@@ -108,7 +114,7 @@ awaitable<msg::file_piece> puller::read_copied(std::shared_ptr<arrival> of, std:
                                                std::size_t most) {
   msg::file_piece out;
   const auto& what = far->what;
-  if (!of->is_whole && (at > of->bytes + far_ahead || (far->stream && far->at == at)))
+  if (!from || (!of->is_whole && (at > of->bytes + far_ahead || (far->stream && far->at == at))))
     co_return co_await read_far(far, at, most);
   auto until = steady::now() + reader_patience;
   auto seen = of->bytes;
@@ -136,14 +142,17 @@ awaitable<msg::file_piece> puller::read_copied(std::shared_ptr<arrival> of, std:
   co_return out;
 }
 
-/// The holder itself keeps the end back until its digest is right.
+/// The holder has verified what it sends.
 awaitable<msg::file_piece> puller::read_far(std::shared_ptr<far_reader> far, std::uint64_t at,
                                             std::size_t most) {
   msg::file_piece out;
   if (at >= far->what.size)
     co_return out;
-  if (!far->stream || far->at != at) {
-    const auto holders = links_.holders_of(far->what.id);
+  const bool first = !far->stream || far->at != at;
+  if (first) {
+    auto holders = links_.holders_of(far->what.id);
+    if (facts_.source)
+      holders.push_back(facts_.source->node);
     far->stream.reset();
     for (std::size_t i = 0; i < holders.size() && !far->stream; ++i) {
       question asked{holders[i], to_string(far->what.id), at, far->cancel};
@@ -154,8 +163,7 @@ awaitable<msg::file_piece> puller::read_far(std::shared_ptr<far_reader> far, std
   if (far->stream) {
     out.bytes.resize(std::min<std::uint64_t>(most, far->what.size - at));
     const auto room = std::as_writable_bytes(std::span(out.bytes));
-    const std::chrono::milliseconds patience =
-        far->what.size - at <= kept_end ? end_patience : pull_plan::stuck_after;
+    const std::chrono::milliseconds patience = first ? first_byte_patience : pull_plan::stuck_after;
     const auto came = co_await far->stream->read_some(room, patience);
     out.bytes.resize(came.value_or(0));
   }

@@ -70,11 +70,14 @@ msg::transaction plan_adoption(const msg::object_view& view, const std::vector<a
   std::set<std::pair<std::string, std::string>> above;
   for (const auto& file : files) {
     const auto name = name_of_path(file.path);
-    out.preconditions.push_back(absent(name.prefix, name.key));
+    if (const auto stored = file.edited ? view.get(name.prefix, name.key) : nullptr)
+      out.preconditions.push_back({name.prefix, name.key, msg::expectation::revision, stored->rev});
+    else
+      out.preconditions.push_back(absent(name.prefix, name.key));
     out.preconditions.push_back(absent(name.prefix, name.key + '/'));
     for (const auto& directory : msg::directories_above(name.key))
       above.emplace(name.prefix, directory);
-    out.mutations.push_back({name.prefix, name.key, msg::to_json(msg::file_record{file.content, now})});
+    out.mutations.push_back({name.prefix, name.key, adopted_json({file.content, now})});
   }
   for (const auto& [prefix, directory] : above) {
     out.preconditions.push_back(absent(prefix, directory.substr(0, directory.size() - 1)));
@@ -129,11 +132,36 @@ awaitable<msg::view_ptr> tree_adopter::newest_view() {
 }
 
 awaitable<tree_adopter::stranger_list> tree_adopter::find(msg::view_ptr view, std::string path) {
+  auto edited = edited_;
+  std::erase_if(edited, [&path](const std::string& one) {
+    return !path.empty() && one != path && !one.starts_with(path + '/');
+  });
   auto look = [&disk = disk_, &blobs = blobs_, finder = finder_, view = std::move(view),
-               path = std::move(path)] {
-    return finder->find(disk, blobs, *view, path, std::chrono::steady_clock::now());
+               path = std::move(path), edited] {
+    auto out = finder->find(disk, blobs, *view, path, std::chrono::steady_clock::now());
+    for (const auto& one : edited) {
+      if (const auto entry = disk.look(one); entry && is_edited(*view, {one, *entry, false}))
+        out.push_back({one, *entry, false});
+    }
+    std::ranges::sort(out, {}, &present_path::path);
+    return out;
   };
-  co_return co_await worker_.run(work_lane::urgent, std::move(look));
+  auto found = co_await worker_.run(work_lane::urgent, std::move(look));
+  for (const auto& one : edited) {
+    if (!std::ranges::binary_search(found, one, {}, &present_path::path))
+      edited_.erase(one);
+  }
+  co_return found;
+}
+
+awaitable<void> tree_adopter::check_originals() {
+  if (originals_->empty() || !facts_.view)
+    co_return;
+  auto check = [&disk = disk_, originals = originals_, view = facts_.view] {
+    return originals->put_back_grown(disk, *view);
+  };
+  const auto grown = co_await worker_.run(work_lane::bulk, std::move(check));
+  note_edited(grown);
 }
 
 /// Waits once for those that changed within the last 2 s.
@@ -183,7 +211,8 @@ awaitable<std::string> tree_adopter::take_in(msg::view_ptr view, std::vector<std
   if (made.files.empty())
     co_return made.trouble;
   std::vector<msg::blob> contents;
-  for (const auto& file : made.files) {
+  for (auto& file : made.files) {
+    file.edited = edited_.contains(file.path);
     note(file.content.id, true); // whatever becomes of the name
     contents.push_back(file.content);
   }
@@ -203,7 +232,8 @@ awaitable<std::string> tree_adopter::take_in(msg::view_ptr view, std::vector<std
 }
 
 awaitable<tree_adopter::adopted_batch> tree_adopter::make_content(std::vector<std::string> paths) {
-  auto work = [&disk = disk_, &blobs = blobs_, paths = std::move(paths), self = facts_.setup->self] {
+  auto work = [&disk = disk_, &blobs = blobs_, originals = originals_, paths = std::move(paths),
+               self = facts_.setup->self] {
     adopted_batch out;
     tree_drawer drawer(disk, blobs, self + "-adopted", msg::wall_ms());
     for (const auto& path : paths) {
@@ -217,6 +247,7 @@ awaitable<tree_adopter::adopted_batch> tree_adopter::make_content(std::vector<st
       const auto blob = disk.look(blobs.path_of(content->id));
       const auto here = disk.look(path);
       if (blob && here && blob->inode != here->inode) {
+        originals->watch(disk, path, *content);
         const tree_step show{tree_step::kind::link, path, content->id};
         if (auto failed = drawer.carry_out({&show, 1}); !failed.empty() && out.trouble.empty())
           out.trouble = std::move(failed);

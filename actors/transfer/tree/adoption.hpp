@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/transfer/transfer_part.hpp"
+#include "actors/transfer/tree/edited_files.hpp"
 #include "actors/transfer/tree/strangers.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -25,6 +26,7 @@ namespace holdfast::transfer {
 struct adopted_file {
   std::string path;
   msg::blob content;
+  bool edited = false; ///< it replaces the content of an existing name
 };
 
 /// The transaction that names them: each with the precondition that its path is neither a file nor a directory nor below
@@ -45,6 +47,10 @@ public:
   /// What has its name is not being adopted any more, also when the answer of the store was lost: its file would stay when
   /// the name is deleted. Empty, or why the list was not written.
   boost::asio::awaitable<std::string> forget_named(msg::view_ptr view);
+  /// The next adopt() at or above these paths adopts them again (edited_files.hpp).
+  void note_edited(const std::set<std::string>& paths) { edited_.insert(paths.begin(), paths.end()); }
+  [[nodiscard]] const std::set<std::string>& edited() const { return edited_; }
+  boost::asio::awaitable<void> check_originals();
   /// Files that got their names since the start.
   [[nodiscard]] std::uint64_t taken() const { return taken_; }
 
@@ -69,6 +75,8 @@ private:
   spreader spread_;
   std::shared_ptr<stranger_finder> finder_ = std::make_shared<stranger_finder>();
   std::set<std::string> begun_; ///< paths in adopting_file
+  std::set<std::string> edited_;
+  std::shared_ptr<replaced_originals> originals_ = std::make_shared<replaced_originals>();
   bool read_begun_ = false;
   std::uint64_t taken_ = 0;
 };

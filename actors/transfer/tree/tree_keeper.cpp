@@ -58,6 +58,27 @@ std::vector<std::pair<std::string, msg::blob_id>> find_lost_content(const tree_r
   return out;
 }
 
+struct compared_tree {
+  tree_picture picture;
+  std::set<std::string> edited;
+  std::set<std::string> wrong; ///< paths with a step, or whose mode was corrected
+  std::string trouble;
+};
+
+/// The operator owns the modes of files/ and isos/ themselves. Blocking.
+void correct_modes(file_disk& disk, const tree_reading& both, bool folders, compared_tree& out) {
+  for (const auto& here : both.present) {
+    const bool folder = here.entry.what == disk_entry::kind::directory;
+    if (here.entry.readable || !here.ours ||
+        (folder && (!folders || here.path.find('/') == std::string::npos)) ||
+        !std::ranges::binary_search(both.wanted, here.path, {}, &wanted_path::path))
+      continue;
+    out.wrong.insert(here.path);
+    if (const auto done = disk.set_mode(here.path, folder ? 0755 : 0444); !done)
+      out.trouble = done.failure().what;
+  }
+}
+
 /// Empty, or what was wrong with the first plugin that could not be copied. Blocking.
 std::string copy_plugins_to(const std::string& root, blob_store& blobs, const msg::object_view& view) {
   std::map<std::string, msg::blob> wanted;
@@ -90,13 +111,17 @@ awaitable<void> tree_keeper::draw(std::vector<file_table::name> changed) {
     auto work = [&disk = disk_, &blobs = blobs_, view, self = facts_.setup->self,
                  names = part_of(changed, at, names_drawn_together)] {
       const auto [wanted, present] = tree_reader(disk, blobs, *view).read(names);
-      const auto picture = plan_tree(wanted, present);
-      return std::pair(tree_drawer(disk, blobs, self, msg::wall_ms()).carry_out(picture.steps),
-                       std::ranges::count(picture.steps, tree_step::kind::set_aside, &tree_step::what) > 0);
+      auto picture = plan_tree(wanted, present);
+      auto edited = spare_edited(*view, present, picture);
+      return std::tuple(tree_drawer(disk, blobs, self, msg::wall_ms()).carry_out(picture.steps),
+                        std::ranges::count(picture.steps, tree_step::kind::set_aside, &tree_step::what) > 0,
+                        std::move(edited));
     };
     const auto done = co_await worker_.run(work_lane::urgent, std::move(work));
-    tell(done.first);
-    count_anew_ = count_anew_ || (done.second && facts_.status.strangers > 0); // a name took the place of one
+    const auto& [trouble, quarantined, edited] = done;
+    tell(trouble);
+    adopter_.note_edited(edited);
+    count_anew_ = count_anew_ || (quarantined && facts_.status.strangers > 0); // a name took the place of one
   }
   if (std::ranges::find(changed, msg::providers_prefix, &file_table::name::prefix) != changed.end())
     co_await copy_plugins(view);
@@ -119,7 +144,7 @@ awaitable<void> tree_keeper::draw_all() {
     tell(co_await adopter_.forget_named(view));
     if (facts_.setup->alone && !table_.missing(1).empty())
       co_await take_back_content(view);
-    co_await draw_tree(view);
+    co_await draw_tree(view, false);
   }
   co_await copy_plugins(view);
   if (!facts_.closed)
@@ -171,12 +196,22 @@ awaitable<bool> tree_keeper::shows(std::string path, msg::blob_id content) {
   co_return !facts_.closed && digest->digest() == content.sha256;
 }
 
-awaitable<void> tree_keeper::draw_tree(msg::view_ptr view) {
-  auto compare = [&disk = disk_, &blobs = blobs_, view = std::move(view)] {
-    const auto [wanted, present] = tree_reader(disk, blobs, *view).read_all();
-    return std::make_shared<const tree_picture>(plan_tree(wanted, present));
+awaitable<std::set<std::string>> tree_keeper::draw_tree(msg::view_ptr view, bool verifying) {
+  auto compare = [&disk = disk_, &blobs = blobs_, view = std::move(view), verifying] {
+    const auto both = tree_reader(disk, blobs, *view).read_all();
+    auto out = std::make_shared<compared_tree>();
+    out->picture = plan_tree(both.wanted, both.present);
+    out->edited = spare_edited(*view, both.present, out->picture);
+    correct_modes(disk, both, verifying, *out);
+    for (const auto& step : out->picture.steps) {
+      if (verifying && step.what != tree_step::kind::remove_directory)
+        out->wrong.insert(step.path);
+    }
+    return out;
   };
-  const auto picture = co_await worker_.run(work_lane::bulk, std::move(compare));
+  const auto compared = co_await worker_.run(work_lane::bulk, std::move(compare));
+  const std::shared_ptr<const tree_picture> picture(compared, &compared->picture);
+  adopter_.note_edited(compared->edited);
   facts_.status.strangers = picture->strangers.size();
   const auto now = msg::wall_ms(); // one directory for all that is set aside
   for (std::size_t at = 0; at < picture->steps.size() && !facts_.closed; at += steps_taken_together) {
@@ -188,6 +223,28 @@ awaitable<void> tree_keeper::draw_tree(msg::view_ptr view) {
     tell(co_await worker_.run(work_lane::bulk, std::move(work)));
   }
   aside_again_ = {};
+  if (!compared->trouble.empty())
+    tell(compared->trouble);
+  co_return compared->wrong;
+}
+
+awaitable<std::string> tree_keeper::verify(std::string path) {
+  const auto view = facts_.view;
+  if (!view || !draws_here())
+    co_return std::string();
+  undrawn_ = false;
+  auto wrong = co_await draw_tree(view, true);
+  co_await copy_plugins(view);
+  while (path.ends_with('/'))
+    path.pop_back();
+  std::erase_if(wrong, [&path](const std::string& one) {
+    return !path.empty() && one != path && !one.starts_with(path + '/');
+  });
+  if (wrong.empty())
+    co_return std::string();
+  co_return std::to_string(wrong.size()) + " path(s) in " + config_.file_root +
+      " had the wrong content or mode, such as " + *wrong.begin() +
+      (undrawn_ ? "; the repair failed, see files_not_shown in this member's log" : "; they are repaired");
 }
 
 awaitable<void> tree_keeper::copy_plugins(msg::view_ptr view) {
@@ -200,6 +257,7 @@ awaitable<void> tree_keeper::copy_plugins(msg::view_ptr view) {
 }
 
 awaitable<bool> tree_keeper::look() {
+  co_await adopter_.check_originals();
   const auto now = std::chrono::steady_clock::now();
   const auto setup = facts_.setup;
   if ((now >= touch_again_ || setup->self != marked_as_) && !setup->self.empty()) {

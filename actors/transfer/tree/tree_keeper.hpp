@@ -40,11 +40,18 @@ public:
   /// ("files/a"). Waits for those that changed lately. Empty, or why not. One call at a time.
   boost::asio::awaitable<std::string> adopt(std::string path);
 
+  /// Paths that wait to be adopted again.
+  [[nodiscard]] const std::set<std::string>& edited() const { return adopter_.edited(); }
+  /// As draw_all(), and also opens folders that other users cannot read. Returns what was wrong at or below `path`; empty:
+  /// nothing was.
+  boost::asio::awaitable<std::string> verify(std::string path);
+
 private:
   [[nodiscard]] bool draws_here() const;
   boost::asio::awaitable<void> take_back_content(msg::view_ptr view);
   boost::asio::awaitable<bool> shows(std::string path, msg::blob_id content);
-  boost::asio::awaitable<void> draw_tree(msg::view_ptr view);
+  /// When `verifying`, returns the paths that had to be changed.
+  boost::asio::awaitable<std::set<std::string>> draw_tree(msg::view_ptr view, bool verifying);
   boost::asio::awaitable<void> copy_plugins(msg::view_ptr view);
   void tell(const std::string& trouble);
 
