@@ -19,13 +19,13 @@ tests:
     alertname: HoldfastMemberDown
     exp_alerts:
     - exp_labels: {severity: warning, job: holdfast, cluster: site, instance: a}
-      exp_annotations: {summary: a does not answer, runbook: systemctl status holdfastd}
+      exp_annotations: {summary: a is unreachable, runbook: systemctl status holdfastd}
   - {eval_time: 6m, alertname: HoldfastNoSpare, exp_alerts: []}
   - eval_time: 7m
     alertname: HoldfastNoSpare
     exp_alerts:
     - exp_labels: {severity: critical, cluster: site}
-      exp_annotations: {summary: site has no member to spare, runbook: holdfast status}
+      exp_annotations: {summary: site has failure tolerance 0, runbook: holdfast status}
 
 - name: one cluster has no active member, of another nobody answers, a third has two active members
   interval: 15s
@@ -39,15 +39,15 @@ tests:
     alertname: HoldfastNoActive
     exp_alerts:
     - exp_labels: {severity: critical, cluster: stuck}
-      exp_annotations: {summary: 'stuck has no active member: nothing is written', runbook: holdfast status}
+      exp_annotations: {summary: 'stuck has no active member: writes are unavailable', runbook: holdfast status}
     - exp_labels: {severity: critical, cluster: dark}
-      exp_annotations: {summary: 'dark has no active member: nothing is written', runbook: holdfast status}
+      exp_annotations: {summary: 'dark has no active member: writes are unavailable', runbook: holdfast status}
   - {eval_time: 1m30s, alertname: HoldfastTwoActive, exp_alerts: []}
   - eval_time: 3m
     alertname: HoldfastTwoActive
     exp_alerts:
     - exp_labels: {severity: critical, cluster: forked}
-      exp_annotations: {summary: more than one member of forked says that it is active, runbook: holdfast status}
+      exp_annotations: {summary: more than one member of forked reports being active (possible split brain), runbook: holdfast status}
 
 - name: a node that stands alone never had a spare; five members have one after a failure
   interval: 15s
@@ -74,7 +74,7 @@ tests:
     alertname: HoldfastRoleMoved
     exp_alerts:
     - exp_labels: {severity: warning, cluster: site, rule: R5}
-      exp_annotations: {summary: rule R5 moved the active role of site off a sick member, runbook: holdfast journal}
+      exp_annotations: {summary: rule R5 moved the active role of site off an unhealthy member, runbook: holdfast journal}
   - {eval_time: 20m, alertname: HoldfastRoleMoved, exp_alerts: []}
 
 - name: a rolling restart takes three elections; then more come
@@ -127,4 +127,4 @@ tests:
     alertname: HoldfastSlowWrites
     exp_alerts:
     - exp_labels: {severity: warning, cluster: slow}
-      exp_annotations: {summary: one write in a hundred takes longer than 250 ms in slow, runbook: holdfast trace slow}
+      exp_annotations: {summary: p99 write latency is above 250 ms in slow, runbook: holdfast trace slow}

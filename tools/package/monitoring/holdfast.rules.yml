@@ -7,28 +7,28 @@ groups:
     expr: sum by (cluster) (holdfast_active) == 0 or max by (cluster) (up{job="holdfast"}) == 0
     for: 15s
     labels: {severity: critical}
-    annotations: {summary: '{{ $labels.cluster }} has no active member: nothing is written', runbook: holdfast status}
+    annotations: {summary: '{{ $labels.cluster }} has no active member: writes are unavailable', runbook: holdfast status}
   - alert: HoldfastTwoActive
     expr: sum by (cluster) (holdfast_active) > 1
     for: 1m
     labels: {severity: critical}
-    annotations: {summary: 'more than one member of {{ $labels.cluster }} says that it is active', runbook: holdfast status}
+    annotations: {summary: 'more than one member of {{ $labels.cluster }} reports being active (possible split brain)', runbook: holdfast status}
   - alert: HoldfastMemberDown
     expr: up{job="holdfast"} == 0
     for: 1m
     labels: {severity: warning}
-    annotations: {summary: '{{ $labels.instance }} does not answer', runbook: systemctl status holdfastd}
+    annotations: {summary: '{{ $labels.instance }} is unreachable', runbook: systemctl status holdfastd}
   - alert: HoldfastNoSpare
     expr: |
       count by (cluster) (up{job="holdfast"} == 1)
         <= on (cluster) floor((max by (cluster) (holdfast_consensus_voters) > 1) / 2) + 1
     for: 5m
     labels: {severity: critical}
-    annotations: {summary: '{{ $labels.cluster }} has no member to spare', runbook: holdfast status}
+    annotations: {summary: '{{ $labels.cluster }} has failure tolerance 0', runbook: holdfast status}
   - alert: HoldfastRoleMoved # the member may be well again before anybody looks, and then no finding tells of it
     expr: max by (cluster, rule) (increase(holdfast_active_changes_total{rule=~"R[0-9]+"}[15m])) > 0
     labels: {severity: warning}
-    annotations: {summary: 'rule {{ $labels.rule }} moved the active role of {{ $labels.cluster }} off a sick member', runbook: holdfast journal}
+    annotations: {summary: 'rule {{ $labels.rule }} moved the active role of {{ $labels.cluster }} off an unhealthy member', runbook: holdfast journal}
   - alert: HoldfastRoleMovesOften # a rolling restart of three members takes up to three elections
     expr: max by (cluster) (changes(holdfast_consensus_term[15m])) > 4
     labels: {severity: warning}
@@ -47,4 +47,4 @@ groups:
     expr: histogram_quantile(0.99, sum by (cluster, le) (rate(holdfast_request_seconds_bucket{kind="write"}[5m]))) > 0.25
     for: 10m
     labels: {severity: warning}
-    annotations: {summary: 'one write in a hundred takes longer than 250 ms in {{ $labels.cluster }}', runbook: holdfast trace slow}
+    annotations: {summary: 'p99 write latency is above 250 ms in {{ $labels.cluster }}', runbook: holdfast trace slow}
