@@ -31,19 +31,18 @@ enum class write_bar : std::uint8_t {
   case write_bar::none:
     return "";
   case write_bar::waiting:
-    return "it waits for its first copy of the active node's data";
+    return "it is waiting for its first copy of the active node's data";
   case write_bar::passive:
-    return "another node is the active one";
+    return "another node is active";
   case write_bar::asking:
-    return "it was just started and asks the other nodes whether one of them was promoted";
+    return "it has just started and is checking whether another node was promoted";
   case write_bar::yielding:
-    return "it is giving the active role up";
+    return "it is stepping down";
   case write_bar::fenced:
     return "another node was promoted";
   case write_bar::alone:
-    return "no standby is in sync, and --ha-sync strict forbids writes that one disk alone has; if the "
-           "standby "
-           "is gone for good, start this node with --ha-sync bounded until another one is in sync";
+    return "no standby is in sync, and --ha-sync strict forbids writes to only one disk; if the standby is "
+           "permanently lost, start this node with --ha-sync bounded until another one is in sync";
   }
   return "";
 }

@@ -18,7 +18,7 @@ namespace holdfast::msg {
     return "Not fault tolerant: " + count + (voters == 1 ? " voting member" : " voting members") +
            ", automatic failover needs at least 3";
   if (voters % 2 == 0)
-    return "An even number of voting members (" + count + ") stands no more failures than " +
+    return "An even number of voting members (" + count + ") tolerates no more failures than " +
            std::to_string(voters - 1);
   return {};
 }

@@ -10,9 +10,9 @@ namespace {
 
 std::string component_defect(std::string_view name) {
   if (name.empty())
-    return "an empty name stands between two slashes, or at an end";
+    return "the path has an empty component";
   if (name == "." || name == "..")
-    return "\".\" and \"..\" are no names";
+    return "\".\" and \"..\" are not allowed";
   if (name.size() > longest_path_component)
     return "a name is longer than 255 bytes";
   return {};
@@ -25,13 +25,13 @@ std::string path_defect(std::string_view key) {
     return "the path is longer than 1000 bytes";
   const auto control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; };
   if (std::any_of(key.begin(), key.end(), control))
-    return "the path holds control characters";
+    return "the path contains control characters";
   if (std::count(key.begin(), key.end(), '/') >= static_cast<std::ptrdiff_t>(deepest_file_path))
-    return "the path has more than 60 names";
+    return "the path has more than 60 components";
   if (!valid_utf8(key))
-    return "the path is no UTF-8";
+    return "the path is not valid UTF-8";
   if (key.substr(0, key.find('/')) == private_directory)
-    return "that directory is the server's own";
+    return "that directory is reserved for the server";
   for (std::size_t at = 0;;) {
     const auto slash = key.find('/', at);
     if (auto defect = component_defect(key.substr(at, slash - at)); !defect.empty())

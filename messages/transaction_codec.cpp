@@ -134,7 +134,7 @@ const char* to_string(codec_error error) {
   case codec_error::short_input:
     return "the input ends in the middle of a field";
   case codec_error::malformed:
-    return "the input holds a value that cannot be";
+    return "the input contains an invalid value";
   case codec_error::over_limit:
     return "a count or a length is above its limit";
   case codec_error::unknown_version:

@@ -6,7 +6,7 @@ namespace holdfast::msg {
 
 namespace {
 
-constexpr const char* enrol_it = "enrol it once more (holdfast system ha enroll URL USER PASSWORD)";
+constexpr const char* enrol_it = "re-enroll it (holdfast system ha enroll URL USER PASSWORD)";
 
 bool read_number(std::string_view text, std::uint64_t& out) {
   const auto* end = text.data() + text.size();
@@ -41,8 +41,8 @@ std::string explain(peer_verdict verdict, const shown_identity& shown) {
   switch (verdict) {
   case peer_verdict::wrong_key:
     return "the certificate in the name of member " + shown.node_id +
-           " has another key than that member: if its host was set up anew, " + enrol_it +
-           "; if not, somebody uses its name";
+           " does not match that member's key: if its host was reinstalled, " + enrol_it +
+           "; otherwise another host is impersonating it";
   case peer_verdict::old_root:
     return "the certificate of " + shown.node_id + " was signed by root " +
            std::to_string(shown.root_number) +

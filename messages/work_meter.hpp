@@ -22,7 +22,7 @@ struct work_exceeded final : std::exception {
 
 /// Thrown by spend() when nobody waits for the result any more.
 struct work_cancelled final : std::exception {
-  [[nodiscard]] const char* what() const noexcept override { return "nobody waits for this work"; }
+  [[nodiscard]] const char* what() const noexcept override { return "the work was cancelled"; }
 };
 
 /// CPU time of the calling thread: a thread that the kernel puts aside does no work.

@@ -109,7 +109,7 @@ private:
       more = sweeping_ = !open_.empty();
     }
     for (auto& ask : late)
-      ask->complete(ask_status::timed_out, {}, "no answer in time");
+      ask->complete(ask_status::timed_out, {}, "no response in time");
     if (more)
       arm();
   }

@@ -70,7 +70,7 @@ public:
         answer.value = std::move(content.get_mutable_as<T>(0));
       } else {
         answer.status = ask_status::refused;
-        answer.error = "the actor answered with another type";
+        answer.error = "the actor responded with an unexpected type";
       }
     }
     // Posted, not run in place: the caller stands inside an actor's handler and must get back to it.

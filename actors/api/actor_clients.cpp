@@ -36,7 +36,7 @@ awaitable<msg::read_result> replay_client::read(msg::consistency how) {
   auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
   if (asked)
     co_return std::move(*asked.value);
-  co_return msg::read_result{nullptr, "the store does not answer: " + asked.error};
+  co_return msg::read_result{nullptr, "the store does not respond: " + asked.error};
 }
 
 awaitable<msg::write_result> replay_client::write(msg::transaction_ptr tx) {
@@ -48,7 +48,7 @@ awaitable<msg::write_result> replay_client::write(msg::transaction_ptr tx) {
   // A dead actor never saw the transaction; one that failed or was too slow may have proposed it.
   out.status =
       asked.status == runtime::ask_status::dead ? msg::write_status::not_done : msg::write_status::unknown;
-  out.reason = "the store does not answer: " + asked.error;
+  out.reason = "the store does not respond: " + asked.error;
   co_return out;
 }
 
@@ -71,7 +71,7 @@ awaitable<msg::cluster_answer> actor_node_client::cluster(msg::cluster_call call
   msg::cluster_answer out;
   out.status = asked.status == runtime::ask_status::dead ? http_status::service_unavailable
                                                          : http_status::gateway_timeout;
-  out.messages.push_back("the actor cluster of this node does not answer: " + asked.error);
+  out.messages.push_back("the cluster actor of this node does not respond: " + asked.error);
   co_return out;
 }
 
@@ -86,12 +86,12 @@ awaitable<msg::cluster_answer> actor_node_client::standby(msg::standby_call call
                                                          : http_status::gateway_timeout;
   const bool changes = std::holds_alternative<msg::change_standby_role>(*sent);
   if (changes && asked.status == runtime::ask_status::timed_out)
-    out.messages.emplace_back(
-        "The change of role takes longer than " + std::to_string(standby_limit.count()) +
-        " s and may still succeed: `holdfast system standby` shows the role of this node, and "
-        "its log what it waits for. Look there before you repeat the command");
+    out.messages.emplace_back("The role change is taking longer than " +
+                              std::to_string(standby_limit.count()) +
+                              " s and may still succeed: check `holdfast system standby` and this node's log "
+                              "before you repeat the command");
   else
-    out.messages.push_back("the actor standby of this node does not answer: " + asked.error);
+    out.messages.push_back("the standby actor of this node does not respond: " + asked.error);
   co_return out;
 }
 
@@ -156,7 +156,7 @@ msg::trust_status trust_answer(const runtime::asked<msg::trust_status_ptr>& aske
   if (asked)
     return **asked.value;
   msg::trust_status out;
-  out.trouble = "the rotation actor does not answer: " + asked.error;
+  out.trouble = "the rotation actor does not respond: " + asked.error;
   return out;
 }
 
@@ -176,14 +176,14 @@ awaitable<std::string> actor_node_client::control(std::string verb, std::string 
       co_await ask_.ask(parts_.node, read_limit, msg::control_atom::value, std::move(verb), std::move(name));
   if (asked)
     co_return std::move(*asked.value);
-  co_return "the supervisor does not answer: " + asked.error;
+  co_return "the supervisor does not respond: " + asked.error;
 }
 
 awaitable<std::string> actor_node_client::drain(std::uint32_t seconds) {
   auto asked = co_await ask_.ask(parts_.consensus, read_limit, msg::drain_atom::value, seconds);
   if (asked)
     co_return std::move(asked.value->reason);
-  co_return "the actor consensus does not answer: " + asked.error;
+  co_return "the consensus actor does not respond: " + asked.error;
 }
 
 net::http_server_stats actor_node_client::http() const {
@@ -215,7 +215,7 @@ void actor_node_client::show_cluster(const net::pem_pair& pem, const net::cluste
   } catch (const net::tls_error& error) {
     msg::log_line("cluster_certificate_unusable")
         .with("reason", error.what())
-        .with("advice", "this node shows its own certificate instead; give the cluster another one")
+        .with("advice", "this node presents its own certificate instead; install another cluster certificate")
         .error();
   }
   shows_cluster_ = context != nullptr;

@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds file_look_limit = 4s;
 constexpr std::chrono::milliseconds file_order_limit = std::chrono::minutes(10);
 
 msg::file_refusal no_room_of_files(const std::string& error) {
-  return {503, "the files of this node are not served at this moment: " + error};
+  return {503, "the file service of this node is unavailable: " + error};
 }
 
 template <class T>

@@ -90,7 +90,7 @@ api_instance::api_instance(instance_parts parts)
       boost::asio::co_spawn(loop_, purge_jobs(), boost::asio::detached);
       boost::asio::co_spawn(loop_, move_job_logs(), boost::asio::detached);
     } else {
-      events_.close_all(restarting, "this node is no longer the active one: connect again");
+      events_.close_all(restarting, "this node is no longer active: reconnect");
     }
   });
 }
@@ -123,13 +123,13 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
   // Checked on the member that the browser talks to. A member that gets the request from there is asked under
   // another host name.
   if (head.peer_node.empty() && forged_by_page(head)) {
-    auto refusal = to_response(error_body{
-        "",
-        "",
-        "AUTH",
-        {"Cannot access " + head.target, "A web page from elsewhere sent this with the credentials that the "
-                                         "browser remembers: use a token (Authorization: Bearer)"},
-        http_status::forbidden});
+    auto refusal = to_response(
+        error_body{"",
+                   "",
+                   "AUTH",
+                   {"Cannot access " + head.target, "Cross-origin requests cannot use credentials cached by "
+                                                    "the browser: use a token (Authorization: Bearer)"},
+                   http_status::forbidden});
     co_await exchange->respond(std::move(refusal));
     co_return;
   }
@@ -362,7 +362,7 @@ awaitable<void> api_instance::watch_password() {
     if (system_.default_password)
       msg::log_line("default_password")
           .with("user", default_user)
-          .with("advice", "everybody knows it: change it with users password")
+          .with("advice", "the default password is public: change it with users password")
           .warn();
   }
   if (changes == password_changes_)

@@ -54,12 +54,12 @@ std::optional<std::string> check_program::outcome(time_point now) {
   int status = 0;
   const auto ended = ::waitpid(pid_, &status, WNOHANG);
   if (ended == 0)
-    return now < deadline_ ? std::nullopt : std::optional<std::string>("did not end in time");
+    return now < deadline_ ? std::nullopt : std::optional<std::string>("timed out");
   pid_ = -1;
   if (ended < 0)
     failure_ = "could not be waited for";
   else if (WIFSIGNALED(status))
-    failure_ = "was ended by signal " + std::to_string(WTERMSIG(status));
+    failure_ = "was terminated by signal " + std::to_string(WTERMSIG(status));
   else if (WEXITSTATUS(status) != 0)
     failure_ = "ended with " + std::to_string(WEXITSTATUS(status));
   return failure_;

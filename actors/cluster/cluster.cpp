@@ -175,7 +175,7 @@ awaitable<msg::cluster_answer> cluster::answer(msg::cluster_call call) {
   msg::cluster_answer out;
   try {
     if (known_.closed)
-      out = refused(503, "the node is ending");
+      out = refused(503, "the node is shutting down");
     else
       out = co_await std::visit(hand, std::move(call));
   } catch (const std::exception& failure) {
@@ -255,13 +255,13 @@ std::vector<std::string> cluster::newcomers() const {
 
 void cluster::on_newcomer_down(const std::string& raft_id, const std::string& reason) {
   const auto name = known_.to_consensus_id(raft_id);
-  const auto what = "the actor replay of newcomer " + name + " ended: " + reason;
+  const auto what = "the replay actor of new member " + name + " exited: " + reason;
   known_.unsteady = {raft_id, what, std::chrono::steady_clock::now() + std::chrono::seconds(5)};
   msg::log_line("newcomer_down")
       .with("member", name)
       .with("reason", reason)
-      .with("advice", "see the log of that node; it gets its vote when its store has run for 5 s")
-      .journal("A vote waits, for " + what + ".")
+      .with("advice", "see the log of that node; it becomes a voter once its store has run for 5 s")
+      .journal("Promotion to voter is delayed because " + what + ".")
       .warn();
 }
 

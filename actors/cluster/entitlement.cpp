@@ -24,7 +24,7 @@ std::string read_names(const rapidjson::Document& doc, const char* key, std::vec
   const auto at = doc.FindMember(key);
   const bool list = at != doc.MemberEnd() && at->value.IsArray();
   if (!list || !std::all_of(at->value.Begin(), at->value.End(), is_name))
-    return std::string(key) + " must be a list of texts of 1 to " + std::to_string(longest_name) + " bytes";
+    return std::string(key) + " must be a list of strings of 1 to " + std::to_string(longest_name) + " bytes";
   for (const auto& item : at->value.GetArray())
     out.emplace_back(item.GetString(), item.GetStringLength());
   return {};
@@ -104,9 +104,9 @@ std::vector<std::string> shortcomings(const entitlement_reading& have, const gro
                                       sys_seconds now) {
   if (!have.document && have.trouble.empty())
     return {"No entitlement is installed on node " + wanted.judge +
-            ", which asks for one (--entitlement-key)"};
+            ", which requires one (--entitlement-key)"};
   if (!have.document)
-    return {"The entitlement installed on node " + wanted.judge + " is of no use: " + have.trouble};
+    return {"The entitlement installed on node " + wanted.judge + " is invalid: " + have.trouble};
   const auto& document = *have.document;
   std::vector<std::string> out;
   if (!names(document.features, ha_feature)) // PRE-09
@@ -115,12 +115,12 @@ std::vector<std::string> shortcomings(const entitlement_reading& have, const gro
     out.push_back("The entitlement does not name HaID " + wanted.ha_id + " but " + document.ha_id);
   for (const auto& one : wanted.servers) {
     if (!names(document.endpoints, one.id))
-      out.push_back("The entitlement does not name endpoint " + (one.id.empty() ? "(none told)" : one.id) +
+      out.push_back("The entitlement does not name endpoint " + (one.id.empty() ? "(not reported)" : one.id) +
                     (one.address.empty() ? std::string() : " (the node at " + one.address + ")"));
   }
   if (document.hard_expires && document.hard_expires->at <= now) // LIC-07
-    out.push_back("The entitlement ran out at " + document.hard_expires->text +
-                  ": what runs goes on, but the cluster does not grow");
+    out.push_back("The entitlement expired at " + document.hard_expires->text +
+                  ": the cluster keeps running, but no node can be added");
   return out;
 }
 
@@ -133,7 +133,7 @@ std::variant<entitlement, std::string> parse_entitlement(std::string_view docume
     return "it is not a JSON object of at most 64 KiB";
   const auto ha_id = doc.FindMember("HaID");
   if (ha_id == doc.MemberEnd() || !is_name(ha_id->value))
-    return "HaID must be a text of 1 to " + std::to_string(longest_name) + " bytes";
+    return "HaID must be a string of 1 to " + std::to_string(longest_name) + " bytes";
   out.ha_id = msg::text_at(doc, "HaID");
   auto why = read_names(doc, "Features", out.features);
   if (why.empty())
@@ -162,7 +162,7 @@ entitlement_reading read_entitlement(std::optional<std::string_view> profile_jso
   if (!out.trouble.empty())
     return out;
   if (!issuer.signed_this(document, signature)) {
-    out.trouble = "its signature is not one by the key of --entitlement-key over this very document";
+    out.trouble = "its signature does not verify against --entitlement-key";
     return out;
   }
   auto parsed = parse_entitlement(document);
@@ -205,8 +205,9 @@ msg::license_facts license_of(const entitlement_reading& have, const growth& pre
     out.hard_expires = hard->text;
     out.active = hard->at > now;
     if (!out.active)
-      out.warning = "The entitlement ran out at " + hard->text +
-                    ": what runs goes on, but no node can be added; have a new one issued and install it";
+      out.warning =
+          "The entitlement expired at " + hard->text +
+          ": the cluster keeps running, but no node can be added; have a new one issued and install it";
   }
   return out;
 }

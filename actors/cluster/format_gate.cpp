@@ -24,8 +24,8 @@ msg::cluster_answer say_format() {
 
 msg::cluster_answer not_finished(const msg::write_result& written) {
   const bool unknown = written.status == msg::write_status::unknown;
-  return refused(unknown ? 504 : 503, "The upgrade is not finished yet (" + written.reason +
-                                          "): repeat the command, which goes on where this one ended");
+  return refused(unknown ? 504 : 503,
+                 "The upgrade is not finished yet (" + written.reason + "): repeat the command to resume");
 }
 
 } // namespace
@@ -47,7 +47,8 @@ std::shared_ptr<void> format_gate::keep_newcomers_out() {
 
 awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   if (!known_.records.global || !known_.members())
-    co_return refused(409, "This node is in no cluster: a new one begins with the newest format by itself");
+    co_return refused(
+        409, "This node is not in a cluster: a new cluster starts with the newest format automatically");
   if (known_.records.format() >= msg::newest_format)
     co_return say_format();
   auto reasons = reasons_against();
@@ -61,7 +62,7 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
     co_return refused(409, std::string(busy_text));
   co_await node_.rest(second_look);
   if (known_.closed || !known_.members())
-    co_return refused(503, "the node is ending");
+    co_return refused(503, "the node is shutting down");
   reasons = reasons_against();
   if (!reasons.empty())
     co_return refused(409, std::move(reasons));
@@ -77,7 +78,7 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
     co_return not_finished(written);
   msg::log_line("upgrade_finished")
       .with("format", msg::newest_format)
-      .journal("the upgrade is finished: no member can go back to the old version")
+      .journal("the upgrade is finished: members can no longer be downgraded")
       .info();
   co_return say_format();
 }

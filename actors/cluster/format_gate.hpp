@@ -22,8 +22,8 @@ public:
   /// For every change that a newcomer is judged by: nobody is taken in while the answer is held. Null: somebody is being taken
   /// in, the members change, or another such change is under way.
   [[nodiscard]] std::shared_ptr<void> keep_newcomers_out();
-  static constexpr std::string_view busy_text = "The cluster takes a node in, or changes its members or "
-                                                "settings right now: try again when that is done";
+  static constexpr std::string_view busy_text =
+      "A membership or settings change is in progress: try again when that is done";
   /// Writes the cluster's record again, with `change` made to what stands there now.
   boost::asio::awaitable<msg::write_result> change_global(std::function<void(msg::global_record&)> change,
                                                           std::string principal);

@@ -24,7 +24,7 @@ constexpr auto safe_margin = 400ms;
 awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled)
-    co_return refused(409, "This node is not in a cluster: there is nobody to hand over to");
+    co_return refused(409, "This node is not in a cluster: there is no member to transfer the role to");
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay_to_active("transfer", to, transfer_relay_wait);
   const auto could_follow = [&raw](const auto& one) {
@@ -32,7 +32,7 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
   };
   if (to.empty() && std::ranges::none_of(known_.records.members, could_follow)) // API-32
     co_return refused(409,
-                      "Leadership was not handed over: there is no other member that could become active");
+                      "Leadership was not transferred: there is no other member that could become active");
   raft::node_id target;
   if (!to.empty()) {
     const auto found = known_.records.members.find(to);
@@ -52,12 +52,12 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
   const auto why = done ? done.value->reason : done.error;
   const bool surely_not = done ? !done.value->unknown : done.status == runtime::ask_status::dead;
   if (!done && surely_not)
-    co_return refused(503, "Leadership was not handed over: " + why + ": try again in a moment");
+    co_return refused(503, "Leadership was not transferred: " + why + ": try again in a moment");
   if (!surely_not && !(done && done.value->done))
-    co_return refused(504, "Whether leadership was handed over is not known: " + why +
+    co_return refused(504, "It is not known whether leadership was transferred: " + why +
                                ": see which node is active (ha active) before you repeat it");
   if (!done.value->done)
-    co_return refused(409, "Leadership was not handed over: " + why);
+    co_return refused(409, "Leadership was not transferred: " + why);
   const auto deadline = std::chrono::steady_clock::now() + 3s;
   auto after = co_await node_.status();
   while (std::chrono::steady_clock::now() < deadline && !known_.closed &&
@@ -66,8 +66,8 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
     after = co_await node_.status();
   }
   if (after.active_id.empty())
-    co_return refused(504, "Leadership was handed over, but no node became active within 3 s: see ha active "
-                           "and ha doctor");
+    co_return refused(
+        504, "Leadership was transferred, but no node became active within 3 s: see ha active and ha doctor");
   msg::cluster_answer out;
   out.json = msg::json_string(known_.to_consensus_id(after.active_id));
   co_return out;

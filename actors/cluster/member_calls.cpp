@@ -43,7 +43,7 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
   const auto place = config_.place ? config_.place->get() : nullptr;
   const bool pair = place && place->paired && !known_.state->consensus_enabled;
   if (call.raft_id.empty() || pair)
-    co_return refused(401, "This is for members of the cluster");
+    co_return refused(401, "Only members of the cluster may make this request");
   if (!msg::parse_object(call.body, doc))
     co_return refused(400, "The request cannot be read");
   const auto verb = msg::text_at(doc, "Verb");
@@ -56,7 +56,7 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
     co_return out;
   }
   if (std::find(raw.members.begin(), raw.members.end(), call.raft_id) == raw.members.end())
-    co_return refused(403, "You are not a member of this cluster (any more)");
+    co_return refused(403, "You are not a member of this cluster");
   if (verb == "verdict")
     co_return repair_.own_verdict(msg::number_at(doc, "Index"), msg::flag_at(doc, "Doubt"));
   if (verb == "copy")
@@ -68,7 +68,7 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
   if (verb == "carry")
     co_return co_await address_.judge(msg::text_at(doc, "Argument"));
   if (!active)
-    co_return refused(503, "This node is not the active one (any more)");
+    co_return refused(503, "This node is not the active node");
   if (verb == "record") {
     msg::member_record record;
     const auto at = doc.FindMember("Record");

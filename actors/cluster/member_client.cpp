@@ -52,7 +52,7 @@ awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who,
   std::string why;
   auto url = net::parse_url(who.api_url, 8092, why);
   if (!url || !known_.credentials)
-    co_return refused(503, "member " + who.consensus_id + " cannot be asked: " + why);
+    co_return refused(503, "member " + who.consensus_id + " cannot be reached: " + why);
   url->node = who.raft_id;
   net::client_request request;
   request.method = "POST";
@@ -63,8 +63,8 @@ awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who,
   const auto response = co_await client().send(where, request, time, std::size_t{1} << 20);
   msg::cluster_answer out;
   if (response.failure.sent)
-    co_return refused(504, response.failure.message + ": whether it was done is not known; look at the state "
-                                                      "before the command is repeated");
+    co_return refused(504, response.failure.message +
+                               ": the outcome is not known; check the state before you repeat the command");
   if (response.failure)
     co_return refused(503, response.failure.message);
   out.status = response.status;

@@ -59,10 +59,8 @@ awaitable<void> own_files::put_passive_back() {
   unsaved_ = true;
   msg::log_line("ha_state_edited")
       .with("field", "Passive")
-      .with(
-          "advice",
-          "it is put back: holdfast system active and holdfast system passive move the role; an edit counts "
-          "when all nodes of the pair are stopped")
+      .with("advice", "the edit was reverted: change roles with holdfast system active and holdfast system "
+                      "passive, or edit the file while all nodes of the pair are stopped")
       .warn();
 }
 

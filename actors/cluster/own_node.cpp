@@ -73,7 +73,7 @@ awaitable<msg::admin_result> own_node::change_members(raft::membership_change ch
   if (asked)
     co_return std::move(*asked.value);
   msg::admin_result out;
-  out.reason = "consensus does not answer: " + asked.error;
+  out.reason = "consensus does not respond: " + asked.error;
   out.unknown = true;
   co_return out;
 }
@@ -123,7 +123,7 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
       co_return std::string{};
     co_await known_.members_changed(deadline);
   }
-  co_return "the consensus group did not come back; see the log";
+  co_return "the consensus group did not restart; see the log";
 }
 
 awaitable<void> own_node::rest(std::chrono::milliseconds span) {

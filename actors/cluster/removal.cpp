@@ -25,7 +25,7 @@ std::string removal_warning(std::string size, const std::string& endangered) {
   if (endangered.empty())
     return size;
   return size + (size.empty() ? "" : "; ") +
-         "files that the removed member alone had are lost: holdfast files status names them";
+         "files stored only on the removed member are lost: holdfast files status lists them";
 }
 
 } // namespace
@@ -54,10 +54,10 @@ awaitable<std::string> removal::strands(const std::string& leaving, const msg::c
   }
   if (answering >= voters / 2 + 1)
     co_return std::string{};
-  co_return "The " + std::to_string(voters) + " voting members that would be left are a majority only with " +
+  co_return "The " + std::to_string(voters) + " remaining voting members need a quorum of " +
       std::to_string(voters / 2 + 1) + ", and " + std::to_string(answering) +
-      " of them answer: the cluster would stop. Bring the others back, or remove those that are gone first "
-      "(?force=true only if they never come back)";
+      " of them are reachable: the cluster would stop. Bring the others back, or remove the lost members "
+      "first (?force=true only if they never come back)";
 }
 
 /// Whether files could be lost with the vote of that member, at the latest after `wait`. Empty, or why.
@@ -87,7 +87,7 @@ awaitable<void> removal::until_seen(std::function<bool()> shown) {
     co_await node_.rest(5ms);
   if (!known_.closed && !shown())
     msg::log_line("removal_seen_late")
-        .with("advice", "this node is slow to look at its records, and takes the old token until it has")
+        .with("advice", "this node has not reloaded its records yet, and accepts the old token until it does")
         .warn();
 }
 
@@ -95,7 +95,7 @@ awaitable<void> removal::until_seen(std::function<bool()> shown) {
 awaitable<msg::cluster_answer> removal::remove_standby(msg::remove_member call, bool active) {
   const bool elsewhere = !active && known_.records.has_standbys;
   if (elsewhere && !known_.state->consensus_enabled)
-    co_return refused(409, "This node follows another one: run the command on the active node of the pair");
+    co_return refused(409, "This node is a standby: run the command on the active node of the pair");
   if (elsewhere)
     co_return co_await others_.relay_to_active("remove", to_argument(call), remove_limit);
   const auto token = known_.records.token.current;
@@ -134,10 +134,9 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
     co_return refused(409, stranded);
   const auto endangered = co_await endangers_files(record.raft_id, call.force ? 0s : files_limit);
   if (!endangered.empty() && !call.force)
-    co_return refused(409,
-                      "Files could be lost with this member: " + endangered +
-                          ". Wait until they are copied (holdfast files status), or repeat with ?force=true "
-                          "and lose what it alone has");
+    co_return refused(409, "Files could be lost with this member: " + endangered +
+                               ". Wait until they are copied (holdfast files status), or repeat with "
+                               "?force=true and lose the files stored only there");
   raft::membership_change change;
   change.kind = raft::change_kind::remove;
   change.id = raft::parse_node_id(record.raft_id).value_or(raft::node_id{});
@@ -145,21 +144,20 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
   const auto done = co_await node_.change_members_surely(change);
   if (done.unknown)
     co_return refused(504,
-                      "Whether the member was removed is not known yet: " + done.reason +
-                          ": look at the peers once the cluster has an active node, then repeat the command");
+                      "It is not yet known whether the member was removed: " + done.reason +
+                          ": check the peers once the cluster has an active node, then repeat the command");
   if (!done.done) {
     const auto seen = co_await node_.status(); // the same was asked twice, and the other one did it
     const bool gone = !seen.node_id.empty() && std::find(seen.members.begin(), seen.members.end(),
                                                          record.raft_id) == seen.members.end();
     if (!gone)
       co_return refused(409, "The member was not removed: " + done.reason +
-                                 " (repeat with ?force=true only if the others are gone for good)");
+                                 " (repeat with ?force=true only if the others are permanently lost)");
   }
   const bool forgotten = co_await records_.forget(record, call.principal);
   if (!forgotten) // the leader's own look completes it
-    co_return refused(
-        503, "The member is out of the cluster, but what it knew (roots, token) is not distrusted yet: "
-             "repeat the command, which tells when it is");
+    co_return refused(503, "The member was removed, but its credentials (roots, token) are not revoked yet: "
+                           "repeat the command until it succeeds");
   const std::function<bool()> unknown = [&] { return known_.records.by_raft_id(record.raft_id) == nullptr; };
   co_await until_seen(unknown);
   const auto left = known_.members() ? known_.members()->members.size() : 0;

@@ -74,7 +74,7 @@ void routing::journal_members(const std::vector<msg::routed_member>& now) {
   for (const auto& one : journalled_) {
     if (one.consensus_id != known_.state->consensus_id &&
         std::ranges::count(now, one.raft_id, &msg::routed_member::raft_id) == 0)
-      tell("member_gone", one, " is no member any more");
+      tell("member_gone", one, " is no longer a member");
   }
   for (const auto& one : std::exchange(journalled_, now)) { // its record may go before its place does
     const auto same = std::ranges::find(journalled_, one.raft_id, &msg::routed_member::raft_id);
@@ -95,10 +95,10 @@ void routing::journal_active(const std::string& active_id) {
   active_term_ = term;
   const auto from = name_of_member(before, known_, config_);
   const auto to = name_of_member(active_id, known_, config_);
-  const auto reason = known_.role.handed_over ? from + " handed it over"
+  const auto reason = known_.role.handed_over ? from + " transferred it"
                       : before == known_.state->consensus_id
-                          ? "an election, for " + from + " had lost its majority"
-                          : "an election, for " + from + " was not heard any more";
+                          ? "an election, because " + from + " lost quorum"
+                          : "an election, because " + from + " became unreachable";
   msg::log_line("active_changed")
       .with("member", active_id)
       .with("name", to)
@@ -125,8 +125,8 @@ void routing::note_active(const msg::routing_view& before, const msg::routing_vi
   msg::log_line("replication_interrupted_expected")
       .with("member", before.active_id)
       .with("term", known_.role.term.value)
-      .with("text", "expected when the active node dies or hands over: this passive follows "
-                    "the next active by itself, there is nothing to do")
+      .with("text", "expected during a failover or switchover: this node follows the next active node "
+                    "automatically; no action is needed")
       .warn();
 }
 

@@ -25,7 +25,8 @@ constexpr auto ask_again = 5s;   ///< less than what the active waits for before
 constexpr auto exchange_limit = 5s;
 constexpr std::size_t longest_exchange = 256 * 1024;
 constexpr std::size_t shortest_nonce = 16;
-constexpr auto unsigned_answer = "the answer was not signed by that member: look who answers at its address";
+constexpr auto unsigned_answer =
+    "the response was not signed by that member: check which server has its address";
 
 /// What both signatures are about.
 struct exchange_terms {
@@ -144,15 +145,14 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
   const auto asker = msg::text_at(doc, "RaftID");
   const auto ticket = msg::text_at(doc, "Challenge");
   if ((!ticket.empty() || was_removed(asker)) && asks_too_often(call.from))
-    co_return refused(429, "You ask for the cluster's roots too often: try again in a moment");
+    co_return refused(429, "Too many requests for the cluster's roots: try again in a moment");
   const auto nonce = msg::text_at(doc, "Nonce");
   if (known_.state->consensus_enabled && was_removed(asker) && nonce.size() >= shortest_nonce)
     co_return co_await tell_removed(asker, nonce);
   const auto key = key_of(asker);
   if (!known_.state->consensus_enabled || !key)
-    co_return refused(403,
-                      "You are not a member of this cluster (any more), or your key is not known here: enrol "
-                      "this node once more (holdfast system ha enroll)");
+    co_return refused(403, "You are not a member of this cluster, or your key is not known here: re-enroll "
+                           "this node (holdfast system ha enroll)");
   const auto ends = std::chrono::steady_clock::now() + challenge_life;
   if (ticket.empty()) {
     msg::cluster_answer out;
@@ -170,9 +170,8 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
                              .fingerprint = config_.own_fingerprint()};
   if (!good || terms.nonce.size() < shortest_nonce ||
       !holds(*key, question_text(terms, ticket), msg::text_at(doc, "Signature")))
-    co_return refused(403,
-                      "The signature is not that of member " + asker +
-                          ": if its host was set up anew or restored from an old backup, enrol it once more");
+    co_return refused(403, "The signature is not that of member " + asker +
+                               ": if its host was reinstalled or restored from an old backup, re-enroll it");
   answered_.emplace(ticket, ends);
   const auto roots = msg::to_json(known_.state->roots);
   msg::log_line("trust_given").with("member", known_.to_consensus_id(asker)).info();
@@ -235,9 +234,8 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
   std::string why;
   auto url = net::parse_url(known_.api_url_of(raft_id), 8092, why);
   if (!key || !url)
-    co_return "its address or key is not known here; if this goes on, enrol this node once more (holdfast "
-              "system ha "
-              "enroll): " +
+    co_return "its address or key is not known here; if this persists, re-enroll this node (holdfast system "
+              "ha enroll): " +
         why;
   url->own_certificate = true; // removed members have the key of the cluster's
   net::http_client client(config_.executor, {});

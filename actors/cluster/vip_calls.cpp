@@ -54,7 +54,7 @@ boost::asio::awaitable<msg::cluster_answer> vip_calls::status() {
   const auto asked =
       co_await config_.ask->ask(config_.vip, std::chrono::milliseconds(800), msg::status_atom::value);
   if (!asked)
-    co_return refused(503, "the vip actor does not answer: " + asked.error);
+    co_return refused(503, "the vip actor does not respond: " + asked.error);
   msg::cluster_answer out;
   const auto raw = co_await node_.status();
   out.json = json(*asked.value, raw);

@@ -170,7 +170,7 @@ bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
   const std::string reason =
       move->cause == "drain" ? "it is drained"
       : move->cause == "crashes"
-          ? "its daemon ended by itself " + std::to_string(own_.crashes) + " times in ten minutes"
+          ? "its daemon exited unexpectedly " + std::to_string(own_.crashes) + " times in ten minutes"
           : own_figures_;
   msg::log_line("hand_over").with("term", core_->term().value).with("reason", reason).warn();
   announce_leaving(move->cause, reason);
@@ -183,7 +183,7 @@ std::string consensus_impl::objection_to(raft::node_id target) const {
   const auto* digest = digests_.of(target, now());
   if (digest == nullptr || !digest->draining)
     return {};
-  return "that member is drained; end that there first, or name another one";
+  return "that member is drained; end its drain first, or name another member";
 }
 
 /// Puts each change of the active member down to a cause, as soon as another one leads.
@@ -207,7 +207,7 @@ void consensus_impl::note_active() {
           .with("term", state.term.value)
           .with("to", to_string(state.leader))
           .with("reason", leaving_figures_)
-          .journal("This member gave the active role away (" + memory.last_cause + "): " + leaving_figures_ +
+          .journal("This member gave up the active role (" + memory.last_cause + "): " + leaving_figures_ +
                    ".")
           .warn();
   }

@@ -116,14 +116,14 @@ bool own_health::requests_hang() const {
 health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   health_verdict out;
   if (requests_stand_still())
-    name_illness(out, 2, "its event loop for requests has stood still for 2 s");
+    name_illness(out, 2, "its request event loop has been stalled for 2 s");
   judge_service(facts, out);
   judge_room(facts, out);
   judge_supervisor(out);
   if (facts.balanced && !facts.host.dead_link.empty())
     name_illness(out, 7, facts.host.dead_link + ", the interface of the API, has no carrier");
   if (facts.listener_failures > 0)
-    judge_count(out, 8, facts.listener_failures, "its own listener did not answer it");
+    judge_count(out, 8, facts.listener_failures, "its API listener did not respond to a self-check");
   judge_reach(facts, now, out);
   judge_check(facts, now, out);
   judge_loop(facts, now, out);
@@ -133,7 +133,7 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
 
 void own_health::judge_supervisor(health_verdict& out) const {
   if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience)
-    name_illness(out, 3, "its supervisor has said nothing for 3 s");
+    name_illness(out, 3, "its supervisor has not responded for 3 s");
 }
 
 void own_health::judge_check(const health_facts& facts, raft::instant now, health_verdict& out) {
@@ -166,7 +166,8 @@ void own_health::judge_room(const health_facts& facts, health_verdict& out) {
   const bool little = left < std::min(little_room, facts.host.disk_size / 10);
   short_of_room_ = little && (short_of_room_ || shrinks);
   if (short_of_room_)
-    name_illness(out, 6, "the disk of its log has " + std::to_string(left >> 20U) + " MiB left, and fills");
+    name_illness(out, 6,
+                 "the disk of its log has " + std::to_string(left >> 20U) + " MiB left and is filling up");
 }
 
 void own_health::judge_loop(const health_facts& facts, raft::instant now, health_verdict& out) {
@@ -193,7 +194,7 @@ void own_health::judge_reach(const health_facts& facts, raft::instant now, healt
   if (count >= 2 && static_cast<std::size_t>(count) * 2 > facts.other_voters)
     unreached_until_ = now + unreached_is_remembered;
   if (now < unreached_until_)
-    name_illness(out, 11, "most of the other members hear it, but their calls to its API fail");
+    name_illness(out, 11, "most other members receive its heartbeats, but their calls to its API fail");
 }
 
 } // namespace holdfast::consensus

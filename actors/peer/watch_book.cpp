@@ -14,7 +14,7 @@ watch_answer fate_of(const watch_question& question, std::uint64_t run, const wa
   const auto present = actor.ended < actor.born ? actor.born : actor.born + 1;
   const auto life = question.life.number == 0 ? msg::actor_life{run, present} : question.life;
   if (life.run != run)
-    return {question.id, life, {run, 1}, msg::down_how::ended, "its daemon was started again"};
+    return {question.id, life, {run, 1}, msg::down_how::ended, "its daemon was restarted"};
   if (life.number > present) // the face of a member that left, and came again
     return {question.id, life, {run, present}, msg::down_how::ended, {}};
   const auto reason = life.number >= actor.ended ? actor.last_end : std::string();
@@ -93,7 +93,7 @@ std::vector<watch_end> watch_book::tick(unsigned patience) {
   for (auto& [who, unasked] : others_)
     ++unasked;
   std::erase_if(others_, [patience](const auto& row) { return row.second > patience; });
-  return lose_where([patience](own_watch& one) { return ++one.silent > patience; }, "it does not answer");
+  return lose_where([patience](own_watch& one) { return ++one.silent > patience; }, "it does not respond");
 }
 
 std::vector<watch_end> watch_book::lose(const std::string& member, const std::string& reason) {

@@ -143,14 +143,14 @@ awaitable<std::string> root_rotation::write(msg::transaction tx) {
   const msg::transaction_ptr sent = std::make_shared<const msg::transaction>(std::move(tx));
   const auto written = co_await config_.ask->ask(config_.replay, write_limit, msg::write_atom::value, sent);
   if (!written)
-    co_return "the store does not answer: " + written.error;
+    co_return "the store does not respond: " + written.error;
   switch (written.value->status) {
   case msg::write_status::applied:
     co_return std::string();
   case msg::write_status::conflict:
-    co_return "somebody else changed the cluster's secrets in this moment: ask again";
+    co_return "the cluster's secrets were changed concurrently: try again";
   case msg::write_status::unknown:
-    co_return "it is not known whether this was written: look at the roots, then ask again";
+    co_return "it is not known whether this was written: check ha roots, then try again";
   default:
     co_return "not written: " + written.value->reason;
   }
@@ -246,7 +246,7 @@ awaitable<msg::trust_status> root_rotation::status() {
       if (const auto token = net::open_token(secrets_, facts_.token.current, seconds))
         out.token_ends_s = token->expires_s;
     } else {
-      out.trouble = "this node serves no state";
+      out.trouble = "this node is not serving";
     }
   } catch (const std::exception& failure) {
     out.trouble = failure.what();
@@ -257,8 +257,8 @@ awaitable<msg::trust_status> root_rotation::status() {
 awaitable<msg::trust_status> root_rotation::rotate(msg::rotation_order order) {
   auto out = co_await status();
   if (!active_ || out.roots.empty()) {
-    out.trouble = out.roots.empty() ? "this cluster has no roots: enrol this node first"
-                                    : "this node is not active: ask the active one";
+    out.trouble = out.roots.empty() ? "this cluster has no roots: enroll this node first"
+                                    : "this node is not active: send the request to the active node";
     co_return out;
   }
   if (order.tokens) {
@@ -305,7 +305,7 @@ std::string root_rotation::clock_trouble() const {
   const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(std::chrono::abs(off)).count();
   return "the clock of this node is " + std::to_string(minutes) + " minutes " +
          (off > 0ms ? "behind" : "ahead of") +
-         " those of the other members: set it right (NTP); until then no root is replaced";
+         " those of the other members: synchronize it (NTP); until then no root is replaced";
 }
 
 } // namespace holdfast::rotation

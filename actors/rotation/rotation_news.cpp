@@ -63,7 +63,7 @@ const char* to_action(root_step step) {
 std::string offset_text(std::chrono::milliseconds off) {
   const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(std::chrono::abs(off)).count();
   return "its clock is " + std::to_string(minutes) + " minutes " + (off > 0ms ? "ahead of" : "behind") +
-         " those of the other members: set it right (NTP)";
+         " those of the other members: synchronize it (NTP)";
 }
 
 } // namespace
@@ -80,7 +80,7 @@ void rotation_news::stepped(const planned_step& step, const std::vector<root_dat
   const auto& newest = *std::ranges::max_element(before, {}, &root_dates::number);
   const bool spreads = step.step == root_step::spread;
   if (spreads && newest.ends <= now)
-    tell("overdue", std::to_string(newest.number), "it had ended before an active node could replace it");
+    tell("overdue", std::to_string(newest.number), "it expired before an active node could replace it");
   if (spreads)
     ++rotations_[to_word(step.cause)];
   const std::string action = to_action(step.step);
@@ -132,8 +132,7 @@ void rotation_news::look_at_age(const std::vector<root_dates>& roots, std::chron
     late_since_ = at;
   if (at - *late_since_ < late_for || !lines_.allow("late", at))
     return;
-  const std::string why =
-      "it should have been replaced by now: look at the clocks of the members and at this log";
+  const std::string why = "it should have been replaced by now: check the members' clocks and this log";
   msg::log_line("trust_root_late").with("root", newest->number).with("reason", why).warn();
   tell("late", std::to_string(newest->number), why);
 }

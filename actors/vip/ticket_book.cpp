@@ -12,7 +12,7 @@ constexpr std::size_t remembered = 16;
 std::string doubt(const release_ticket& ticket, std::string_view from, const msg::vip_setup& setup,
                   const msg::lease_state& lease) {
   if (!setup.members.contains(ticket.holder))
-    return "its holder is no member";
+    return "its holder is not a member";
   if (ticket.holder == setup.self)
     return "it says that this node is dead";
   if (ticket.holder == from)

@@ -151,7 +151,7 @@ vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::str
     break;
   case guard_note::link_lost:
     link_up_ = false;
-    link_why_ = detail.empty() ? "the link of the virtual address is down" : detail;
+    link_why_ = detail.empty() ? "the interface of the virtual IP is down" : detail;
     link_since_ = now;
     break;
   case guard_note::link_back:
@@ -206,12 +206,11 @@ std::string vip_lease::trouble(mono_ns now) const {
   if (!managed_)
     return {};
   if (irreplaceable_)
-    return "the guard of the virtual address could not be replaced any more: this daemon is to be started "
-           "again";
+    return "the virtual IP guard could not be replaced: this daemon must be restarted";
   if (guard_ != guard::ready)
-    return guard_why_.empty() ? "the guard of the virtual address is starting" : guard_why_;
+    return guard_why_.empty() ? "the virtual IP guard is starting" : guard_why_;
   if (!missing_.empty())
-    return "the guard of the virtual address lacks " + missing_;
+    return "the virtual IP guard lacks " + missing_;
   if (guard_lost_at_ != 0 && now - guard_ready_at_ < timing_.guard_settle)
     return guard_why_;
   // A link that came back is no reason to leave, although fit() still waits for it to settle. So nothing
@@ -221,9 +220,8 @@ std::string vip_lease::trouble(mono_ns now) const {
   if (failed_at_ != 0 && now - failed_at_ < timing_.failure_memory)
     return failure_;
   if (apart_)
-    return "the holder of the virtual address does not answer on this node's link: they are not on one layer "
-           "2. "
-           "Connect them, or put a load balancer in front";
+    return "the holder of the virtual IP does not respond on this node's interface: they are not on the same "
+           "layer 2 network. Connect them, or use a load balancer";
   return {};
 }
 

@@ -51,7 +51,7 @@ client_failure client_connection::fail(client_error kind, std::string message) {
   // When the timer closed the connection, the time is the reason, and not the error that followed.
   if (timed_out_) {
     kind = client_error::timeout;
-    message = "no answer in time";
+    message = "no response in time";
   }
   close();
   failure_ = {kind, std::move(message), sent_};
@@ -258,7 +258,7 @@ asio::awaitable<client_failure> client_connection::read_head(bool head_only, cli
       any = any || in_.size() > 0;
       if (ec) {
         stale_ = !any && !timed_out_;
-        co_return fail(client_error::closed, "the connection was closed before an answer: " + ec.message());
+        co_return fail(client_error::closed, "the connection was closed before a response: " + ec.message());
       }
     }
     const auto status = parser_->get().result_int();
@@ -312,7 +312,7 @@ asio::awaitable<std::optional<std::size_t>> client_connection::read_some(std::sp
       parser_->put_eof(end);
     if (ec != asio::error::eof || end) {
       static_cast<void>(
-          fail(client_error::closed, "the connection was closed within an answer: " + ec.message()));
+          fail(client_error::closed, "the connection was closed during a response: " + ec.message()));
       co_return have > 0 ? std::optional(have) : std::nullopt; // the next call tells of it
     }
   }

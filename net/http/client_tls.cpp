@@ -38,8 +38,7 @@ tls_context_ptr make_client_context(const http_client_options& options) {
   else
     SSL_CTX_set_verify(raw, SSL_VERIFY_NONE, nullptr);
   if (!options.ca_file.empty() && SSL_CTX_load_verify_file(raw, options.ca_file.c_str()) != 1)
-    throw tls_error("no certificates of authorities can be read from " + options.ca_file + ": " +
-                    openssl_error());
+    throw tls_error("no CA certificates can be read from " + options.ca_file + ": " + openssl_error());
   return context;
 }
 
@@ -68,7 +67,7 @@ std::string judge_server(SSL* ssl, const http_client_options& options, const htt
                          std::string& fingerprint) {
   const std::shared_ptr<X509> shown(SSL_get1_peer_certificate(ssl), X509_free);
   if (!shown)
-    return "the server showed no certificate";
+    return "the server presented no certificate";
   try {
     const auto info = certificate::adopt(shown).info();
     fingerprint = info.fingerprint;
@@ -86,7 +85,7 @@ std::string judge_server(SSL* ssl, const http_client_options& options, const htt
     return options.judge({fingerprint, verdict == X509_V_OK ? "" : X509_verify_cert_error_string(verdict)});
   }
   if (options.verify == verify_mode::fingerprint && fingerprint != plain_hex(options.fingerprint))
-    return "the server's certificate has another fingerprint (" + fingerprint + ") than the one expected";
+    return "the server's certificate fingerprint (" + fingerprint + ") is not the expected one";
   return {};
 }
 

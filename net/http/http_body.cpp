@@ -260,13 +260,13 @@ asio::awaitable<void> http_connection::respond(const http_head& head, http_respo
 
 /// The short answer that replaces one for which there is no room.
 http_response http_connection::unread_refusal(const http_head& head) const {
-  const std::string why = "too many answers are on their way to clients that do not read them";
+  const std::string why = "too many responses are waiting for slow clients";
   if (head.method == http_method::get)
     return shared_->error(http_status::service_unavailable,
-                          why + ": take those, or end their connections, then try again", &head);
+                          why + ": read them or close those connections, then try again", &head);
   const auto text =
-      "The outcome is not known: the change may have been made, but its answer was dropped, because " + why +
-      ". Read before writing again";
+      "The outcome is not known: the change may have been made, but its response was dropped, because " +
+      why + ". Read before writing again";
   return shared_->error(http_status::gateway_timeout, text, &head);
 }
 

@@ -393,7 +393,7 @@ static asio::awaitable<client_failure> read_body(client_connection& from, std::s
     if (body.size() > limit) {
       from.close();
       co_return client_failure{client_error::too_large,
-                               "the answer has more than " + std::to_string(limit) + " bytes", true};
+                               "the response has more than " + std::to_string(limit) + " bytes", true};
     }
     if (*n == 0)
       co_return client_failure{};

@@ -84,7 +84,7 @@ void http_connection::give_way() {
   close_after_ = true; // a request that has just arrived is still answered
   constexpr std::uint16_t try_again_later = 1013;
   if (const auto socket = socket_.lock())
-    socket->close_with(try_again_later, "too many connections: others need the room");
+    socket->close_with(try_again_later, "too many connections: evicted for a new client");
   else if (fast_)
     recall();
   else if (between_)

@@ -156,7 +156,7 @@ void append_upgrade(std::string& out, const std::string& accept) {
 std::string_view upgrade_defect(const http_head& head) {
   constexpr std::size_t key_bytes = 16;
   if (head.header("sec-websocket-version") != "13")
-    return "the only version of websockets spoken here is 13";
+    return "only WebSocket version 13 is supported";
   const auto key = from_base64(head.header("sec-websocket-key"));
   return key && key->size() == key_bytes ? std::string_view()
                                          : "Sec-WebSocket-Key must be 16 bytes in base64";

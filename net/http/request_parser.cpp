@@ -104,7 +104,7 @@ std::string_view request_parser::coding_defect() const {
   if (version_ < 11)
     return "Transfer-Encoding does not exist in HTTP/1.0";
   return codings_ == 1 && coded_in_chunks_ ? std::string_view()
-                                           : "the only Transfer-Encoding taken is chunked, once";
+                                           : "the only supported Transfer-Encoding is a single chunked";
 }
 
 } // namespace holdfast::net

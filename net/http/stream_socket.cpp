@@ -42,7 +42,7 @@ public:
     }
     auto frame = msg::decode_stream(message);
     if (!frame)
-      close("this is no frame of the log's stream");
+      close("invalid log stream frame");
     co_return frame;
   }
 

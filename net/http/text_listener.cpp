@@ -47,7 +47,7 @@ boost::asio::awaitable<void> answer_text_client(std::shared_ptr<text_socket> cli
   const std::string_view target(parser.get().target().data(), parser.get().target().size());
   wire::response<wire::string_body> answer(wire::status::not_found, parser.get().version());
   answer.set(wire::field::content_type, "text/plain");
-  answer.body() = "Only GET " + offer->path + " is answered here.\n";
+  answer.body() = "Only GET " + offer->path + " is served here.\n";
   if (parser.get().method() == wire::verb::get && target.substr(0, target.find('?')) == offer->path) {
     auto text = co_await offer->make();
     answer.result(text ? wire::status::ok : wire::status::service_unavailable);

@@ -98,7 +98,7 @@ asio::awaitable<attempt_result> dial_job::attempt() {
                      : ec == asio::error::connection_refused ? dial_trouble::refused
                      : ec == asio::error::timed_out          ? dial_trouble::timeout
                                                              : dial_trouble::network;
-    result.message = *late ? "no answer to the TCP connect in time" : ec.message();
+    result.message = *late ? "the TCP connect timed out" : ec.message();
     co_return result;
   }
   const auto fresh = std::make_shared<peer_session>(net, std::move(*socket), where);

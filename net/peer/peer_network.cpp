@@ -148,7 +148,7 @@ void peer_network::state::make_room_for(const std::string& ip) {
     ++count;
   }
   if (count >= settings.limits.max_half_open)
-    oldest->close("others need the room");
+    oldest->close("evicted for a new connection");
 }
 
 asio::awaitable<void> peer_network::state::receive(tcp::socket socket) {

@@ -96,7 +96,7 @@ asio::awaitable<bool> peer_session::read_frame(std::size_t max_body, std::string
     if (found.status == frame_status::whole)
       co_return true;
     if (found.status != frame_status::need_more) {
-      why = "what the other side sent is no hello";
+      why = "the peer did not send a valid hello";
       co_return false;
     }
     error_code ec;
@@ -153,14 +153,14 @@ asio::awaitable<peer_session::outcome> peer_session::greet(std::string peer, lin
       found.frame.type == frame_hello_answer ? decode_hello_answer(found.frame.body) : std::nullopt;
   begin_ += found.consumed;
   if (!answer)
-    result.why = "the other side's answer to our hello is malformed";
+    result.why = "the peer's response to our hello is malformed";
   else if (answer->verdict != hello_verdict::welcome)
     result.why = std::string(to_string(answer->verdict)) + ": " + answer->reason;
   else if (answer->cluster_id != net_->settings.cluster_id || answer->sender != peer_id_ ||
            proven_.certificate.node_id != peer_id_)
-    result.why = "the other side is node " + proven_.certificate.node_id + ", not " + peer_id_;
+    result.why = "the peer is node " + proven_.certificate.node_id + ", not " + peer_id_;
   else if (answer->protocol < net_->settings.oldest_protocol || answer->protocol > net_->settings.protocol)
-    result.why = "the other side picked a peer protocol that this node does not speak";
+    result.why = "the peer picked a peer protocol that this node does not speak";
   else if (const auto no = net_->objection(peer_id_, purpose_))
     result.why = *no;
   result.up = result.why.empty() && !cut_;
@@ -328,7 +328,7 @@ asio::awaitable<bool> peer_session::read_more(std::size_t wanted) {
   net_->stats.bytes_in += n;
   if (ec && end_reason_.empty())
     end_reason_ = ec == asio::error::eof || ec == asio::ssl::error::stream_truncated
-                      ? "the other side closed the link"
+                      ? "the peer closed the link"
                       : ec.message();
   co_return !ec;
 }

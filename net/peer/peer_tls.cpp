@@ -52,7 +52,7 @@ std::string in_words(int error, const certificate_info& shown) {
 certificate current_certificate(X509_STORE_CTX* store) {
   X509* cert = X509_STORE_CTX_get_current_cert(store);
   if (cert == nullptr)
-    throw identity_error("the other side's certificate cannot be read");
+    throw identity_error("the peer's certificate cannot be read");
   X509_up_ref(cert);
   return certificate::adopt(std::shared_ptr<X509>(cert, X509_free));
 }
@@ -194,7 +194,7 @@ tls_context_ptr make_peer_context(const peer_credentials& credentials) {
   SSL_CTX_set_mode(raw, SSL_MODE_NO_AUTO_CHAIN);
   if (SSL_CTX_use_certificate(raw, own.cert.handle()) != 1 ||
       SSL_CTX_use_PrivateKey(raw, own.key.handle()) != 1)
-    throw identity_error("this node's certificate and key do not belong together: " + openssl_error());
+    throw identity_error("this node's certificate and key do not match: " + openssl_error());
   believe_roots(raw, credentials.roots, credentials.trust, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                 credentials.refusals);
   static_cast<context_trust*>(SSL_CTX_get_ex_data(raw, trust_index()))->any_address = credentials.any_address;
@@ -204,7 +204,7 @@ tls_context_ptr make_peer_context(const peer_credentials& credentials) {
 std::optional<proven_peer> prove_peer(SSL* ssl, const std::string& remote_ip, std::string& why) {
   const std::shared_ptr<X509> shown(SSL_get1_peer_certificate(ssl), X509_free);
   if (!shown) {
-    why = "the other side showed no certificate";
+    why = "the peer presented no certificate";
     return std::nullopt;
   }
   proven_peer peer;
@@ -242,14 +242,13 @@ std::string explain_handshake(const std::string& error_text, const verify_note& 
     const char* meaning;
   };
   static constexpr std::array<translation, 6> known{{
-      {unknown_ca, "the other side does not trust the root that signed this node's certificate"},
-      {"alert certificate expired",
-       "the other side holds this node's certificate to be expired: check both clocks"},
+      {unknown_ca, "the peer does not trust the root that signed this node's certificate"},
+      {"alert certificate expired", "the peer considers this node's certificate expired: check both clocks"},
       {"alert bad certificate",
-       "the other side refused this node's certificate (not yet valid there? check both clocks)"},
-      {"alert certificate required", "the other side asked for a certificate and got none"},
-      {"peer did not return a certificate", "the other side showed no certificate"},
-      {"unsupported protocol", "the other side does not speak TLS 1.3"},
+       "the peer refused this node's certificate (not yet valid there? check both clocks)"},
+      {"alert certificate required", "the peer asked for a certificate and got none"},
+      {"peer did not return a certificate", "the peer presented no certificate"},
+      {"unsupported protocol", "the peer does not speak TLS 1.3"},
   }};
   for (const auto& [sign, meaning] : known)
     if (error_text.find(sign) != std::string::npos)

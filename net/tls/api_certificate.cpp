@@ -237,7 +237,7 @@ pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key)
   const bool have_key = fs::exists(key, ec);
   if (have_cert && !have_key)
     throw tls_error(
-        fmt::format("{} is there but its key {} is missing: supply both, or neither to have a pair made",
+        fmt::format("{} exists but its key {} is missing: supply both, or neither to generate a pair",
                     cert.string(), key.string()));
   if (have_key && !have_cert) { // what a crash during the very first start leaves
     auto made = sign_self(parse_key(key), names_of_this_host(), ten_years);

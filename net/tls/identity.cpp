@@ -59,7 +59,7 @@ std::string common_name(const X509_NAME* name) {
 system_clock::time_point to_time(const ASN1_TIME* time) {
   std::tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1)
-    throw identity_error("a certificate holds a date that is none");
+    throw identity_error("a certificate contains an invalid date");
   return system_clock::from_time_t(timegm(&parts));
 }
 
@@ -204,7 +204,7 @@ private_key private_key::from_raw(std::span<const std::uint8_t> seed_and_public)
   std::size_t size = derived.size();
   if (EVP_PKEY_get_raw_public_key(key.get(), derived.data(), &size) != 1 ||
       CRYPTO_memcmp(derived.data(), seed_and_public.data() + 32, 32) != 0)
-    throw identity_error("the two halves of an Ed25519 private key do not belong together");
+    throw identity_error("the two halves of an Ed25519 private key do not match");
   return private_key(std::move(key));
 }
 

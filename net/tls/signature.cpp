@@ -61,7 +61,7 @@ bool signature_holds(const certificate& by, std::string_view text,
 
 public_key public_key::from_pem(std::string_view pem) {
   if (pem.find("PRIVATE KEY-----") != std::string_view::npos)
-    throw identity_error("it holds a private key, which belongs to the issuer alone");
+    throw identity_error("it contains a private key, which only the issuer should have");
   const auto source = read_from(pem);
   auto* read = source ? PEM_read_bio_PUBKEY(source.get(), nullptr, nullptr, nullptr) : nullptr;
   if (read == nullptr)

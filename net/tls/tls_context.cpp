@@ -56,7 +56,7 @@ void use_pem(SSL_CTX* context, const pem_pair& pem) {
   if (!key)
     throw tls_error("the private key is not usable PEM: " + openssl_error());
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
-    throw tls_error("private key and certificate do not belong together: " + openssl_error());
+    throw tls_error("private key and certificate do not match: " + openssl_error());
 }
 
 /// What callers get that ask for it by name.

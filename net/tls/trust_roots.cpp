@@ -23,7 +23,7 @@ certificate to_certificate(const msg::trust_root& root) {
   const auto read = [](const std::string& text) {
     const auto der = from_base64(text);
     if (!der || der->empty())
-      throw identity_error("a root's certificate is missing or no base64");
+      throw identity_error("a root's certificate is missing or not base64");
     return certificate::from_der(as_bytes(*der));
   };
   return read_once(root.data.empty() ? std::string() : root.data.front(), read);

@@ -101,7 +101,7 @@ def test_06_who_may_open_secure_params(api, cli):
 def test_06_the_secret_can_be_brought_back(api, cli):
     """API-06."""
     secret, other = json.dumps(api.get("system/param-secret")), json.dumps("x" * 32)
-    api.refused(409, "another secret", "PUT", "system/param-secret", other)
+    api.refused(409, "different secret", "PUT", "system/param-secret", other)
     api.call("PUT", "system/param-secret?force=true", other)
     api.refused(409, "another key", "GET", "profiles/safe/params/word?decode=true")
     api.call("PUT", "system/param-secret?force=true", secret)

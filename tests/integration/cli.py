@@ -88,7 +88,7 @@ def trust(cli, node, place):
     stranger, key = place.path / "other.crt", place.path / "other.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=evil",
                     "-keyout", str(key), "-out", str(stranger)], capture_output=True, check=True, timeout=DEADLINE)
-    assert "do not vouch" in cli.run("--ca", str(stranger), "info", "get", code=1)
+    assert "do not verify" in cli.run("--ca", str(stranger), "info", "get", code=1)
     cli.run("system", "certs", "set", str(stranger), str(key))
     cli.run("info", "get")  # whoever set it knows it
     at = cli.home / ".cache/holdfast"
@@ -96,7 +96,7 @@ def trust(cli, node, place):
     cli.run("--fingerprint", fingerprint(stranger), "info", "get")
     next(at.iterdir()).write_text(json.dumps({"Fingerprints": [first.replace(":", "").lower()]}))
     text = cli.run("info", "get", code=1)
-    assert "another certificate" in text and "--fingerprint" in text, text
+    assert "different certificate" in text and "--fingerprint" in text, text
     cli.run("info", "get", RS_INSECURE="true")
     cli.run(*text.split()[-2:], "info", "get")
     cli.run("info", "get")
@@ -232,7 +232,7 @@ def users(cli):
     cli.run("users", "password", "rocketskates", "something-better")
     assert "Access Denied" in cli.run("info", "get", code=1, HOME=NO_HOME)
     code, seen = typed(cli, "-U", "anna", "profiles", "count", answer="x" * 1025)
-    assert code == 1 and "more than 1,024 bytes" in seen, seen
+    assert code == 1 and "longer than 1,024 bytes" in seen, seen
     code, seen = typed(cli, "-U", "anna", "profiles", "count", answer="annas-own-password")
     assert code == 0 and "annas-own-password" not in seen, seen
     cli.env["RS_KEY"] = "rocketskates:something-better"

@@ -67,7 +67,7 @@ def address(cli, cluster):
     expect("bare IP" in cli.refused(passive, "address", "192.0.2.9/24"), "the form")
     expect("an address of its host" in cli.refused(passive, "address", other.address), "a member's own")
     other.kill()
-    expect("does not say whether" in cli.refused(passive, "address", "192.0.2.9"), "a member that is away")
+    expect("did not confirm that" in cli.refused(passive, "address", "192.0.2.9"), "a member that is away")
     serve(other.start(timeout=60))
     wait_address(cluster.nodes, cluster.virtual)
     before = {row["ClusterFingerprint"] for row in peers(active)}
@@ -152,8 +152,8 @@ def real_address(daemon, binary):
             watches[vip] = Watch(rigs[vip], workplace.path / f"holders-{vip}")
             stack.callback(watches[vip].stop)
         error = cli.refused(one, "address", "10.99.0.9/24")
-        expect(all(f"server-{k} cannot carry it" in error for k in (1, 2, 3)), error)
-        expect("server-3 cannot carry it" in cli.refused(one, "address", f"{three.address}/24"), "a member's own")
+        expect(all(f"server-{k} cannot hold the address" in error for k in (1, 2, 3)), error)
+        expect("server-3 cannot hold the address" in cli.refused(one, "address", f"{three.address}/24"), "a member's own")
         sh(f"ip -n {rig.client} addr add 10.77.0.250/24 dev c0")
         expect("is in use" in cli.refused(one, "address", "10.77.0.250/24"), "another host's")
 

@@ -56,7 +56,7 @@ def passives(cluster):
 def any_member_shows_all(cli, cluster):
     for node in cluster.nodes:
         code, out, _ = cli.run(node, "status")
-        expect(code == 1 and "3/3 answer   1 may fail" in out and "[default-password]" in out, out)
+        expect(code == 1 and "3/3 up   failure tolerance 1" in out and "[default-password]" in out, out)
         lines = lines_of(output(cli, node, "console", "--json", "--once"))
         expect({line["Name"] for line in lines if line["Kind"] == "actor"} == {"server-1", "server-2", "server-3"}, lines)
     code, _, err = cli.run(node, "console", "--until", "node.Active", "--for", "6s")
@@ -105,11 +105,11 @@ def keys_change_the_cluster(cli, cluster):
     name = name_of(cluster, target)
     to_its_vip = ["2", *["m"] * (cluster.nodes.index(target) + 1), "/", "vip", "Enter"]
     with Terminal(cli.home, [cli.binary, "console", "--read-only"], RS_ENDPOINT=url_of(cluster.active())) as terminal:
-        terminal.shows("3/3 answer")
+        terminal.shows("3/3 up")
         terminal.press(*to_its_vip, "k", "y", "Enter", "z")
         terminal.shows("This console is read-only.")
     with Terminal(cli.home, [cli.binary, "console"], RS_ENDPOINT=url_of(cluster.active())) as terminal:
-        terminal.shows("3/3 answer")
+        terminal.shows("3/3 up")
         terminal.press(*to_its_vip, "k")
         terminal.shows(f"Kill vip on {name}?")
         terminal.press("y", "a drill", "Enter")
@@ -132,11 +132,11 @@ def keys_change_the_cluster(cli, cluster):
 
 
 def another_answers_for(cli, silent):
-    for words, wanted in ((["status"], "2/3 answer"), (["ha", "doctor"], own_id(silent)), (["actors"], "consensus")):
+    for words, wanted in ((["status"], "2/3 up"), (["ha", "doctor"], own_id(silent)), (["actors"], "consensus")):
         _, told, took = timed(cli, silent, *words)
         state = "hung" if silent.process.poll() is None else "dead"
         figure(f"holdfast {' '.join(words)} with a {state} endpoint", took, at_most=3)
-        expect(wanted in told and "does in its place" in told, f"{words} after {took:.1f} s: {told}")
+        expect(wanted in told and "does not respond; using" in told, f"{words} after {took:.1f} s: {told}")
 
 
 def a_hanging_endpoint_costs_two_seconds(cli, cluster):
@@ -158,11 +158,11 @@ def streams_outlive_their_member(cli, cluster):
         follower = subprocess.Popen([cli.binary, "-E", url_of(dead), "journal", "--follow", "--json"], stdout=into,
                                     env={"HOME": str(cli.home)})
         try:
-            terminal.shows("3/3 answer")
+            terminal.shows("3/3 up")
             wait_for(lambda: followed.read_text(), 30, "the journal so far")
             term = max(line.get("Term", 0) for line in lines_of(output(cli, one, "journal", "--json")))
             dead.kill()
-            terminal.shows(lambda text: "2/3 answer   none may fail" in text and f"{name_of(cluster, dead)}  !! away" in text)
+            terminal.shows(lambda text: "2/3 up   failure tolerance 0" in text and f"{name_of(cluster, dead)}  !! unreachable" in text)
             def entries():
                 return lines_of(followed.read_text().rpartition("\n")[0])
             wait_for(lambda: {own_id(one), own_id(two)} <= {line["Node"] for line in entries() if line.get("Term", 0) > term},
@@ -185,10 +185,10 @@ def the_last_member_tells_that_nothing_is_written(cli, cluster):
     for who in (cli, stranger):
         code, told, took = timed(who, last, "status")
         figure("holdfast status without a majority" + (", first log-in" if who is stranger else ""), took, at_most=2)
-        expect(code == 2 and "NOTHING IS WRITTEN: no majority" in told, f"{code} after {took:.1f} s: {told}")
-        expect(all(f"{name_of(cluster, node)}  !! away" in told for node in cluster.nodes if node is not last), told)
+        expect(code == 2 and "WRITES UNAVAILABLE: no quorum" in told, f"{code} after {took:.1f} s: {told}")
+        expect(all(f"{name_of(cluster, node)}  !! unreachable" in told for node in cluster.nodes if node is not last), told)
     last.kill()
-    expect("NO MEMBER ANSWERS" in output(cli, last, "status", code=2), "nobody is left")
+    expect("NO MEMBER RESPONDS" in output(cli, last, "status", code=2), "nobody is left")
 
 
 def one_order_after_all_were_restarted(cli, cluster):

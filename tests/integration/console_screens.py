@@ -72,11 +72,11 @@ def each_view_in_a_terminal(player):
 
 def insides_and_keys(player):
     with player.terminal(size=SIZES[1]) as terminal:
-        for name, keys, last in [("a member", ["1", "End", "Enter"], "dialled directly"),
+        for name, keys, last in [("a member", ["1", "End", "Enter"], "connected directly"),
                                  ("a write", ["3", "Enter"], "slowest step"),
                                  ("the tree of one member", ["T", "m"], "only server-1"),
                                  ("actors filtered and sorted", ["m", "m", "m", "T", "/", "LOG_", "Enter", "s", "s", "s", "s"],
-                                  "by BOX"),
+                                  "by QUEUE"),
                                  ("help", ["?"], "quit\n            h, k")]:
             terminal.press(*keys)
             terminal.shows(last)

@@ -316,7 +316,7 @@ def test_members_die(cluster):
         stream.until(lambda: len(stream.of_kind("node")) > begun + 2 * 4 * 4, "the hold times to pass")
         stream.until(lambda: set(stream.findings()) - before == {("member-away", lost)} and stream.away() == {lost}, "one finding alone")
         moves = [(line["Name"], line["Text"]) for line in stream.of_kind("journal", Event="active_changed") if f"from {lost}" in line["Text"]]
-        expect(sorted(name for name, _ in moves) == sorted(NAMES - {lost}) and all("not heard" in text for _, text in moves), moves)
+        expect(sorted(name for name, _ in moves) == sorted(NAMES - {lost}) and all("became unreachable" in text for _, text in moves), moves)
         status, _, body = heir.client().request("POST", "/api/v3/system/actors/replay/suspend")
         expect(status == 409 and b"--force" in body, f"nobody could take over: {status} {body}")
         os.kill(other.process.pid, signal.SIGSTOP)
@@ -330,7 +330,7 @@ def test_members_die(cluster):
         expect("was killed" in started[-1]["Text"], started)
     successor = next(node for node in cluster.nodes if node is not cluster.active())
     cluster.active().client().call("POST", f"system/consensus/transfer/{own_id(successor)}")
-    wait_for(lambda: sum("handed it over" in line["Text"] for line in journal_of(passive)[-12:]) >= 3, 10, "the hand-over in all journals")
+    wait_for(lambda: sum("transferred it" in line["Text"] for line in journal_of(passive)[-12:]) >= 3, 10, "the hand-over in all journals")
     kept = [(line["Node"], line["Entry"], line["Text"]) for line in journal_of(passive)]
     for node in cluster.nodes:
         node.terminate()
@@ -339,7 +339,7 @@ def test_members_die(cluster):
     for node in (active, other):
         again = [(line["Node"], line["Entry"], line["Text"]) for line in journal_of(node)]
         expect([one for one in again if one in kept] == kept, "one order, from any member and after a restart of all")
-    expect(sum("the run before stopped in order" in text for *_, text in again) == 3, again[-12:])
+    expect(sum("the previous run stopped cleanly" in text for *_, text in again) == 3, again[-12:])
 
 
 if __name__ == "__main__":

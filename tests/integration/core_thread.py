@@ -82,7 +82,7 @@ def held_loop(place):
         assert not any("now=pre_candidate" in node.log_text()[mark:] for node, mark in marks.items()), "the heartbeats stopped"
         assert int(term_at(other)) == term + 1, "a held request loop deposed the leader"
         cluster.put(cluster.active(without=[active]), "meanwhile", "written")
-    assert "its event loop for requests has stood still" in active.log_text()
+    assert "its request event loop has been stalled" in active.log_text()
     wait_for(lambda: cluster.local(active, "meanwhile"), 20, "the member to go on")
 
 
@@ -95,7 +95,7 @@ def one_thread(place):
     with held(active, "loop"):
         wait_for(lambda: cluster.active(without=[active]) is not active, 20, "an election")
         assert cluster.local(cluster.active(without=[active]), "before")
-    assert "its event loop for requests has stood still" not in active.log_text()
+    assert "its request event loop has been stalled" not in active.log_text()
 
 
 def watchdog(place):

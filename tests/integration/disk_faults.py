@@ -58,7 +58,7 @@ def full(place):
         wait_for(lambda: "space" in node.log_text().lower(), 5, "the log to say that the disk is full")
         code = node.wait_end(60)
         assert code == EXIT_DISK_FULL, f"ended with {code}:\n{node.log_tail()}"
-        assert "make room" in node.log_text(), "the log does not say what to do"
+        assert "free disk space" in node.log_text(), "the log does not say what to do"
         subprocess.run(["mount", "-o", "remount,size=200m", str(node.root)], check=True)
         node.start()
         all_there(node, acknowledged)

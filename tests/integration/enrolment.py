@@ -143,7 +143,7 @@ def test_unfit_candidates(cluster, target):
             ({"Arch": "sparc"}, ("same operating system and architecture",)),
             ({"DrpID": "server-1"}, ("server-1", "its own --drp-id")),
             ({"ConsensusAddr": cluster.consensus_addr(cluster.nodes[0])}, ("already the address of member",)),
-            ({}, ("cannot reach the node at " + cluster.consensus_addr(target), "both ways")),     # nobody listens
+            ({}, ("cannot reach the node at " + cluster.consensus_addr(target), "both directions")),     # nobody listens
     ]:
         ask_admission(cluster, candidate(cluster, target, introduction, **record), introduction, 422, *texts)
     ask_admission(cluster, candidate(cluster, target, introduction), {"Token": "x" * 40}, 401, "token")
@@ -369,7 +369,7 @@ def run_ticket(daemon, binary):
         cluster = Cluster(workplace, 3, extra=STEADY).start()
         first, second, third = cluster.nodes
         text = cli.refused(first, "enroll", url_of(second), USER, PASSWORD, "ConsensusAddr", cluster.consensus_addr(second))
-        expect("in no cluster yet" in text, text)
+        expect("not in a cluster yet" in text, text)
         status, _, _ = first.client().request("POST", "/api/v3/system/consensus/ticket", {})
         expect(status == 409, f"no ticket without a cluster: {status}")
         cluster.found(first)

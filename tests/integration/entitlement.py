@@ -58,7 +58,7 @@ def test_keys(workplace, issuer):
     damaged, missing = workplace.path / "damaged.pub", workplace.path / "missing.pub"
     damaged.write_text("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n")
     for number, (file, text) in enumerate([(damaged, "no public key in PEM"), (missing, "cannot be read"),
-                                           (workplace.path, "cannot be read"), (issuer.key, "belongs to the issuer")]):
+                                           (workplace.path, "cannot be read"), (issuer.key, "only the issuer should have")]):
         node = workplace.node(f"bad{number}", extra=["--entitlement-key", str(file)]).start(wait=False)
         expect(node.wait_end(20) == 1, f"{file}: {node.process.returncode}")
         last = node.log_tail(3)
@@ -74,7 +74,7 @@ def test_founding(cluster, node, issuer, stranger):
     refused(node, body, 422, "No entitlement is installed on node server-1", "HaID testers", "endpoint server-1",
             "contents upload")
     for pack, texts in [
-            (stranger.pack(["server-1"]), ("is of no use", "signature", "--entitlement-key")),
+            (stranger.pack(["server-1"]), ("is invalid", "signature", "--entitlement-key")),
             (issuer.pack(["server-1"], Features=["other"]), ("does not name the feature ha",)),            # PRE-09
             (issuer.pack(["server-2"], HaID="others"), ("does not name HaID testers",                      # PRE-10
                                                         "does not name endpoint server-1", "contents upload")),
@@ -111,17 +111,17 @@ def test_fail_over(cluster, issuer, listed):
     install(second, issuer.pack([*listed, "server-4"], SoftExpireDate="2020-01-01T00:00:00Z",
                                 HardExpireDate="2020-02-01T00:00:00Z"))
     fourth = cluster.add_node().start()
-    refused(fourth, cluster.join_body(fourth, second), 422, "ran out at 2020-02-01T00:00:00Z", "have an entitlement issued")
+    refused(fourth, cluster.join_body(fourth, second), 422, "expired at 2020-02-01T00:00:00Z", "have an entitlement issued")
     expect(cluster.put(second, "still-written", "x"), "LIC-07: writes go on")
     second.kill()
     third = cluster.active(without=(fourth,))
     expect(third is not second and cluster.put(third, "written-after", "x"), "LIC-07: fail-over")
     info = third.client().call("GET", "info")
     facts = info["License"]
-    expect(not facts["Valid"] and "ran out" in facts["Reason"] and "server-4" in facts["Endpoints"], f"LIC-05: {facts}")
+    expect(not facts["Valid"] and "expired" in facts["Reason"] and "server-4" in facts["Endpoints"], f"LIC-05: {facts}")
     expect(facts["Licenses"] == [{"Name": "ha", "SoftExpireDate": "2020-01-01T00:00:00Z", "Active": False,
                                   "HardExpireDate": "2020-02-01T00:00:00Z", "Expired": True}], f"{facts}")
-    expect(any("ran out" in text for text in info["errors"]), f"LIC-07: {info['errors']}")
+    expect(any("expired" in text for text in info["errors"]), f"LIC-07: {info['errors']}")
 
     second.start(wait=False)
     install(third, issuer.pack([*listed, "server-4"], SoftExpireDate="2020-01-01T00:00:00Z"))

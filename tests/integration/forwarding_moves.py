@@ -94,7 +94,7 @@ def test_active_dies(cluster):
                   rf"{re.escape(cluster.virtual)}:{cluster.api_port}: i/o timeout")
         expect(len(re.findall("Error during replication", text)) > before and re.search(wanted, text, re.I),
                f"LOG-01 on {node.address}")
-        expect("expected when the active node dies" in text, "LOG-01: the line after it")
+        expect("expected during a failover" in text, "LOG-01: the line after it")
     print(f"  SIGKILL of the active under load: {sum(load.done.values())} rounds, {len(load.unknown)} of unknown outcome")
     return active
 

@@ -64,7 +64,7 @@ def test_doctor(cli, cluster):
     expect(not any(word in one["What"] for one in report["Findings"] for word in ("no link", "kill")),
            f"what follows from one dead member is no finding of its own: {report['Findings']}")
     code, _, err = cli.run(dead, "profiles", "count")
-    expect(code == 0 and "does in its place" in err, f"the next member answers: {err}")
+    expect(code == 0 and "does not respond; using" in err, f"the next member answers: {err}")
     expect("cannot reach" in cli.refused(dead, "state"), "what concerns the dead node alone is asked of no other")
     row = next(row for row in report["Members"] if row["ConsensusID"] == own_id(dead))
     expect(row["Error"], "a row for the one that does not answer")
@@ -91,7 +91,7 @@ def test_hung_member(cli, cluster):
         took = time.monotonic() - began
     finally:
         hung.process.send_signal(signal.SIGCONT)
-    expect(code == 0 and "does in its place" in err, f"the next member answers: {code} {err}")
+    expect(code == 0 and "does not respond; using" in err, f"the next member answers: {code} {err}")
     figure("holdfast profiles count with a hung endpoint", took, at_most=4)
 
 

@@ -78,7 +78,7 @@ def given_up(node):
         except TRANSPORT:
             assert restarts == MOST_RESTARTS, node.log_tail()  # the process may end before it answers
     assert node.wait_end(20) == UNHEALTHY, node.log_tail()
-    assert "consensus failed for good" in node.log_text(), node.log_tail()
+    assert "consensus failed permanently" in node.log_text(), node.log_tail()
     assert node.start().client().call("GET", "profiles/kept")["Name"] == "kept"
     assert node.terminate() == 0, node.log_tail()
 

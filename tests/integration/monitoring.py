@@ -125,11 +125,11 @@ def a_member_is_lost(watched):
     """C-31: the status text says how many may fail. The metrics tell of the election and of the link."""
     cluster = watched.cluster
     lost = cluster.active()
-    wait_for(lambda: watched.status_text(lost) == "active, 3 of 3, 1 may fail", 30, "the status text of the active")
+    wait_for(lambda: watched.status_text(lost) == "active, 3 of 3, failure tolerance 1", 30, "the status text of the active")
     elections = {node: watched.metrics(node)["holdfast_consensus_elections_total"] for node in cluster.nodes}
     lost.kill()
     active = cluster.active(60)
-    wait_for(lambda: watched.status_text(active) == "active, 2 of 3, none may fail", 30, "that of its successor")
+    wait_for(lambda: watched.status_text(active) == "active, 2 of 3, failure tolerance 0", 30, "that of its successor")
     seen = watched.metrics(active)
     expect(seen["holdfast_consensus_elections_total"] > elections[active], "an election was counted")
     down = [name for name, value in seen.items() if name.startswith("holdfast_peer_link_up") and value == 0]

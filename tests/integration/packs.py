@@ -92,7 +92,7 @@ def metadata(cli):
     (here / "profiles" / "b.json").write_text("[" * 100000)
     cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "profiles" / "b.json").rename(here / "profiles" / "b.txt")
-    assert "no idea how to read profiles/b.txt" in cli.run("bundle", "../m.json", code=1, cwd=here)
+    assert "unsupported file type of profiles/b.txt" in cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "profiles" / "b.txt").unlink()
     (here / "templates").mkdir()
     (here / "templates" / "bad").write_bytes(b"\xff")
@@ -123,7 +123,7 @@ def nothing_outside(cli):
         assert not target.exists(), f"something was written for {key!r} before it was refused"
     for key in ("../x", "a/b", ""):
         pack.write_text(json.dumps({"meta": {"Name": "evil", key: "x"}, "sections": {}}))
-        assert "no name for a piece of metadata" in cli.run("unbundle", pack, "--dst", cli.path / "evil", code=1)
+        assert "not a valid metadata key" in cli.run("unbundle", pack, "--dst", cli.path / "evil", code=1)
     victim = cli.path / "victim"
     victim.mkdir()
     (victim / "file").write_text("untouched")

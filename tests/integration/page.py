@@ -115,8 +115,8 @@ def logs_in_and_shows_all_members(cluster, browser):
     expect("server-" not in browser.driver.page_source and "testers" not in browser.driver.page_source, "facts before the log-in")
     browser.check_legible("the log-in")
     log_in(browser, USER, PASSWORD)
-    browser.sees("3 of 3 answer, 1 more may fail")
-    browser.sees("Everybody knows the password")
+    browser.sees("3 of 3 up, failure tolerance 1")
+    browser.sees("still has the default password")
     shown = []
     for _ in range(5 if TIMED else 1):
         browser.driver.refresh()
@@ -131,7 +131,7 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
     admin.call("POST", "files/" + urllib.parse.quote(MARKUP), b"x", {"Content-Type": "application/octet-stream"})
     admin.request("GET", "/api/v3/info", headers={"X-Log-Token": MARKUP, "X-Log-Request": "info"})
-    views = {"overview": "Lately", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID", "actors": "log_writer",
+    views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID", "actors": "log_writer",
              "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP, "objects/profiles": MARKUP,
              "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
     judged = 0
@@ -161,15 +161,15 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
         browser.sees(f"{verb} {MARKUP}", "dialog")  # as the journal tells it
         close_task(browser)
         browser.sees(state, "main")
-    browser.go("overview", "Lately")
+    browser.go("overview", "Recent events")
     task(browser, f"Drain: server-{passive.k}", "new disk")
     close_task(browser)
     browser.sees("draining", "table")
     browser.use(f"Restart: server-{passive.k}")
     browser.use("Reason", "in vain")
-    browser.sees("Nobody would start", "dialog [role=alert]")
+    browser.sees("Nothing would start", "dialog [role=alert]")
     browser.press(Keys.ESCAPE)
-    said = task(browser, "Hand over", "for a change")
+    said = task(browser, "Switch over", "for a change")
     second = cluster.active()
     expect(second not in (first, passive) and f"server-{second.k} takes both" in said, f"the role is at {second.k} after: {said}")
     browser.sees("for a change", "dialog")
@@ -183,17 +183,17 @@ def tasks_say_what_will_happen_and_do_it(cluster, browser):
 
 
 def seconds_away(browser):
-    told = re.search(r"away for (\d+) s", browser.text())
+    told = re.search(r"unreachable for (\d+) s", browser.text())
     return int(told.group(1)) if told else 0
 
 
 def goes_on_at_the_next_holder(cluster, browser):
-    browser.go("overview", "Lately")
+    browser.go("overview", "Recent events")
     holder, certificate = cluster.active(), ssl.get_server_certificate((cluster.rig.vip, 8092))
     browser.sees(f"active: server-{holder.k}")
     began = time.monotonic()
     holder.kill()
-    browser.sees("2 of 3 answer, no more may fail", "header")
+    browser.sees("2 of 3 up, failure tolerance 0", "header")
     if TIMED:
         figure("web page: live again after the active member is killed", time.monotonic() - began, at_most=3)
     browser.sees(f"active: server-{cluster.active().k}")
@@ -203,13 +203,13 @@ def goes_on_at_the_next_holder(cluster, browser):
     wait_for(lambda: seconds_away(browser) >= 3, 30, "it to be away for a while", step=0.2)
     reloaded = time.monotonic()
     browser.driver.refresh()
-    browser.sees("2 of 3 answer", "header")
+    browser.sees("2 of 3 up", "header")
     browser.sees("member-away")
-    browser.sees("away for")
+    browser.sees("unreachable for")
     # A page that counted from its own start would never show more than its age.
     wait_for(lambda: seconds_away(browser) > time.monotonic() - reloaded + 1, 5, "a fresh page to tell since when it is away", step=0.1)
     holder.start()
-    browser.sees("3 of 3 answer")
+    browser.sees("3 of 3 up")
     kept_to_itself(cluster, browser, *OF_THE_NETWORK)
 
 
@@ -231,11 +231,11 @@ def ten_pages_cost_little(cluster, browser):
         driver.switch_to.new_window("window")
         driver.get(page)
         log_in(browser, USER, PASSWORD)
-        browser.sees("3 of 3 answer")
+        browser.sees("3 of 3 up")
     costs = [now - was for now, was in zip(share(), closed)]
     for window in set(driver.window_handles) - {own}:
         driver.switch_to.window(window)
-        expect("3 of 3 answer" in browser.text(), "a page has stopped")
+        expect("3 of 3 up" in browser.text(), "a page has stopped")
         driver.close()
     driver.switch_to.window(own)
     print("ten pages cost the members", ", ".join(f"{cost:.1f} %" for cost in costs), "of a core")
@@ -273,11 +273,11 @@ def foreign_pages_get_nothing(cluster, browser):
             expect(got == ["refused"] * 5 + [with_token] * 2, f"{site}: {got}")
         browser.run("Object.assign(document.body.appendChild(document.createElement('form')), {method: 'POST', action: arguments[0]}).submit()",
                     api + "/system/actors/rotation/suspend")
-        browser.sees("A web page from elsewhere")
+        browser.sees("Cross-origin requests cannot")
     names = [one["Name"] for one in node.client().call("GET", "profiles")]
     expect("by-token" in names and "forged" not in names, f"profiles: {names}")
     browser.driver.get(page)
-    browser.sees("3 of 3 answer")
+    browser.sees("3 of 3 up")
 
 
 def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
@@ -294,7 +294,7 @@ def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
     browser.sees("Requires: system list")
     browser.driver.refresh()
     log_in(browser, "viewer", "viewer")
-    browser.sees("3 of 3 answer")
+    browser.sees("3 of 3 up")
     expect("…" not in browser.text("table"), "tasks for a user who may not control")
     node.kill()
     browser.sees("What you see is")
@@ -309,26 +309,26 @@ def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
 def removes_a_member_and_changes_the_password(cluster, browser):
     cluster.node(1).kill()
     active = cluster.active()
-    browser.sees("2 of 3 answer")
+    browser.sees("2 of 3 up")
     browser.sees(f"active: server-{active.k}")
     browser.use("Remove: server-1")
     browser.use("Reason", "burnt", Keys.TAB, "server-2")
-    browser.sees("Type server-1 to go on", "dialog")
+    browser.sees("Type server-1 to continue", "dialog")
     expect(len(peer_ids(active)) == 3, "removed without its name")
     browser.press(Keys.BACKSPACE, "1", Keys.ENTER)
     browser.sees("Done", "dialog")
     close_task(browser)
-    browser.sees("2 of 2 answer")
+    browser.sees("2 of 2 up")
     browser.use("Change it")
     browser.use("New password", NEW_PASSWORD, Keys.TAB, NEW_PASSWORD)
     browser.sees("Done", "dialog")
     close_task(browser)
-    wait_for(lambda: "Everybody knows" not in browser.text() and "2 of 2 answer" in browser.text(), 30, "the red line to go")
+    wait_for(lambda: "still has the default" not in browser.text() and "2 of 2 up" in browser.text(), 30, "the red line to go")
     browser.use("Sign out")
     browser.sees("Log in")
     expect(browser.run("return sessionStorage.length") == 0 and "server-" not in browser.driver.page_source, "something stayed")
     log_in(browser, USER, NEW_PASSWORD)
-    browser.sees("2 of 2 answer")
+    browser.sees("2 of 2 up")
 
 
 def changes_the_address_and_ends_the_cluster(cluster, browser):

@@ -234,7 +234,7 @@ def test_wrong_majority(cluster, unsafe):
     wait_for(lambda: "state_not_repaired" in right.log_text()[mark:], 60, "the right one to give up")
     expect(len(set_aside(right)) == kept + 3, f"WAL-06: set aside {len(set_aside(right)) - kept} times")
     trouble = state_trouble(right)
-    expect(own_id(right) in trouble and "3 times" in trouble and own_id(wrong[0]) in trouble and "enroll it anew" in trouble,
+    expect(own_id(right) in trouble and "3 times" in trouble and own_id(wrong[0]) in trouble and "enroll it again" in trouble,
            f"WAL-06: {trouble}")
 
     right.terminate()

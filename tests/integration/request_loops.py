@@ -202,7 +202,7 @@ def hung_loop(place):
     clients = [active.client() for _ in range(2)]
     wait_for(lambda: keep_busy(clients, "profiles/global") or "loop 2" in threads(active), 20, "a second loop")
     with held(active, "loop 2"):
-        wait_for(lambda: "its event loop for requests has stood still" in active.log_text(), 20, "the member to notice", 0.1)
+        wait_for(lambda: "its request event loop has been stalled" in active.log_text(), 20, "the member to notice", 0.1)
         wait_for(lambda: cluster.active(without=[active]) is not active, 20, "the role to go")
 
 

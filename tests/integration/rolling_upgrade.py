@@ -49,7 +49,7 @@ def refusals(cli, cluster, services):
     running = os.readlink(node.daemon)
     newer = json.dumps({"Version": "9.9.9", "Format": 3, "OldestProtocol": 50, "NewestProtocol": 51})
     for script, in_check, in_restart in (
-            (f"echo '{newer}'", ("9.9.9", "install the same", "cannot speak with"), None),
+            (f"echo '{newer}'", ("9.9.9", "install the same", "is incompatible with"), None),
             ("echo holdfastd 0.1.0", ("cannot read the cluster's log",), "reads format 1"),
             ("echo libssl.so.9 is missing >&2", ("does not run: libssl.so.9 is missing",), "libssl.so.9 is missing")):
         services.install(services.pretend(script), [node])
@@ -65,7 +65,7 @@ def refusals(cli, cluster, services):
     expect(not health(node)["Replaced"] and not services.restarted(), "all is as it was")
     alone = cluster.workplace.node("alone").start(timeout=60)
     status, text = restart(alone, "?force=true")
-    expect(status == 422 and "Nobody would start" in text, f"{status}: {text}")
+    expect(status == 422 and "Nothing would start" in text, f"{status}: {text}")
     alone.kill()
 
 
@@ -97,7 +97,7 @@ def killed_at_each_step(cli, cluster, services):
     variables = {"HOME": str(cli.home), "RS_ENDPOINT": url_of(cluster.nodes[0])}
     met = []
     with Clients(cluster, CLIENTS, pause=0.5):
-        for word, while_down in (("restarts", False), ("restarts", True), ("caught up", False), ("restarts", True)):
+        for word, while_down in (("restarting", False), ("restarting", True), ("caught up", False), ("restarting", True)):
             ended = len(services.ends)
             with subprocess.Popen([cli.binary, "system", "upgrade", "start"], env=variables, stdout=subprocess.PIPE,
                                   text=True) as command:
@@ -119,11 +119,11 @@ def a_member_stays_away(cli, cluster, services):
 
     def stopped():  # on a busy machine the command may give up before the member has exited
         errors.append(cli.refused(cluster.alive()[0], "upgrade", "--wait", "3s"))
-        return services.ends and "does not answer" in errors[-1]
+        return services.ends and "does not respond" in errors[-1]
     with Clients(cluster, CLIENTS, pause=0.5):
         wait_for(stopped, 60, "the command to name the member that ended")
     (away,) = services.restarted()
-    expect(any("To go back" in error for error in errors), f"{errors}")
+    expect(any("To roll back" in error for error in errors), f"{errors}")
     for node in cluster.alive():
         cluster.put(node, f"served-by-{node.address}", "x")
         status, text = restart(node)
@@ -160,7 +160,7 @@ def two_ask_at_once(cli, cluster, services):
     gone.kill()
     other = next(node for node in both if node is not gone)
     error = cli.refused(other, "restart", own_id(other))
-    expect("Writes would stop" in error or "restarts right now" in error, error)
+    expect("Writes would stop" in error or "is restarting:" in error, error)
     expect(other.process.poll() is None, "it runs on")
 
 

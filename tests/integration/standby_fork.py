@@ -84,7 +84,7 @@ def test_overtaken_active(place, holdfast):
     files = files_aside(first)
     wait_for(lambda: metric(first, "holdfast_standby_diverged_files"), 5, "the file to be counted", step=0.1)
     expect(len(files) == 1 == metric(first, "holdfast_standby_diverged_files"), f"one file of its own writes: {files}")
-    expect("put writes aside in 1 file" in findings(cli, first), "doctor tells of the file")
+    expect("quarantined 1 file(s) of diverged writes" in findings(cli, first), "doctor tells of the file")
     results = {row["Key"]: row["Result"] for row in cli.ha(second, "diverged", str(files[0]), "--apply")}
     expect(results["lost"] == "written again" and "changed on the active" in results["disputed"], f"C-11: {results}")
     expect(note_of(second, "lost") == "older" and note_of(second, "disputed") == "newer", "C-11: what --apply did")

@@ -74,7 +74,7 @@ def test_loss(place, holdfast, library):
     stays_passive(second, 2)
     wait_for(lambda: second.client().call("GET", "info")["ha_status"] == "Connecting", 5, "info to tell that the active is gone")
     told = findings(Cli(holdfast, place.path / "home"), second)
-    expect("error: does not reach the active node" in told or "error: finds no active node" in told, f"doctor: {told}")
+    expect("error: cannot reach the active node" in told or "error: cannot find an active node" in told, f"doctor: {told}")
     begun = time.monotonic()
     expect(become(second, "active")["Warnings"], "SYN-07: a promotion after a loss warns")
     expect(written(second, "first"), "the promoted node serves")

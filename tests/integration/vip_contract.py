@@ -163,7 +163,7 @@ def check_one_certificate(cluster):
         cert, key, given = make_pair(folder, "given")
         _, wrong, _ = make_pair(folder, "other")
     status, _, text = passive.client().request("POST", "/api/v3/static/cert", {"Cert": cert, "Key": wrong})
-    expect(status == 422 and b"do not belong together" in text, f"a wrong pair: {status} {text[:300]!r}")
+    expect(status == 422 and b"do not match" in text, f"a wrong pair: {status} {text[:300]!r}")
     expect(shown_at(vip, port) == pinned, "a wrong pair changed what is shown")
     passive.client().call("POST", "system/cert", {"Cert": cert, "Key": key})
     expect(shown_at(vip, port) == given, "the new certificate is not shown")

@@ -127,7 +127,7 @@ def check_guard_given_up(cluster):
         os.kill(pid, signal.SIGSTOP)
     try:
         wait_for(lambda: others & set(cluster.rig.holders()), 15, "another holder")
-        expect("does not answer" in first.vip_status()["Trouble"], f"{first.vip_status()}")
+        expect("does not respond" in first.vip_status()["Trouble"], f"{first.vip_status()}")
     finally:
         for pid in (guard, keeper):  # the keeper last, because it kills a silent guard
             os.kill(pid, signal.SIGCONT)
@@ -204,13 +204,13 @@ def check_refusals(cluster):
     everybodys = cluster.workplace.path / "everybodys"
     everybodys.write_text("#!/bin/sh\n")
     everybodys.chmod(0o777)
-    for change, text in [({"VirtAddr": cluster.rig.vip}, "prefix"), ({"VirtInterface": "nope"}, "no link"),
+    for change, text in [({"VirtAddr": cluster.rig.vip}, "prefix"), ({"VirtInterface": "nope"}, "not an interface"),
                          ({"VirtInterface": ""}, "VirtInterface is missing"),
-                         ({"VirtInterface": "r0"}, "in the network of no address"),
+                         ({"VirtInterface": "r0"}, "not in any subnet"),
                          ({"VirtAddr": "10.88.0.11/24"}, "consensus address"),
                          ({"VirtAddr": "10.77.0.11/24"}, "address of this server itself"),
                          ({"VirtInterfaceScript": "/no/such/script"}, "/no/such/script cannot be run: No such file"),
-                         ({"VirtInterfaceScript": str(everybodys)}, "can be written by others"),
+                         ({"VirtInterfaceScript": str(everybodys)}, "is writable by non-root users"),
                          ({"LoadBalanced": True, "VirtAddr": "10.77.0.200"}, "VirtInterface"),
                          ({"LoadBalanced": True, "VirtAddr": "10.77.0.11", "VirtInterface": ""}, "on this host")]:
         status, _, data = node.client().request("POST", "/api/v3/system/consensus/enroll",
@@ -343,7 +343,7 @@ def check_script_guard_hangs(cluster):
     for pid in (keeper, guard):
         os.kill(pid, signal.SIGSTOP)
     try:
-        wait_for(lambda: "does not answer" in active.vip_status()["Trouble"], 5, "the trouble to be named")
+        wait_for(lambda: "does not respond" in active.vip_status()["Trouble"], 5, "the trouble to be named")
         time.sleep(3)  # longer than the kernel's lifetime, which guards nothing here
         cluster.writer.wait_after(time.monotonic(), 1)
         expect(cluster.rig.holders() == [active.k], f"held by {cluster.rig.holders()}, not by {active.k}")

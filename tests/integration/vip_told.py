@@ -170,5 +170,5 @@ def check_told_everywhere(cluster):
     mac = claim(cluster.rig)
     wait_for(lambda: cluster.active(30).vip_status()["Conflicts"]["Mac"] == mac, 5, "the claim to be heard")
     code, text = doctor(cluster, cluster.active(30))
-    expect(code != 0 and f"heard another host ({mac}) claim {cluster.rig.cidr}" in text and "switch" in text,
+    expect(code != 0 and f"saw another host ({mac}) claim {cluster.rig.cidr}" in text and "switch" in text,
            f"doctor: {code} {text}")

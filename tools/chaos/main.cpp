@@ -104,7 +104,7 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
 int run_apart(const arguments& given, const scenario& what) {
   std::string pattern = (fs::path(given.keep) / "holdfast-chaos-XXXXXX").string();
   if (!::mkdtemp(pattern.data())) {
-    std::cerr << "cannot make a folder in " << given.keep << "\n";
+    std::cerr << "cannot make a directory in " << given.keep << "\n";
     return wrong_use;
   }
   const fs::path folder = pattern;
@@ -171,30 +171,29 @@ int main(int count, char** values) {
   given.daemon = beside("holdfastd");
   given.unsafe_daemon = beside("holdfastd-unsafe");
   given.keep = fs::temp_directory_path().string();
-  CLI::App app{
-      "Runs chaos scenarios against a Holdfast cluster of its own making. Exit: 0 passed, 1 failed, 2 wrong "
-      "use, 77 nothing could run here."};
+  CLI::App app{"Runs chaos scenarios against a temporary Holdfast cluster. Exit status: 0 passed, 1 failed, "
+               "2 usage error, 77 all scenarios skipped."};
   app.require_subcommand(1);
-  auto* run = app.add_subcommand("run", "Run scenarios, one after the other");
+  auto* run = app.add_subcommand("run", "Run scenarios in order");
   run->add_option("file", given.files, "scenario files")->required();
   run->add_option("--daemon", given.daemon, "the holdfastd to test")->capture_default_str();
   run->add_option("--unsafe-daemon", given.unsafe_daemon,
-                  "the holdfastd with planted faults, for must-fail scenarios");
-  run->add_option(
-         "--disk", given.disk_program,
-         "PROGRAM: each member of a scenario with 'disk image' lives on a disk with a volatile cache, "
-         "which 'PROGRAM IMAGE FILE' serves and SIGTERM cuts from power (docs/chaos.md)")
+                  "the holdfastd built with injected bugs, for must-fail scenarios");
+  run->add_option("--disk", given.disk_program,
+                  "PROGRAM: in 'disk image' scenarios, 'PROGRAM IMAGE FILE' serves each member's disk with a "
+                  "volatile cache, and SIGTERM simulates a power failure (docs/chaos.md)")
       ->check(CLI::ExistingFile);
-  run->add_option("--seed", given.seed, "of everything random")->capture_default_str();
-  run->add_option("--keep", given.keep, "where the folders of runs go")->capture_default_str();
+  run->add_option("--seed", given.seed, "random seed")->capture_default_str();
+  run->add_option("--keep", given.keep, "directory for the output of runs")->capture_default_str();
   run->add_flag("--keep-all", given.keep_all,
-                "keep the folder and write the reports also of a run that passed");
-  run->add_flag("--follow", given.follow, "print what happens while it happens, to stderr");
-  run->add_flag("--report-times", given.report_times,
-                "for a slow or busy host: print time bounds as figures, and fail a wait only after 120 s");
-  auto* check = app.add_subcommand("check", "Read scenarios and say what is wrong in them");
+                "also keep the directory and write the reports when a run passes");
+  run->add_flag("--follow", given.follow, "print progress to stderr");
+  run->add_flag(
+      "--report-times", given.report_times,
+      "for a slow or busy host: report time bounds without enforcing them, and fail a wait only after 120 s");
+  auto* check = app.add_subcommand("check", "Validate scenario files");
   check->add_option("file", given.files, "scenario files")->required();
-  check->add_option("--seed", given.seed, "of the plan");
+  check->add_option("--seed", given.seed, "random seed for the plan");
   auto* words = app.add_subcommand("words", "List the actions a scenario may use");
   try {
     app.parse(count, values);

@@ -332,7 +332,7 @@ private:
       if (still)
         break;
       if (now_ns() > end) {
-        troubles_.push_back("the members do not come to rest at one index within " +
+        troubles_.push_back("the members did not converge on one index within " +
                             std::to_string(cluster_.limit(60s) / 1s) + " s");
         break;
       }

@@ -35,8 +35,7 @@ const CLI::App& deepest_of(const CLI::App& app) {
 
 int run(const std::vector<std::string>& arguments, const environment& env, std::ostream& out,
         std::ostream& err, std::function<std::shared_ptr<transport>()> make_transport, person who) {
-  CLI::App app{"Holdfast: talk to a node of the cluster, or to any server with the Digital Rebar API",
-               "holdfast"};
+  CLI::App app{"Client for Holdfast clusters and other servers with the Digital Rebar API", "holdfast"};
   try {
     context c;
     c.config = load_settings(env);

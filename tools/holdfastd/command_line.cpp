@@ -72,7 +72,7 @@ command_line read_command_line(int argc, const char* const* argv) {
       out.error = word + " needs a value";
     else if (code == '?' ||
              (word != "-h" && !is_whole(word, known.options[static_cast<std::size_t>(at)].name)))
-      out.error = word.substr(0, word.find('=')) + " is no option";
+      out.error = word.substr(0, word.find('=')) + " is not an option";
     else if (code == 'h')
       out.help = true;
     else if (code == 'v')
@@ -85,16 +85,17 @@ command_line read_command_line(int argc, const char* const* argv) {
       out.values[known.rows[static_cast<std::size_t>(at)]->flag] = optarg == nullptr ? "true" : optarg;
   }
   if (out.error.empty() && optind < argc)
-    out.error = std::string("'") + argv[optind] + "' is no option";
+    out.error = std::string("'") + argv[optind] + "' is not an option";
   return out;
 }
 
 std::string help_text() {
   std::string out =
-      "Highly available node: an API over a replicated object store and the address that follows it.\n"
-      "Every option can be given in the environment too; the command line wins. A valid ha-state.json\n"
-      "in the base root wins over both for the high-availability settings.\n"
-      "Usage: holdfastd [OPTIONS]\n\nOptions:\n";
+      "High-availability server: a replicated object and file store with an API and a virtual IP.\n"
+      "Every option can also be set in the environment; the command line takes precedence. A valid\n"
+      "ha-state.json in the base root overrides both for the high-availability settings.\n"
+      "Usage: holdfastd [OPTIONS]\n\n"
+      "Options:\n";
   append_line(out, "-h,--help", "print this text and exit");
   append_line(out, "--version", "print the version and exit");
   append_line(out, "--compatibility",

@@ -26,7 +26,7 @@ int main(int argc, char** argv) {
   if (!parsed.value) {
     std::fputs(parsed.output.c_str(), stdout);
     if (!parsed.error.empty())
-      std::fprintf(stderr, "holdfastd does not start: %s; see holdfastd --help\n", parsed.error.c_str());
+      std::fprintf(stderr, "holdfastd cannot start: %s; see holdfastd --help\n", parsed.error.c_str());
     return parsed.exit_code;
   }
   daemon::ignore_signals_until_served();
@@ -35,7 +35,7 @@ int main(int argc, char** argv) {
   try {
     guard.emplace(vip::start_guard());
   } catch (const std::system_error& error) {
-    std::fprintf(stderr, "the guard of the virtual address cannot be started: %s\n", error.what());
+    std::fprintf(stderr, "the virtual IP guard cannot be started: %s\n", error.what());
     return 1;
   }
   daemon::set_up_log(parsed.value->log_level, parsed.value->log_json);

@@ -89,7 +89,7 @@ msg::installed_program ask_program(const std::string& path) {
   if (const std::string name = "holdfastd "; line.starts_with(name) && line.size() > name.size())
     out.version = line.substr(name.size());
   else
-    out.trouble = path + " does not run: " + (line.empty() ? "it says nothing" : line);
+    out.trouble = path + " does not run: " + (line.empty() ? "no output" : line);
   return out;
 }
 

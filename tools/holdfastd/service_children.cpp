@@ -15,7 +15,7 @@ boost::asio::awaitable<std::string> keep_trust(std::weak_ptr<cluster::cluster> m
                                                standby::pair_trust trust) {
   const auto alive = member.lock();
   if (!alive)
-    co_return "the node is ending";
+    co_return "the node is shutting down";
   co_return co_await alive->keep_trust(std::move(trust.roots), std::move(trust.token));
 }
 

@@ -125,7 +125,7 @@ boost::asio::awaitable<void> service::keep_status_text() {
     const auto status = co_await node_client_->status();
     auto text =
         status ? status_text(*status, member_->state()->consensus_enabled, *place_->get(), installed_.look())
-               : "the replicated state does not answer";
+               : "the replicated state does not respond";
     if (text != told && notify_status(text))
       told = std::move(text);
     pause.expires_after(std::chrono::seconds(1));

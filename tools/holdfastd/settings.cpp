@@ -80,11 +80,10 @@ std::string check_together(settings& all) {
     return "--drp-id and --ha-id are both '" + all.drp_id +
            "': the server's id must differ from the cluster's";
   if (all.lease > std::chrono::minutes(1))
-    return "--lease is longer than a minute, which the guard of the virtual address believes nobody";
+    return "--lease is longer than a minute, the maximum that the virtual IP guard accepts";
   if (all.root_life < 2 * all.root_rotation)
-    return "--root-life must be at least twice --root-rotation: else a member that was away for one rotation "
-           "finds "
-           "no root that it knows";
+    return "--root-life must be at least twice --root-rotation: otherwise a member that misses one rotation "
+           "has no trusted root left";
   return timing_violation(all);
 }
 

@@ -66,7 +66,7 @@ std::string take_port(settings& into, const std::string& value) {
 /// "250ms", "1s", or a bare number of milliseconds; 10 ms to 60 s.
 template <auto Field>
 std::string take_span(settings& into, const std::string& value) {
-  const std::string wanted = "a time from 10ms to 60s, such as 250ms or 2s";
+  const std::string wanted = "a duration from 10ms to 60s, such as 250ms or 2s";
   long number = 0;
   const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
   const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
@@ -82,7 +82,7 @@ std::string take_span(settings& into, const std::string& value) {
 /// "30d", "12h", "90m" or "5s"; 5 s to ten years.
 template <auto Field>
 std::string take_long_span(settings& into, const std::string& value) {
-  const std::string wanted = "a time from 5s to 3650d, such as 90m, 12h or 30d";
+  const std::string wanted = "a duration from 5s to 3650d, such as 90m, 12h or 30d";
   std::int64_t number = 0;
   const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
   const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
@@ -241,7 +241,7 @@ std::string take_id(settings& into, const std::string& value) {
     return "1 to 255 characters";
   for (const char c : value) {
     if (static_cast<unsigned char>(c) <= 0x20 || static_cast<unsigned char>(c) == 0x7f)
-      return "an id without blanks or control characters";
+      return "an id without spaces or control characters";
   }
   into.*Field = value;
   return {};
@@ -249,137 +249,133 @@ std::string take_id(settings& into, const std::string& value) {
 
 constexpr auto rows = std::to_array<option_row>({
     {"--base-root", "", "RS_BASE_ROOT", kind::text, "DIR", "/var/lib/dr-provision", "Node",
-     "directory that holds everything this node keeps", take_path<&settings::base_root>},
+     "data directory of this node", take_path<&settings::base_root>},
     {"--wal-root", "", "RS_WAL_ROOT", kind::text, "DIR", "<base-root>/wal", "Node",
      "directory of the replicated log", take_path<&settings::wal_root>},
     {"--file-root", "", "RS_FILE_ROOT", kind::text, "DIR", "<base-root>/tftpboot", "Node",
-     "directory of files and ISOs, which TFTP and HTTP servers may read; may be on a disk of its own",
+     "directory of files and ISOs, which TFTP and HTTP servers may read; may be on a separate disk",
      take_path<&settings::file_root>},
     {"--plugin-root", "", "RS_PLUGIN_ROOT", kind::text, "DIR", "<base-root>/plugins", "Node",
-     "directory of plugin providers, which must be allowed to hold programs",
-     take_path<&settings::plugin_root>},
+     "directory of plugin providers; must allow executables", take_path<&settings::plugin_root>},
     {"--files-limit", "", "RS_FILES_LIMIT", kind::text, "SIZE", "0", "Node",
-     "most that the content of all files may take on this node; 0: as much as the disk has room for",
+     "maximum total size of files on this node; 0: limited only by disk space",
      take_large_size<&settings::files_limit>},
     {"--drp-id", "", "RS_DRP_ID", kind::text, "ID", "lowest MAC address", "Node",
      "id of this server; must differ from every other server's and from the cluster's",
      take_id<&settings::drp_id>},
-    {"--static-ip", "", "RS_STATIC_IP", kind::text, "IP", "", "Node",
-     "address under which clients reach this server", take_ip<&settings::static_ip>},
+    {"--static-ip", "", "RS_STATIC_IP", kind::text, "IP", "", "Node", "address advertised to clients",
+     take_ip<&settings::static_ip>},
     {"--listen", "", "RS_LISTEN", kind::text, "IP", "every address", "Node",
-     "address the API listens on; a loopback --static-ip alone is listened on unless this says otherwise",
+     "address the API listens on; if unset and --static-ip is a loopback address, only that address",
      take_ip<&settings::listen>},
     {"--api-port", "", "RS_API_PORT", kind::text, "PORT", "8092", "Node", "port of the API",
      take_port<&settings::api_port>},
     {"--consensus-port", "", "RS_CONSENSUS_PORT", kind::text, "PORT", "8093", "Node",
-     "port between members, where the address of a member is given without one",
-     take_port<&settings::consensus_port>},
+     "default port for traffic between members", take_port<&settings::consensus_port>},
     {"--tls-key", "", "RS_TLS_KEY_FILE", kind::text, "FILE", "server.key", "Node",
-     "private key of the API, relative to the base root; made with the certificate when both are missing",
+     "TLS private key of the API, relative to the base root; generated with the certificate if both are "
+     "missing",
      take_path<&settings::tls_key>},
-    {"--tls-cert", "", "RS_TLS_CERT_FILE", kind::text, "FILE", "server.crt", "Node", "certificate of the API",
-     take_path<&settings::tls_cert>},
+    {"--tls-cert", "", "RS_TLS_CERT_FILE", kind::text, "FILE", "server.crt", "Node",
+     "TLS certificate of the API", take_path<&settings::tls_cert>},
     {"--tls-min-version", "", "RS_TLS_MIN_VERSION", kind::text, "VERSION", "1.2", "Node",
-     "oldest version of TLS that clients of the API may speak: 1.2 or 1.3", take_tls_version},
-    {"--no-ui", "", "RS_NO_UI", kind::flag, "", "false", "Node", "do not serve the web page at /ui/",
+     "minimum TLS version for API clients: 1.2 or 1.3", take_tls_version},
+    {"--no-ui", "", "RS_NO_UI", kind::flag, "", "false", "Node", "do not serve the web UI at /ui/",
      take_flag<&settings::no_ui>},
     {"--ui-origin", "", "RS_UI_ORIGIN", kind::text, "URL", "", "Node",
-     "a portal elsewhere whose pages may call the API with a token (CORS)", take_origin},
+     "origin of an external portal that may call the API with a token (CORS)", take_origin},
     {"--admin-password-file", "", "RS_ADMIN_PASSWORD_FILE", kind::text, "FILE", "", "Node",
-     "file whose first line is the password that the user rocketskates is made with, instead of the "
-     "well-known one",
+     "file whose first line is the initial password of the user rocketskates, instead of the default "
+     "password",
      take_path<&settings::admin_password_file>},
     {"--io-threads", "", "RS_IO_THREADS", kind::text, "N", "0", "Node",
-     "event loops for requests, beside the thread of consensus; 0: as many as the load is worth, up to the "
-     "usable cores; none: one thread does both",
+     "request threads, in addition to the consensus thread; 0: scale with load, up to the usable cores; "
+     "none: one thread does both",
      take_threads},
     {"--log-limit", "", "RS_LOG_LIMIT", kind::text, "SIZE", "64MiB", "Node",
-     "length of the replicated log below which it is not cut; it is when it is also four times the last "
-     "snapshot",
+     "compact the log once it exceeds both SIZE and four times the last snapshot",
      take_size<&settings::log_limit>},
     {"--user", "", "RS_USER", kind::text, "NAME", "", "Node",
-     "user the daemon becomes when started as root; the guard of the virtual address keeps the rights it "
-     "needs",
+     "user to run as when started as root; the virtual IP guard keeps the capabilities it needs",
      take_id<&settings::user>},
-    {"--supervised", "", "RS_SUPERVISED", kind::flag, "", "true as a service of systemd", "Node",
-     "something starts the daemon again whenever it ends, so that it may be asked to restart",
+    {"--supervised", "", "RS_SUPERVISED", kind::flag, "", "true under systemd", "Node",
+     "a process supervisor restarts the daemon when it exits, so restart requests are allowed",
      take_flag<&settings::supervised>},
     {"--dial-map", "", "RS_DIAL_MAP", kind::text, "FILE", "", "Node",
-     "for tests on one host: pairs of addresses, of which the second is dialled when the first is meant",
+     "for tests on one host: file of address pairs; connections to the first go to the second",
      take_path<&settings::dial_map>},
     {"--log-level", "", "RS_LOG_LEVEL", kind::text, "LEVEL", "info", "Node",
      "trace, debug, info, warn or error", take_level},
     {"--log-format", "", "RS_LOG_FORMAT", kind::text, "FORMAT", "text", "Node",
-     "text for pairs of key=value, or json for one object a line", take_log_format},
+     "text for key=value pairs, or json for one object per line", take_log_format},
     {"--metrics-port", "", "RS_METRICS_PORT", kind::text, "PORT", "", "Node",
-     "the same as --metrics-listen :PORT, which wins", take_port<&settings::metrics_port>},
+     "short for --metrics-listen :PORT, which takes precedence", take_port<&settings::metrics_port>},
     {"--metrics-listen", "", "RS_METRICS_LISTEN", kind::text, "IP:PORT", "", "Node",
-     "also offer /metrics there, without TLS and without a password; :PORT for every address",
+     "also serve /metrics on this address, without TLS or authentication; :PORT for every address",
      take_metrics_address},
     {"--heartbeat", "", "RS_HEARTBEAT", kind::text, "TIME", "100ms", "Timing",
      "time between the leader's heartbeats", take_span<&settings::heartbeat>},
     {"--election-timeout", "", "RS_ELECTION_TIMEOUT", kind::text, "TIME", "500ms", "Timing",
-     "shortest silence after which a member stands for election; the longest is twice that",
+     "minimum time without a heartbeat before a member starts an election; the maximum is twice that",
      take_span<&settings::election_timeout>},
     {"--lease", "", "RS_LEASE", kind::text, "TIME", "400ms", "Timing",
-     "how long the virtual address may be held after the last proof of a majority",
-     take_span<&settings::lease>},
+     "how long the virtual IP may be held after quorum was last confirmed", take_span<&settings::lease>},
     {"--root-life", "", "RS_ROOT_LIFE", kind::text, "TIME", "90d", "Trust between members",
-     "how long a trust root of the cluster is believed; at least twice its rotation",
+     "validity of a cluster trust root (CA); at least twice the rotation interval",
      take_long_span<&settings::root_life>},
     {"--root-rotation", "", "RS_ROOT_ROTATION", kind::text, "TIME", "30d", "Trust between members",
-     "age at which the active node replaces the root that signs", take_long_span<&settings::root_rotation>},
+     "interval at which the active node rotates the signing root", take_long_span<&settings::root_rotation>},
     {"--token-rotation", "", "RS_TOKEN_ROTATION", kind::text, "TIME", "24h", "Trust between members",
-     "age at which the active node replaces the cluster's token, which lives twice as long",
+     "interval at which the active node rotates the cluster token, which is valid twice as long",
      take_long_span<&settings::token_rotation>},
     {"--certificate-life", "", "RS_CERTIFICATE_LIFE", kind::text, "TIME", "24h", "Trust between members",
-     "how long a member's own certificate is valid; renewed at half of it",
+     "validity of a member's certificate; renewed after half that time",
      take_long_span<&settings::certificate_life>},
     {"--ha-enabled", "", "RS_HA_ENABLED", kind::flag, "", "false", "High availability",
-     "switch high availability on: a synchronous pair, or with --ha-consensus-addr a member of a cluster",
+     "enable high availability: a synchronous pair, or with --ha-consensus-addr a cluster member",
      take_flag<&settings::ha_enabled>},
     {"--ha-id", "", "RS_HA_ID", kind::text, "ID", "", "High availability",
      "id of the cluster, the same on every member", take_id<&settings::ha_id>},
     {"--ha-address", "", "RS_HA_ADDRESS", kind::text, "ADDR", "", "High availability",
-     "virtual address: with its prefix, or bare behind a load balancer", take_virtual_address},
+     "virtual IP in CIDR notation, or without a prefix behind a load balancer", take_virtual_address},
     {"--ha-interface", "", "RS_HA_INTERFACE", kind::text, "LINK", "", "High availability",
-     "link that carries the virtual address; not used behind a load balancer",
+     "network interface for the virtual IP; not used behind a load balancer",
      take_id<&settings::ha_interface>},
     {"--ha-interface-script", "", "RS_HA_INTERFACE_SCRIPT", kind::text, "PROGRAM", "", "High availability",
      "full path of a program run as: PROGRAM add|remove LINK ADDRESS",
      take_program<&settings::ha_interface_script>},
     {"--ha-load-balanced", "--load-balanced", "RS_HA_LOAD_BALANCED", kind::flag, "", "false",
-     "High availability", "an external load balancer owns the virtual address",
+     "High availability", "an external load balancer owns the virtual IP",
      take_flag<&settings::ha_load_balanced>},
     {"--ha-passive", "", "RS_HA_PASSIVE", kind::flag, "", "false", "High availability",
      "start as a passive node of a synchronous pair: true on every node but the first",
      take_flag<&settings::ha_passive>},
     {"--ha-observer", "", "RS_HA_OBSERVER", kind::flag, "", "false", "High availability",
-     "hold all data but never become active", take_flag<&settings::ha_observer>},
+     "replicate all data but never become active", take_flag<&settings::ha_observer>},
     {"--ha-join", "", "RS_HA_JOIN", kind::text, "URL", "", "High availability",
-     "API of the active node of a synchronous pair; else the virtual address", take_url},
+     "API URL of the active node of a synchronous pair; the virtual IP is used if unset", take_url},
     {"--ha-token", "", "RS_HA_TOKEN", kind::secret, "TOKEN", "", "High availability",
-     "token of the first contact in a synchronous pair: the same text on all nodes, or one of `users token`",
+     "token for joining a synchronous pair: the same string on all nodes, or one from `users token`",
      take_text<&settings::ha_token>},
     {"--ha-sync", "", "RS_HA_SYNC", kind::text, "HOW", "bounded", "High availability",
-     "bounded, or strict: no write of a synchronous pair that one disk alone has", take_sync},
+     "when a pair has no standby in sync: bounded continues on one disk, strict refuses writes", take_sync},
     {"--ha-sync-wait", "", "RS_HA_SYNC_WAIT", kind::text, "TIME", "2s", "High availability",
-     "how long a write waits for a silent standby of a synchronous pair", take_span<&settings::ha_sync_wait>},
+     "how long a write waits for an unresponsive standby of a synchronous pair",
+     take_span<&settings::ha_sync_wait>},
     {"--ha-signals", "", "RS_HA_SIGNALS", kind::flag, "", "true", "High availability",
-     "SIGUSR1 makes this node the active one of a synchronous pair, SIGUSR2 a passive one; elsewhere they "
-     "are logged",
+     "in a synchronous pair, SIGUSR1 promotes this node and SIGUSR2 demotes it; otherwise they are only "
+     "logged",
      take_flag<&settings::ha_signals>},
     {"--ha-consensus-addr", "", "RS_HA_CONSENSUS_ADDR", kind::text, "IP:PORT", "", "High availability",
-     "address for all traffic between members, filled in for the enrolment that comes",
+     "address for all traffic between members; the default ConsensusAddr at enrolment",
      take_consensus_address},
     {"--health-check", "", "RS_HEALTH_CHECK", kind::text, "PROGRAM", "", "High availability",
-     "full path of a program run every 2 s; after three failures in a row a member of a cluster gives the "
-     "active role to one that is well",
+     "full path of a program run every 2 s; after three consecutive failures a cluster member transfers the "
+     "active role to a healthy one",
      take_program<&settings::health_check>},
     {"--entitlement-key", "", "RS_ENTITLEMENT_KEY", kind::text, "FILE", "", "High availability",
-     "public Ed25519 key (PEM) of the issuer of entitlements; with it, forming or growing a cluster needs "
-     "one "
-     "that is installed",
+     "public Ed25519 key (PEM) of the entitlement issuer; if set, creating or growing a cluster requires an "
+     "installed entitlement",
      take_path<&settings::entitlement_key>},
 });
 

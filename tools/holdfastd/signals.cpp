@@ -72,7 +72,7 @@ void service::renew_certificate() {
   } catch (const std::exception& error) {
     msg::log_line("api_certificate_kept")
         .with("reason", error.what())
-        .with("advice", "the one from before is still shown; put both files right, then send HUP again")
+        .with("advice", "the previous certificate is still in use; fix both files, then send HUP again")
         .error();
   }
 }

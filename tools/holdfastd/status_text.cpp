@@ -18,22 +18,20 @@ std::string member_status_text(const msg::consensus_status& status) {
       std::ranges::count_if(status.rows, [](const auto& row) { return !row.learner && !row.offline; }));
   const auto majority = status.voters / 2 + 1;
   return role + ", " + std::to_string(linked) + " of " + std::to_string(status.voters) + ", " +
-         (linked < majority    ? "no majority"
-          : linked == majority ? "none may fail"
-                               : std::to_string(linked - majority) + " may fail");
+         (linked < majority ? "no quorum" : "failure tolerance " + std::to_string(linked - majority));
 }
 
 } // namespace
 
 std::string status_text(const msg::consensus_status& status, bool member, const msg::standby_place& place,
                         const msg::installed_program& installed) {
-  std::string text = "stands alone";
+  std::string text = "standalone";
   if (member)
     text = member_status_text(status);
   else if (place.paired)
     text = place.passive ? "passive node of a pair" : "active node of a pair";
   if (installed.replaced && !installed.version.empty())
-    text += "; " + installed.version + " installed, " HOLDFAST_VERSION " runs";
+    text += "; " + installed.version + " installed, " HOLDFAST_VERSION " running";
   return text;
 }
 

@@ -226,7 +226,7 @@ boost::asio::awaitable<identity_ptr> api_auth::bearer(const net::http_head& head
   // The token may be good: this member has not caught up, or cannot open the cluster's secrets.
   if (secrets.base_token.empty())
     throw api_error(
-        unavailable(head.method_name, "this member does not have the secrets that tokens are checked with"));
+        unavailable(head.method_name, "this member does not have the secrets needed to verify tokens"));
   const auto claims = net::open_token(link_signature(head) ? link_secrets(secrets, head.path) : secrets,
                                       given.token, shared_.now().ms / ms_per_s);
   if (!claims) {

@@ -209,8 +209,8 @@ std::optional<error_body> refuse_overreach(const msg::object_view& before, const
 
 error_body overreach_refused(std::string_view target, const missing_right& lack) {
   auto out = claim_missing(target, lack.scope, lack.action, lack.specific);
-  out.messages.push_back("This would give that right away (" + lack.giver +
-                         "), and nobody gives a right that he does not have");
+  out.messages.push_back("This would grant that permission (" + lack.giver +
+                         "), and users cannot grant permissions they do not have");
   return out;
 }
 

@@ -68,7 +68,7 @@ awaitable<void> login_gate::refuse_closed(const login_source& from) const {
   if (closed.count() == 0)
     co_return;
   co_await hold_back(closed);
-  throw api_error(too_many_logins("Wrong passwords came from this address: try again in a moment"));
+  throw api_error(too_many_logins("Too many failed logins from this address: try again in a moment"));
 }
 
 /// Returns with a turn that end_turn() gave away.

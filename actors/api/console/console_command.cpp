@@ -21,7 +21,7 @@ public:
       return usual;
     if (found->value.IsUint64() && found->value.GetUint64() >= least && found->value.GetUint64() <= most)
       return found->value.GetUint64();
-    defect = std::string(key) + " must be a whole number from " + std::to_string(least) + " to " +
+    defect = std::string(key) + " must be an integer from " + std::to_string(least) + " to " +
              std::to_string(most);
     return usual;
   }

@@ -45,7 +45,8 @@ void console_outlet::send_of(const line_subject& member, std::string_view kind, 
 void console_outlet::pass(std::string line) {
   constexpr std::uint16_t try_again_later = 1013;
   if (!socket_->send(std::move(line)))
-    socket_->close_with(try_again_later, "megabytes of findings and journal were not read: connect again");
+    socket_->close_with(try_again_later,
+                        "the client fell too far behind on findings and journal entries: reconnect");
 }
 
 bool console_outlet::congested() const {

@@ -67,9 +67,9 @@ awaitable<std::string> console_session::dial(relay_ptr one) {
   if (!opened.socket && opened.status == 0)
     co_return opened.failure.message;
   if (!opened.socket)
-    co_return "it answers " + std::to_string(opened.status) + messages_in(opened.body);
+    co_return "it returned " + std::to_string(opened.status) + messages_in(opened.body);
   if (ended_ || one->gone) {
-    opened.socket->close("the client has left");
+    opened.socket->close("the client disconnected");
     co_return std::string();
   }
   one->socket = opened.socket;
@@ -154,7 +154,7 @@ awaitable<std::string> console_session::wait_for_relays() {
     if (!row.second->refusal.empty())
       co_return row.second->refusal;
     if (owes(row))
-      co_return row.second->member.name + " does not answer this command";
+      co_return row.second->member.name + " does not respond to this command";
   }
   co_return std::string();
 }

@@ -41,7 +41,7 @@ awaitable<identity_ptr> log_in_by_message(request_context& ctx, console_services
   boost::asio::steady_timer limit(ctx.exchange->executor(), console_log_in_time);
   limit.async_wait([socket](const boost::system::error_code& cancelled) {
     if (!cancelled)
-      socket->close_with(not_allowed, "nobody logged in within 5 s");
+      socket->close_with(not_allowed, "no authentication within 5 s");
   });
   const auto text = co_await socket->receive();
   limit.cancel();
@@ -57,9 +57,10 @@ awaitable<identity_ptr> log_in_by_message(request_context& ctx, console_services
     co_return co_await admit_to_console(ctx, with, head);
   } catch (const api_error& refusal) {
     if (refusal.body().code == http_status::service_unavailable)
-      socket->close_with(try_later, "this member takes no console now: try again, or try another");
+      socket->close_with(
+          try_later, "this member is not accepting console connections: try again, or try another member");
     else
-      socket->close_with(not_allowed, "the token is not good, or has no right to list `system`");
+      socket->close_with(not_allowed, "the token is invalid or lacks permission to list `system`");
   }
   co_return nullptr;
 }

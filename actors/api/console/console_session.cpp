@@ -23,7 +23,7 @@ constexpr auto history_pace = std::chrono::milliseconds(100);
 constexpr auto history_time = std::chrono::seconds(8);
 constexpr std::uint16_t policy_violation = 1008; // RFC 6455 §7.4.1
 constexpr std::uint16_t service_restart = 1012;
-constexpr const char* no_health = "the actor health does not answer";
+constexpr const char* no_health = "the health actor does not respond";
 
 std::string members_json(const std::vector<msg::routed_member>& members) {
   std::vector<std::string> rows;
@@ -101,7 +101,7 @@ void console_session::start(awaitable<void> task) {
                         [self = shared_from_this()](const std::exception_ptr& thrown) {
                           constexpr std::uint16_t internal_error = 1011;
                           if (thrown)
-                            self->end(internal_error, "the stream failed: connect again");
+                            self->end(internal_error, "the stream failed: reconnect");
                           --self->tasks_;
                           self->changed_.wake();
                         });
@@ -124,7 +124,7 @@ void console_session::end(std::uint16_t code, std::string_view why) {
   socket_->close_with(code, why);
   for (const auto& [id, one] : relays_) {
     if (one->socket)
-      one->socket->close("the client has left");
+      one->socket->close("the client disconnected");
   }
   changed_.wake();
 }
@@ -133,7 +133,7 @@ void console_session::end(std::uint16_t code, std::string_view why) {
 awaitable<void> console_session::obey(std::string text) {
   const auto turn = commands_taken_++;
   if (turn - commands_done_ > commands_at_once * 4)
-    co_return end(policy_violation, "too many commands wait for their answer");
+    co_return end(policy_violation, "too many pending commands");
   while (!ended_ && commands_done_ != turn)
     co_await changed_.changed(changed_.version(), steady::time_point::max());
   if (ended_)
@@ -161,7 +161,7 @@ awaitable<void> console_session::obey(std::string text) {
 /// Empty: none.
 std::string console_session::objection(const console_command& command) const {
   if (command.what == console_command::verb::log_in)
-    return "this stream has a user already";
+    return "this stream is already authenticated";
   if (command.traces() && !who_->superuser())
     return "only a superuser may trace";
   for (const auto& wanted : command.members) {
@@ -207,7 +207,7 @@ awaitable<void> console_session::beat() {
   log_place_ = with_.ring ? with_.ring->newest() : 0;
   while (!ended_) {
     if (with_.system.shared.changes.ended())
-      co_return end(service_restart, "the API of this member starts anew: connect again");
+      co_return end(service_restart, "the API of this member is restarting: reconnect");
     co_await check_rights();
     follow_members();
     const auto watches = watches_;
@@ -229,9 +229,9 @@ awaitable<void> console_session::check_rights() {
   } catch (const api_error& refusal) {
     const auto code = refusal.body().code;
     if (code == http_status::unauthorized || code == http_status::forbidden)
-      end(policy_violation, "the rights of this user, or of its token, have ended");
+      end(policy_violation, "the permissions of this user or token have expired or were revoked");
     else if (steady::now() - judged_ > unjudged_at_most)
-      end(service_restart, "this member cannot tell who has which rights: connect to another");
+      end(service_restart, "this member cannot verify permissions: connect to another member");
   }
 }
 
@@ -264,7 +264,7 @@ void console_session::follow_members() {
     const auto& [id, one] = row;
     one->gone = std::ranges::count(members_, id, &msg::routed_member::consensus_id) == 0;
     if (one->gone && one->socket)
-      one->socket->close("no member any more");
+      one->socket->close("no longer a member");
     return one->gone;
   });
   for (const auto& member : members_) {

@@ -89,7 +89,7 @@ awaitable<std::string> console_session::begin_trace(const console_command& comma
   if (card == cards.end())
     co_return "there is no actor " + command.actor;
   if (traces_.size() >= most_traces || !traces_.emplace(command.id, true).second)
-    co_return "a stream has four traces at most, each with an Id of its own: stop one";
+    co_return "a stream allows at most four traces, each with a unique Id: stop one";
   start(trace_actor(command, *card, std::move(names)));
   co_return std::string();
 }

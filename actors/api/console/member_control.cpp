@@ -46,7 +46,7 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
   if (!who)
     who = co_await with.system.auth.authenticate(head, false);
   if (!takes_member(head.path))
-    refuse_member(head, head.path + " takes no `member`: send it to the member that is meant",
+    refuse_member(head, head.path + " does not accept `member`: send the request directly to that member",
                   http_status::bad_request);
   if (!who->superuser()) // as the member would answer, who is spared a handshake
     throw api_error(claim_missing(head.target, "*", "*", "*"));
@@ -57,7 +57,7 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
   if (member.consensus_id == view->self_id)
     co_return std::nullopt;
   if (!head.peer_node.empty())
-    refuse_member(head, "This is not the member that was meant", http_status::conflict);
+    refuse_member(head, "The request reached the wrong member", http_status::conflict);
   if (!exchange.belongs_to(who->name()))
     throw api_error(too_many_connections(head.method_name, who->name()));
   auto body = co_await exchange.read_body(longest_control_text);
@@ -76,7 +76,7 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
   if (got.failure) {
     auto lost = got.failure.sent ? outcome_unknown(head.method_name)
                                  : unavailable(head.method_name, "Nothing was done");
-    lost.messages.push_back("Member " + member.name + " does not answer at " + member.api_url + ": " +
+    lost.messages.push_back("Member " + member.name + " does not respond at " + member.api_url + ": " +
                             got.failure.message);
     throw api_error(std::move(lost));
   }

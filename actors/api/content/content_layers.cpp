@@ -290,8 +290,7 @@ void check_name(const transaction_draft& draft, const content_request& request, 
   if (post && !valid_name(key_rule::number_name, name + '0'))
     refuse(name, request.method,
            {"Name metadata `" + name +
-            "` must be letters, numbers, blanks and - _ . and begin with "
-            "a letter or a number"},
+            "` must contain only letters, numbers, spaces and - _ . and begin with a letter or a number"},
            http_status::unprocessable_content);
   if (post && !request.by_server && (name == backing_store || draft.exists(contents_prefix, name)))
     refuse(name, request.method, {"Content " + name + " already exists"}, http_status::conflict);

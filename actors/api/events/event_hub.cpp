@@ -14,8 +14,7 @@ namespace holdfast::api {
 
 event_hub::event_hub(change_hub& changes)
     : following_(changes.subscribe([this](const msg::changes_ptr& batch) { publish_changes(batch); },
-                                   [this] { close_all(try_again, "the event feed ended: connect again"); })) {
-}
+                                   [this] { close_all(try_again, "the event feed ended: reconnect"); })) {}
 
 void event_hub::close_all(std::uint16_t code, const std::string& why) {
   for (const auto& [id, weak] : *sessions_) {
@@ -29,7 +28,7 @@ void event_hub::end_outdated(const rights_change& changed) {
     return;
   for (const auto& [id, weak] : *sessions_) {
     if (const auto one = weak.lock(); one && one->who_ && changed.touches(*one->who_)) {
-      one->socket_->close_with(try_again, "rights may have changed: connect again");
+      one->socket_->close_with(try_again, "permissions may have changed: reconnect");
       one->closed_ = true;
     }
   }
@@ -147,7 +146,7 @@ void event_hub::take(news one) {
   one.slots = registration_table::slots_of(one.type, one.key);
   if (waiting_.size() >= msg::limit("events-waiting")) {
     waiting_.clear();
-    close_all(try_again, "more happens than can be told: connect again");
+    close_all(try_again, "the event queue overflowed: reconnect");
     return;
   }
   const bool first = waiting_.empty();

@@ -91,7 +91,7 @@ std::string registration_table::stream::objection(std::size_t size) const {
   if (text_ + size > msg::limit("registrations-text"))
     return "the registrations of this connection are too long";
   if (text_ + size > free_text && *user_text_ + size > msg::limit("registrations-text-user"))
-    return "the registrations of this user's connections are too long all together";
+    return "the registrations of this user's connections exceed the total size limit";
   return {};
 }
 

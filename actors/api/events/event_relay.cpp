@@ -61,7 +61,7 @@ awaitable<void> serve_relay(request_context& ctx, event_hub& hub) {
                      {"These events are for members of this cluster"},
                      http_status::forbidden});
   if (!ctx.shared->routing()->active)
-    throw api_error(unavailable(ctx.head().method_name, "This node is not the active one"));
+    throw api_error(unavailable(ctx.head().method_name, "This node is not the active node"));
   const auto socket = co_await ctx.exchange->upgrade();
   if (!socket)
     co_return;
@@ -69,7 +69,7 @@ awaitable<void> serve_relay(request_context& ctx, event_hub& hub) {
   session->leave_out_changes();
   session->handle("register *.*.*", ctx.shared->now());
   co_await socket->receive(); // a member says nothing but goodbye
-  socket->close("a member only listens");
+  socket->close("members cannot send on this stream");
 }
 
 } // namespace
@@ -103,7 +103,7 @@ awaitable<void> event_relay::run(std::shared_ptr<void> owner) {
     if (heard_)
       heard_at = clock::now();
     if (now->removed || clock::now() > heard_at + patience)
-      hub_.close_all(event_hub::try_again, "this member hears no active node: connect again");
+      hub_.close_all(event_hub::try_again, "this member has no contact with an active node: reconnect");
     if (!source_)
       co_await connect(owner, now->active_id);
     co_await relay_pause(relay_look);
@@ -146,7 +146,7 @@ awaitable<void> event_relay::read([[maybe_unused]] std::shared_ptr<void> owner,
 void event_relay::disconnect() {
   heard_ = false;
   if (const auto from = std::exchange(source_, nullptr))
-    from->close_with(relay_unneeded, "this member listens no more");
+    from->close_with(relay_unneeded, "this member unsubscribed");
 }
 
 void add_event_relay_route(router& routes, event_hub& hub) {

@@ -22,7 +22,7 @@ awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
   if (!socket)
     co_return;
   if (ctx.rights_changed()) { // end_outdated() did not know this stream yet
-    socket->close_with(event_hub::try_again, "rights may have changed: connect again");
+    socket->close_with(event_hub::try_again, "permissions may have changed: reconnect");
     co_return;
   }
   const auto session = hub.open(socket, ctx.who);
@@ -49,12 +49,11 @@ awaitable<http_response> post_event(request_context& ctx, event_hub& hub) {
   if (!posted)
     throw api_error(undecodable(ctx.head().method_name, posted.error()));
   if (is_server_event(posted->type))
-    throw api_error(
-        {"events",
-         posted->key,
-         ctx.head().method_name,
-         {"Events of type " + posted->type + " come from the server alone: use a type of your own"},
-         http_status::unprocessable_content});
+    throw api_error({"events",
+                     posted->key,
+                     ctx.head().method_name,
+                     {"Events of type " + posted->type + " are reserved for the server: use a custom type"},
+                     http_status::unprocessable_content});
   posted->principal = ctx.who->name();
   hub.publish(*posted);
   co_return empty_response(http_status::no_content);

@@ -276,7 +276,7 @@ awaitable<bool> object_stream::send_missed(const missed_keys& missed, std::uint6
 awaitable<bool> object_stream::begin(const std::string& own_id) {
   const auto read = co_await ctx_.shared->store.read(msg::consistency::local);
   if (!read.view) {
-    socket_->close_with(begin_again, "the store does not answer: connect again");
+    socket_->close_with(begin_again, "the store does not respond: reconnect");
     co_return false;
   }
   begun_with_ = read.view;
@@ -341,7 +341,7 @@ awaitable<bool> object_stream::send_changes() {
 /// False: the stream has ended, and the client was told to connect again.
 awaitable<bool> object_stream::may_go_on() {
   if (feed_->missed) {
-    socket_->close_with(begin_again, "changes were missed: connect again");
+    socket_->close_with(begin_again, "changes were missed: reconnect");
     co_return false;
   }
   bool same = true;
@@ -352,7 +352,7 @@ awaitable<bool> object_stream::may_go_on() {
     same = false;
   }
   if (!same)
-    socket_->close_with(begin_again, "rights may have changed: connect again, without from");
+    socket_->close_with(begin_again, "permissions may have changed: reconnect, without from");
   co_return same && !feed_->gone;
 }
 
@@ -388,7 +388,7 @@ awaitable<void> object_stream::run(const std::string& own_id) {
     if (open)
       open = co_await may_go_on();
   }
-  socket_->close("the stream ended: connect again");
+  socket_->close("the stream ended: reconnect");
 }
 
 } // namespace

@@ -24,7 +24,7 @@ void require_majority(const file_commit& commit, const msg::routing_view& member
   auto refusal = unavailable("POST", members.joint ? "The voters of this cluster are changing"
                                                    : std::to_string(own) + " of " +
                                                          std::to_string(members.voters.size()) +
-                                                         " voters hold the content, and that is no majority");
+                                                         " voters hold the content, which is not a majority");
   refusal.not_done = true;
   throw api_error(std::move(refusal));
 }

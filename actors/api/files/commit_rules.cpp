@@ -120,10 +120,10 @@ void check_conditions(const file_commit& commit, const msg::object_view& view) {
   const bool fits = commit.if_match.empty() || (there && etag_matches(commit.if_match, tag));
   const bool free = commit.if_none_match.empty() || !there || !etag_matches(commit.if_none_match, tag);
   if (!fits)
-    refuse_name(commit.prefix, path, "If-Match does not hold: the file is another one",
+    refuse_name(commit.prefix, path, "If-Match failed: the file has changed",
                 http_status::precondition_failed);
   if (!free)
-    refuse_name(commit.prefix, path, "If-None-Match does not hold: there is such a file",
+    refuse_name(commit.prefix, path, "If-None-Match failed: the file exists",
                 http_status::precondition_failed);
 }
 

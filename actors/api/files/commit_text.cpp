@@ -22,12 +22,12 @@ void check_path(std::string_view prefix, std::string_view path) {
   auto defect = path.ends_with('/') ? msg::directory_defect(path) : msg::path_defect(path);
   if (defect.empty() && msg::store_prefix(prefix) == msg::providers_prefix &&
       path.find('/') != std::string_view::npos)
-    defect = "the name of a provider holds no slash";
+    defect = "a provider name must not contain a slash";
   if (!defect.empty())
     throw api_error({std::string(prefix),
                      shown_key(prefix, path),
                      "POST",
-                     {"That is no path of a file: " + defect},
+                     {"Invalid file path: " + defect},
                      http_status::unprocessable_content});
 }
 
@@ -71,7 +71,7 @@ void decode_small_body(const json::value& object, file_commit& into) {
   const bool fits = into.body && into.names.size() == 1 && !into.names.front().path.ends_with('/') &&
                     into.from.empty() && into.body->size() <= msg::small_body;
   if (!fits || into.names.front().content != msg::blob{{net::sha256(*into.body)}, into.body->size()})
-    undecodable_commit("Body must be base64 of the content that the one name is for");
+    undecodable_commit("Body must be the base64 content of the single named file");
 }
 
 } // namespace
@@ -123,7 +123,7 @@ file_commit decode_commit(std::string_view text) {
   file_commit out;
   out.prefix = text_member(*object, "Prefix");
   if (msg::store_prefix(out.prefix).empty())
-    undecodable_commit("Prefix names nothing that has files");
+    undecodable_commit("Prefix is not a type that has files");
   out.if_match = text_member(*object, "IfMatch");
   out.if_none_match = text_member(*object, "IfNoneMatch");
   out.from = text_member(*object, "From");
@@ -137,7 +137,7 @@ file_commit decode_commit(std::string_view text) {
     out.names.push_back(decode_name(one, out));
   const bool one_alone = out.names.size() == 1 && !out.names.front().path.ends_with('/');
   if (!one_alone && !(out.from.empty() && out.if_match.empty() && out.if_none_match.empty()))
-    undecodable_commit("From and conditions are for one name");
+    undecodable_commit("From and conditions require exactly one name");
   if (out.move && out.from.empty())
     undecodable_commit("Move needs From");
   if (const auto* holders = list_member(*object, "Holders")) {

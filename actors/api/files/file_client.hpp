@@ -14,7 +14,8 @@ namespace holdfast::api {
 
 /// What control() answers when the work takes longer than anybody waits for it.
 inline constexpr std::string_view still_at_work =
-    "This takes longer than 10 minutes. The work goes on; holdfast ha doctor tells what it finds";
+    "The operation is taking longer than 10 minutes and continues in the background; see holdfast ha doctor "
+    "for the result";
 
 class file_client {
 public:

@@ -85,7 +85,7 @@ awaitable<void> post_file(request_context& ctx) {
   const auto& head = ctx.head();
   const auto defect = msg::path_defect(head.path.ends_with('/') ? path + '/' : path);
   if (!defect.empty()) {
-    const msg::file_refusal why{http_status::unprocessable_content, "That is no path of a file: " + defect};
+    const msg::file_refusal why{http_status::unprocessable_content, "Invalid file path: " + defect};
     throw api_error(file_error(why, prefix, path, head.method_name));
   }
   require_files(ctx, prefix, path);

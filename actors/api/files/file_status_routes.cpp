@@ -69,7 +69,7 @@ file_client& kept_files(const request_context& ctx) {
 awaitable<net::http_response> get_files_status(request_context& ctx, std::string own_id) {
   const auto status = co_await kept_files(ctx).status();
   if (!status)
-    refuse_file_order(ctx, "The files of this node do not answer: try again in a moment",
+    refuse_file_order(ctx, "The file service of this node does not respond: try again in a moment",
                       http_status::service_unavailable);
   co_return json_response(files_status_json(*status, own_id));
 }

@@ -36,7 +36,7 @@ std::uint64_t first_byte(const request_context& ctx) {
     if (read.ec == std::errc{} && read.ptr == range.data() + range.size())
       return from;
   }
-  refuse_member(ctx, no_such_range, "members ask for bytes=N-");
+  refuse_member(ctx, no_such_range, "Range must have the form bytes=N-");
 }
 
 /// A certificate outlives its member's place in the cluster, and so does a connection.
@@ -50,7 +50,7 @@ void admit_members_alone(const request_context& ctx) {
   if (!is_from_member(ctx))
     refuse_member(ctx, http_status::forbidden, "Only members of this cluster get content by its digest");
   if (ctx.shared->files == nullptr)
-    refuse_member(ctx, http_status::not_found, "This server keeps no files");
+    refuse_member(ctx, http_status::not_found, "This server does not store files");
 }
 
 /// Asked before each piece: whoever gets the content may lose his place or his rights meanwhile.
@@ -80,7 +80,7 @@ awaitable<void> send_content(request_context& ctx, msg::source_result found, sti
       [source = found.from, at = from, allowed = std::move(allowed)]() mutable -> awaitable<std::string> {
     const bool still = co_await allowed();
     if (!still)
-      throw std::runtime_error("whoever asked may not have it any more");
+      throw std::runtime_error("the client is no longer authorized");
     auto piece = co_await read_piece(*source, at, member_piece);
     if (piece.why)
       throw std::runtime_error(piece.why.text); // breaks the transfer off
@@ -103,7 +103,7 @@ awaitable<void> get_blob(request_context& ctx) {
     admit_members_alone(ctx);
   const auto id = msg::parse_blob_id(ctx.param("id"));
   if (!id)
-    refuse_member(ctx, http_status::not_found, "This is no digest");
+    refuse_member(ctx, http_status::not_found, "Invalid digest");
   const msg::blob what{*id, 0};
   auto found = co_await ctx.shared->files->open(what, true);
   still_allowed allowed = [&ctx] { return may_have_content(ctx); };
@@ -122,7 +122,7 @@ std::uint64_t size_in_query(const request_context& ctx) {
 awaitable<void> get_backed_up(request_context& ctx) {
   const auto id = msg::parse_blob_id(ctx.param("id"));
   if (!id || ctx.shared->files == nullptr)
-    refuse_member(ctx, http_status::not_found, id ? "This server keeps no files" : "This is no digest");
+    refuse_member(ctx, http_status::not_found, id ? "This server does not store files" : "Invalid digest");
   const msg::blob what{*id, size_in_query(ctx)};
   const bool here = what.size == 0;
   auto found = co_await ctx.shared->files->open(what, here);

@@ -107,7 +107,7 @@ awaitable<void> name_small(request_context& ctx, const incoming& upload, std::st
   const msg::blob content{{net::sha256(body)}, body.size()};
   if (upload.said.expected && *upload.said.expected != content.id) {
     const msg::file_refusal why{http_status::unprocessable_content,
-                                "The SHA-256 of what arrived is " + to_string(content.id) + ", not " +
+                                "The SHA-256 of the received content is " + to_string(content.id) + ", not " +
                                     to_string(*upload.said.expected) + ": nothing was changed"};
     throw api_error(file_error(why, upload.what.prefix, upload.what.path, ctx.head().method_name));
   }
@@ -245,7 +245,7 @@ error_body file_error(const msg::file_refusal& why, std::string_view prefix, std
 
 void require_files(const request_context& ctx, std::string_view prefix, std::string_view path) {
   const msg::file_refusal none{http_status::not_implemented,
-                               "This server keeps no files: nothing was stored"};
+                               "This server does not store files: nothing was stored"};
   if (ctx.shared->files == nullptr || !ctx.shared->ask_active)
     throw api_error(file_error(none, prefix, path, ctx.head().method_name));
 }
@@ -254,10 +254,10 @@ void require_new_members(const request_context& ctx, std::string_view prefix, st
   const auto stand = ctx.shared->routing ? ctx.shared->routing() : nullptr;
   if (!stand || stand->without_files.empty())
     return;
-  const msg::file_refusal why{http_status::not_implemented,
-                              "Member " + stand->without_files +
-                                  " runs a version that keeps no files: upgrade it "
-                                  "first; nothing was stored"};
+  const msg::file_refusal why{
+      http_status::not_implemented,
+      "Member " + stand->without_files +
+          " runs a version that does not store files: upgrade it first; nothing was stored"};
   throw api_error(file_error(why, prefix, path, ctx.head().method_name));
 }
 

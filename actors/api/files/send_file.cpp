@@ -66,8 +66,9 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
   if (answer.status == http_status::forbidden)
     throw api_error(claim_missing(ctx.head().target, prefix, "get", shown_key(prefix, path)));
   const msg::file_refusal silent{http_status::service_unavailable,
-                                 "The active node does not say which content the file has now (status " +
-                                     std::to_string(answer.status) + "); ?consistency=local does not ask it"};
+                                 "The active node did not report the current version of the file (status " +
+                                     std::to_string(answer.status) +
+                                     "); use ?consistency=local to read this node's copy"};
   throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
 }
 
@@ -152,8 +153,8 @@ awaitable<void> stream_file(request_context& ctx, download_plan plan, msg::sourc
 net::http_response refused_condition(const request_context& ctx, const std::string& prefix,
                                      const std::string& path, net::http_response head) {
   const std::string text = head.status == http_status::range_not_satisfiable
-                               ? "The range lies behind the end of the file"
-                               : "The file is not the one that the request is for";
+                               ? "The range starts beyond the end of the file"
+                               : "The file does not match the request's precondition";
   auto out = to_response(file_error({head.status, text}, prefix, path, ctx.head().method_name));
   for (auto& one : head.headers)
     out.headers.push_back(std::move(one));

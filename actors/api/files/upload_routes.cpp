@@ -83,9 +83,9 @@ awaitable<void> spread_to_standbys(request_context& ctx, const file_commit& comm
     ctx.content_alone = ctx.content_alone || copies == msg::content_copies::alone;
     if (copies != msg::content_copies::refused)
       continue;
-    auto refusal = unavailable(
-        ctx.head().method_name,
-        "The standbys did not get the content in time; `holdfast system standby` shows how they are");
+    auto refusal =
+        unavailable(ctx.head().method_name,
+                    "The standbys did not receive the content in time; check `holdfast system standby`");
     refusal.not_done = true;
     throw api_error(std::move(refusal));
   }
@@ -142,7 +142,7 @@ awaitable<http_response> get_copies(request_context& ctx) {
   require_files(ctx, "uploads", id);
   const auto status = co_await ctx.shared->files->status();
   if (!status)
-    throw api_error(unavailable(ctx.head().method_name, "The files of this node do not answer"));
+    throw api_error(unavailable(ctx.head().method_name, "The file service of this node does not respond"));
   const auto found = std::ranges::find(status->receiving, id, &msg::upload_copies::id);
   if (found == status->receiving.end() || !(ctx.who->superuser() || found->principal == ctx.who->name()))
     throw api_error({"uploads", id, ctx.head().method_name, {"Not Found"}, http_status::not_found});

@@ -170,18 +170,18 @@ bool says_not_done(unsigned status, const header_list& headers) {
 
 std::string why_no_active(const msg::routing_view& view) {
   if (view.removed)
-    return "this node was removed from the cluster: talk to a member, or enrol this one again";
+    return "this node was removed from the cluster: connect to a member, or enroll this node again";
   if (view.leader_id.empty())
     return "this node (" + view.self_id +
-           ") knows of no leader: an election is under way, or it cannot reach a majority of the members "
+           ") knows of no leader: an election is in progress, or it cannot reach a majority of the members "
            "(system/consensus/peers, ha doctor)";
   if (view.active_id.empty())
-    return "member " + view.leader_id + " leads but is not active yet";
+    return "member " + view.leader_id + " is the leader but is not active yet";
   if (view.active_url.empty() || !view.credentials)
     return "the active node is " + view.active_id + ", and this node does not know yet how to reach it";
   if (view.active_silent)
     return "the active node is " + view.active_id +
-           ", but nothing was heard of it for a while: it is gone, or this node cannot reach it "
+           ", but its heartbeats have stopped: it is down, or this node cannot reach it "
            "(system/consensus/peers, ha doctor)";
   return "the active node is " + view.active_id + " at " + view.active_url;
 }

@@ -31,7 +31,7 @@ awaitable<void> pump(socket_ptr from, socket_ptr to, std::uint16_t when_lost, st
       break;
     const bool taken = co_await to->send_part(*part);
     if (!taken) {
-      from->close_with(restarting, "the other side is gone or does not keep up: connect again");
+      from->close_with(restarting, "the peer disconnected or is too slow: reconnect");
       co_return;
     }
   }
@@ -90,19 +90,19 @@ awaitable<request_forwarder::attempt> request_forwarder::join_sockets(kept_ptr e
   const auto upstream = opened.socket;
   const auto client = co_await exchange->upgrade();
   if (!client) {
-    upstream->close_with(went_away, "the client is gone");
+    upstream->close_with(went_away, "the client disconnected");
     co_return attempt{};
   }
   // The next active member has other events. The client must connect again to get them.
   const auto cancel = std::make_shared<net::client_cancel>();
   cancel->arm([upstream, client] {
-    client->close_with(restarting, "the active node changed: connect again");
+    client->close_with(restarting, "the active node changed: reconnect");
     upstream->close_with(went_away, "another member is active");
   });
   const auto flying = take_off(view->active_id, cancel);
-  boost::asio::co_spawn(exchange->executor(), pump(client, upstream, went_away, "the client is gone"),
+  boost::asio::co_spawn(exchange->executor(), pump(client, upstream, went_away, "the client disconnected"),
                         boost::asio::detached);
-  co_await pump(upstream, client, restarting, "the active node is gone: connect again");
+  co_await pump(upstream, client, restarting, "the active node is gone: reconnect");
   co_return attempt{};
 }
 

@@ -27,14 +27,14 @@ constexpr std::size_t small_answer = std::size_t{64} * 1024;
 constexpr int most_renewals = 3; ///< of a request's patience
 
 net::http_response no_active(const net::http_head& head, const std::string& why) {
-  auto body = unavailable(head.method_name, "No active node to pass this on to: " + why);
+  auto body = unavailable(head.method_name, "No active node to forward the request to: " + why);
   body.not_done = true;
   return to_response(body);
 }
 
 net::http_response outcome_lost(const net::http_head& head, const std::string& why) {
   auto body = outcome_unknown(head.method_name);
-  body.messages.push_back("The active node was lost while it had the request: " + why);
+  body.messages.push_back("The active node was lost while it was handling the request: " + why);
   return to_response(body);
 }
 
@@ -165,11 +165,8 @@ awaitable<void> request_forwarder::answer_member(std::shared_ptr<net::http_excha
                                                  msg::routing_view_ptr view) {
   const auto& head = exchange->head();
   if (!view->members.contains(head.peer_node)) { // TLS-11
-    const error_body why{"",
-                         "",
-                         head.method_name,
-                         {"The sender is not a member of this cluster (any more)"},
-                         http_status::forbidden};
+    const error_body why{
+        "", "", head.method_name, {"The sender is not a member of this cluster"}, http_status::forbidden};
     auto refusal = to_response(why);
     co_await exchange->respond(std::move(refusal));
   } else if (view->active) {
@@ -431,7 +428,7 @@ request_forwarder::pass_answer(kept_ptr exchange, std::shared_ptr<net::client_st
     if (!n && exchange->gone())
       co_return std::string(); // nobody is left to be told
     if (!n)
-      throw std::runtime_error("the active node was lost within its answer");
+      throw std::runtime_error("the active node was lost during its response");
     piece.resize(*n);
     co_return piece;
   };
@@ -451,14 +448,14 @@ request_forwarder::pass_answer(kept_ptr exchange, std::shared_ptr<net::client_st
     broken = true;
   }
   if (refused) {
-    attempt out{attempt::outcome::retry, "the member asked is not active (any more)", false};
+    attempt out{attempt::outcome::retry, "the contacted member is not active", false};
     if (!broken)
       out.refusal = std::move(answer);
     co_return out;
   }
   if (broken)
-    co_return attempt{read ? attempt::outcome::retry : attempt::outcome::unknown, "the answer broke off",
-                      false};
+    co_return attempt{read ? attempt::outcome::retry : attempt::outcome::unknown,
+                      "the response was interrupted", false};
   if (streamed) {
     auto body = after_first(std::exchange(answer.body, {}), next);
     co_await exchange->behind().respond_stream(std::move(answer), length, std::move(body));

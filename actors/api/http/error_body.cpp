@@ -90,11 +90,11 @@ error_body too_large(std::string_view method, std::size_t limit_bytes) {
 }
 
 error_body too_costly(std::string_view method, std::uint64_t limit_ms) {
-  return simple("", "", method,
-                "Too expensive: this takes more than " + std::to_string(limit_ms) +
-                    " ms of computing, and nothing was changed. Ask for less at once: fewer objects, shorter "
-                    "patches, simpler patterns",
-                http_status::unprocessable_content);
+  return simple(
+      "", "", method,
+      "Too expensive: this takes more than " + std::to_string(limit_ms) +
+          " ms of CPU time, and nothing was changed. Use fewer objects, shorter patches or simpler patterns",
+      http_status::unprocessable_content);
 }
 
 error_body access_denied() {
@@ -120,7 +120,7 @@ error_body claim_missing(std::string_view target, std::string_view scope, std::s
 }
 
 error_body handler_failed(std::string_view method, std::string_view path) {
-  return simple("", path, method, "The server failed while it handled this request; its log says more",
+  return simple("", path, method, "Internal error while handling this request; see the server log",
                 http_status::internal_server_error);
 }
 
@@ -131,7 +131,7 @@ error_body unavailable(std::string_view method, std::string_view why) {
 error_body too_many_connections(std::string_view method, std::string_view user) {
   return simple("", "", method,
                 "Too many connections: user " + std::string(user) +
-                    " has more than anybody else on this node; close some, or try another member",
+                    " has the most on this node; close some, or try another member",
                 http_status::service_unavailable);
 }
 

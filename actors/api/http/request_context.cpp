@@ -140,7 +140,7 @@ std::string request_context::scoped_idempotency_key() const {
   if (who && who->name().find('/') != std::string::npos)
     out.insert(0, 1, '/');
   if (out.size() > longest_with_name)
-    throw api_error(undecodable(head().method_name, "Idempotency-Key is too long for so long a user name"));
+    throw api_error(undecodable(head().method_name, "Idempotency-Key and user name together are too long"));
   return out;
 }
 
@@ -239,7 +239,7 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
     shared->costly.note_costly(kind(), std::chrono::steady_clock::now());
     throw api_error(too_costly(head().method_name, msg::limit("worker-work")));
   } catch (const msg::work_cancelled&) {
-    throw api_error(unavailable(head().method_name, "The client has left"));
+    throw api_error(unavailable(head().method_name, "The client disconnected"));
   }
 }
 
@@ -303,7 +303,7 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
                      "",
                      ctx.head().method_name,
                      {"The change is larger than " + std::to_string(most_written) +
-                      " bytes, the most that one write may hold; nothing was changed"},
+                      " bytes, the limit for one write; nothing was changed"},
                      http_status::content_too_large});
   const auto most = ctx.most_changes;
   if (tx.mutations.size() + tx.preconditions.size() > most)
@@ -311,7 +311,7 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
                      "",
                      ctx.head().method_name,
                      {"The change touches more than " + std::to_string(most) +
-                      " objects and references, the most that one write may; nothing was changed. Make it in "
+                      " objects and references, the limit for one write; nothing was changed. Split it into "
                       "several steps"},
                      http_status::content_too_large});
 }

@@ -57,7 +57,7 @@ public:
       : pool_(in), bell_(std::move(loop)) {
     const auto mine = pool_.queue_.enter(user);
     if (!mine)
-      throw api_error(unavailable("", "Too much costly work is waiting already; try again"));
+      throw api_error(unavailable("", "Too many expensive requests are queued; try again"));
     ticket_ = *mine;
     pool_.places_.emplace(ticket_, this);
     bell_.expires_at(steady_clock::time_point::max());

@@ -38,7 +38,8 @@ bool is_for(const json::value& entry, std::string_view os) {
 
 std::string plain(const std::string& job, std::string_view label, std::string_view text) {
   if (text.find("{{") != std::string_view::npos)
-    refuse(job, "Template " + std::string(label) + " must be rendered, and this server renders no templates",
+    refuse(job,
+           "Template " + std::string(label) + " must be rendered, and this server does not render templates",
            http_status::not_implemented);
   return std::string(text);
 }

@@ -47,7 +47,7 @@ void check_room(const msg::object_view& view, const log_head& head, const std::s
          job,
          method,
          {fmt::format("The logs of all jobs take {} of at most {} bytes; these {} do not fit and were not "
-                      "appended. Delete ended jobs, or purge them (DELETE jobs), to make room",
+                      "appended. Delete finished jobs, or purge them (DELETE jobs), to free space",
                       all, most_logged_by_all, bytes)},
          http_status::insufficient_storage});
 }

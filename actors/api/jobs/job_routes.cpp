@@ -49,14 +49,14 @@ awaitable<void> get_log(request_context& ctx) {
     throw api_error({"jobs",
                      key,
                      "GET",
-                     {"The job's log is kept as a file, and this server keeps no files"},
+                     {"The job's log is kept as a file, and this server does not store files"},
                      http_status::not_implemented});
   // The end of the log stays in memory until a client has read all before it, however slowly.
   constexpr std::size_t piece_of_part = std::size_t{256} << 10;
   net::byte_budget::share held(ctx.shared->streamed, ctx.who->name());
   if (!held.resize(pieces.size() + piece_of_part))
-    throw api_error(unavailable("GET", "Too many logs are on their way to clients that do not read them; "
-                                       "take those, or end their connections, then try again"));
+    throw api_error(unavailable("GET", "Too many log responses are waiting for slow clients; read them or "
+                                       "close those connections, then try again"));
   const auto reader = std::make_shared<log_reader>(*ctx.shared->files, key, job_log_heading(key),
                                                    std::move(parts), std::move(pieces));
   std::function<awaitable<std::string>()> next = [reader] { return reader->next(); };

@@ -325,8 +325,8 @@ std::optional<write_plan> delete_job_log(transaction_draft& draft, const write_r
                                  job,
                                  request.method,
                                  {"The log of job " + job +
-                                  " has more pieces than one write may remove: its end is removed, the "
-                                  "rest and the job are left. Delete the job again until it is gone"},
+                                  " is too large to delete in one write, so only its end was removed. Delete "
+                                  "the job again until it is gone"},
                                  plan.status});
   plan.tx = draft.take();
   return plan;

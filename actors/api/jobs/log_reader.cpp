@@ -62,7 +62,7 @@ boost::asio::awaitable<std::string> log_reader::next_of_parts() {
     const auto most = static_cast<std::size_t>(std::min<std::uint64_t>(most_of_part, part.size - at_));
     auto piece = co_await read_piece(*open_, at_, most);
     if (!piece.why && piece.bytes.empty())
-      piece.why = {http_status::internal_server_error, "it ends before its time"};
+      piece.why = {http_status::internal_server_error, "it is truncated"};
     if (piece.why)
       refuse_part(job_, piece.why);
     at_ += piece.bytes.size();

@@ -34,7 +34,7 @@ json::document read_pool_wishes(const std::string& body) {
   // A list that is passed over for its type would move other machines than those that were meant.
   for (const char* name : {"pool/machine-list", "pool/filter"})
     if (const auto* list = json::member(*wishes, name); list && !list->IsArray() && !list->IsNull())
-      throw api_error(undecodable("POST", std::string(name) + " must be a list of texts"));
+      throw api_error(undecodable("POST", std::string(name) + " must be a list of strings"));
   return std::move(*wishes);
 }
 
@@ -45,7 +45,7 @@ std::chrono::nanoseconds wished_wait(const json::value& wishes) {
   const auto text = given->IsString() ? std::string(json::text(*given)) : json::compact(*given);
   const auto span = parse_span(text, std::chrono::seconds(1));
   if (!span)
-    throw api_error(undecodable("POST", "pool/wait-timeout must be a time such as 30 or 1m"));
+    throw api_error(undecodable("POST", "pool/wait-timeout must be a duration such as 30 or 1m"));
   return std::min<std::chrono::nanoseconds>(*span, longest_pool_wait);
 }
 

@@ -78,7 +78,7 @@ private:
   [[nodiscard]] std::size_t wished_count(std::string_view name, std::size_t otherwise) const {
     const auto* given = json::member(order_.wishes, name);
     if (given && !given->IsNull() && !given->IsUint())
-      refuse(std::string(name) + " must be a whole number", http_status::unprocessable_content);
+      refuse(std::string(name) + " must be an integer", http_status::unprocessable_content);
     return given && given->IsUint() && given->GetUint() != 0 ? given->GetUint() : otherwise;
   }
 

@@ -124,7 +124,7 @@ void settle_users(transaction_draft& draft) {
   });
   if (!one_stays)
     in_use(*find_kind(users_prefix), gone.front(),
-           {"The last user cannot be deleted: a node without users starts with the well-known password"});
+           {"The last user cannot be deleted: a node without users starts with the default password"});
 }
 
 } // namespace holdfast::api

@@ -37,7 +37,7 @@ void add_named_filter(const kind& desc, const std::string& name, const msg::obje
 void add_filter_text(const kind& desc, std::string_view text, owned_query& out) {
   const auto equals = text.find('=');
   if (equals == std::string_view::npos)
-    refuse_query(desc, "`" + std::string(text) + "` is no filter: write it as Name=Eq(value)");
+    refuse_query(desc, "`" + std::string(text) + "` is not a valid filter: write it as Name=Eq(value)");
   out.emplace_back(text.substr(0, equals), text.substr(equals + 1));
 }
 
@@ -52,7 +52,7 @@ owned_query spelled_out(const kind& desc, query_pairs query, const msg::object_v
     } else if (key != "raw") {
       out.emplace_back(key, text);
     } else if (text.find("{{") != std::string::npos) {
-      refuse_query(desc, "The filter `raw` must be rendered, and this server renders no templates",
+      refuse_query(desc, "The filter `raw` must be rendered, and this server does not render templates",
                    http_status::not_implemented);
     } else {
       for (const auto one : parts_of(text, ' '))

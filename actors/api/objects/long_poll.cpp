@@ -59,10 +59,10 @@ asio::awaitable<void> sleep(std::shared_ptr<bell> alarm, std::chrono::steady_clo
 asio::awaitable<object_state> await_change(request_context& ctx, const kind& desc, std::string asked) {
   const std::string known(ctx.head().header("if-none-match"));
   if (!valid_if_none_match(known))
-    refuse_header(ctx, desc, "If-None-Match must hold entity tags in quotes, as ETag gave them");
+    refuse_header(ctx, desc, "If-None-Match must contain quoted entity tags, as returned in ETag");
   const auto preference = preferred_wait(ctx.head().header("prefer"));
   if (preference.unreadable)
-    refuse_header(ctx, desc, "Prefer: wait must be a time such as 30 or 5m");
+    refuse_header(ctx, desc, "Prefer: wait must be a duration such as 30 or 5m");
   const auto& wait = preference.wait;
   if (!wait) {
     auto view = ctx.view_at_once();

@@ -102,8 +102,8 @@ awaitable<void> list_objects(request_context& ctx) {
   // All of it counts: when the objects are replaced meanwhile, this list alone keeps them in memory.
   net::byte_budget::share held(ctx.shared->streamed, ctx.who ? ctx.who->name() : std::string());
   if (!held.resize(size))
-    throw api_error(unavailable("GET", "Too many lists are on their way to clients that do not read them; "
-                                       "take those, or end their connections, then try again"));
+    throw api_error(unavailable("GET", "Too many list responses are waiting for slow clients; read them or "
+                                       "close those connections, then try again"));
   std::function<awaitable<std::string>()> next = [&list, &ctx] {
     return next_list_piece(list.body, ctx.exchange->executor());
   };

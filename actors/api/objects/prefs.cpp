@@ -82,7 +82,7 @@ std::string defect(const pref_row& row, const std::string& value) {
   case pref_kind::span:
     return value.empty() || parse_span(value, std::chrono::seconds(1))
                ? std::string()
-               : name + ": " + value + " is not a time such as 3600 or 7d";
+               : name + ": " + value + " is not a duration such as 3600 or 7d";
   case pref_kind::boot_env:
   case pref_kind::stage:
   case pref_kind::workflow:

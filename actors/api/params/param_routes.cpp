@@ -141,7 +141,7 @@ awaitable<std::string> param_secret(request_context& ctx) {
   auto made = read_param_secret(*later);
   if (made.empty())
     throw api_error(
-        unavailable(ctx.head().method_name, "The secret of secure params is not there yet; try again"));
+        unavailable(ctx.head().method_name, "The secret for secure params is not available yet; try again"));
   co_return made;
 }
 
@@ -168,12 +168,12 @@ write_plan plan_param_secret(const msg::view_ptr& view, const std::string& body,
   };
   const auto given = json::parse(body);
   if (!given || json::text(*given).size() < least)
-    refuse("The secret is a JSON text of 32 bytes at least, as GET gave it",
+    refuse("The secret must be a JSON string of at least 32 bytes, as returned by GET",
            http_status::unprocessable_content);
   const auto known = read_param_secret(*view);
   if (!known.empty() && known != json::text(*given) && !force)
-    refuse("There is another secret. ?force=true replaces it: values that were sealed under it cannot be "
-           "opened then",
+    refuse("A different secret is already set. ?force=true replaces it: values sealed with the old secret "
+           "can then no longer be decrypted",
            http_status::conflict);
   transaction_draft draft(view);
   draft.put(secrets_prefix, msg::secure_param_secret, msg::secret_json(json::text(*given)));

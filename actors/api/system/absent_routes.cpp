@@ -53,8 +53,8 @@ struct absent_route {
   const char* sentence;
 };
 
-constexpr const char* renders_nothing = "This server renders no templates";
-constexpr const char* leases_nothing = "This server keeps subnets and hands out no addresses from them";
+constexpr const char* renders_nothing = "This server does not render templates";
+constexpr const char* leases_nothing = "This server stores subnets but does not allocate addresses from them";
 constexpr absent_route provisioning_routes[] = {
     {http_method::post, "machines/{key}/render", "machines", "get", renders_nothing},
     {http_method::post, "clusters/{key}/render", "clusters", "get", renders_nothing},

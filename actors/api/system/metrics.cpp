@@ -73,30 +73,32 @@ void write_vip(text_writer& out, const msg::vip_status& vip) {
   const auto flag = [&out](const char* name, const char* help, bool on) {
     out.single(name, "gauge", help, on ? 1 : 0);
   };
-  flag("holdfast_vip_holding", "1 while the virtual address is on this node.", vip.holding);
-  flag("holdfast_vip_guard_ready", "1 while the guard stands and has what it needs.", vip.guard_ready);
+  flag("holdfast_vip_holding", "1 while the virtual IP is on this node.", vip.holding);
+  flag("holdfast_vip_guard_ready", "1 while the virtual IP guard is ready.", vip.guard_ready);
   flag("holdfast_vip_link_up", "1 while the interface is up and has a carrier.", vip.link_up);
-  flag("holdfast_vip_fit", "1 while nothing keeps this node from carrying the address.", vip.trouble.empty());
-  out.single("holdfast_vip_epoch", "gauge", "Term of the last word on the lease.", vip.epoch);
-  out.head("holdfast_vip_lease_left_seconds", "gauge", "What is left of this node's lease.");
+  flag("holdfast_vip_fit", "1 while this node is able to hold the virtual IP.", vip.trouble.empty());
+  out.single("holdfast_vip_epoch", "gauge", "Term of the last lease update.", vip.epoch);
+  out.head("holdfast_vip_lease_left_seconds", "gauge", "Time remaining on this node's lease.");
   constexpr std::uint64_t ns_per_ms = 1000000;
   out.value("holdfast_vip_lease_left_seconds", {},
             seconds(static_cast<std::uint64_t>(vip.lease_left_ms) * ns_per_ms));
   const auto count = [&out](const char* name, const char* help, std::uint64_t number) {
     out.single(name, "counter", help, number);
   };
-  count("holdfast_vip_taken_total", "Times the address came to this node.", vip.taken);
-  count("holdfast_vip_released_total", "Times it was taken off as asked.", vip.released);
-  count("holdfast_vip_lost_total", "Times the guard took it off for want of an extension.", vip.lapsed);
-  count("holdfast_vip_restored_total", "Times it was put back after somebody deleted it.", vip.restored);
-  count("holdfast_vip_strays_total", "Times it was removed though this node did not hold it.", vip.strays);
-  count("holdfast_vip_conflicts_total", "Claims of another MAC heard while holding.", vip.conflicts);
+  count("holdfast_vip_taken_total", "Times this node acquired the virtual IP.", vip.taken);
+  count("holdfast_vip_released_total", "Times the virtual IP was released on request.", vip.released);
+  count("holdfast_vip_lost_total", "Times the guard removed the virtual IP because the lease expired.",
+        vip.lapsed);
+  count("holdfast_vip_restored_total", "Times the virtual IP was restored after external removal.",
+        vip.restored);
+  count("holdfast_vip_strays_total", "Times a stale virtual IP was removed from this node.", vip.strays);
+  count("holdfast_vip_conflicts_total", "Address conflicts detected while holding the virtual IP.",
+        vip.conflicts);
   count("holdfast_vip_announcements_total", "Announcements sent.", vip.announcements);
   count("holdfast_vip_guard_deaths_total", "Guards that died and were replaced.", vip.guard_restarts);
-  count("holdfast_vip_tickets_taken_total", "Release tickets believed.", vip.tickets_taken);
-  count("holdfast_vip_tickets_repeated_total", "Release tickets that were known already.",
-        vip.tickets_repeated);
-  count("holdfast_vip_tickets_relayed_total", "Release tickets passed on to the other members.",
+  count("holdfast_vip_tickets_taken_total", "Release tickets accepted.", vip.tickets_taken);
+  count("holdfast_vip_tickets_repeated_total", "Duplicate release tickets.", vip.tickets_repeated);
+  count("holdfast_vip_tickets_relayed_total", "Release tickets forwarded to the other members.",
         vip.tickets_relayed);
   count("holdfast_vip_tickets_refused_total", "Release tickets refused.", vip.tickets_refused);
 }
@@ -105,23 +107,22 @@ void write_vip(text_writer& out, const msg::vip_status& vip) {
 void write_trust(text_writer& out, const metrics_input& input, const member_labels& labels) {
   const auto& trust = *input.trust;
   const auto& member = input.member_trust;
-  out.head("holdfast_trust_root_ends_seconds", "gauge",
-           "When a trust root of the cluster ends, in Unix time.");
+  out.head("holdfast_trust_root_ends_seconds", "gauge", "Expiry of a cluster trust root (CA), in Unix time.");
   for (const auto& root : trust.roots)
     out.value("holdfast_trust_root_ends_seconds",
               {{"root", std::to_string(root.number)}, {"signs", root.signs ? "true" : "false"}},
               std::to_string(root.ends_s));
   if (trust.token_ends_s != 0)
-    out.single("holdfast_cluster_token_ends_seconds", "gauge", "When the cluster's token ends, in Unix time.",
+    out.single("holdfast_cluster_token_ends_seconds", "gauge", "Expiry of the cluster token, in Unix time.",
                static_cast<std::uint64_t>(trust.token_ends_s));
   out.single("holdfast_trust_members_behind", "gauge",
-             "Linked members that do not believe the newest root yet.", trust.behind.size());
+             "Connected members that do not trust the newest root yet.", trust.behind.size());
   out.head("holdfast_trust_rotations_total", "counter", "Trust roots made by this node, by cause.");
   for (const auto& [why, count] : trust.rotations)
     out.value("holdfast_trust_rotations_total", "why", why, std::to_string(count));
   out.single("holdfast_trust_renewed_total", "counter", "Times another member gave this one newer roots.",
              member.renewed);
-  out.head("holdfast_trust_refused_total", "counter", "Certificates of others not believed, by reason.");
+  out.head("holdfast_trust_refused_total", "counter", "Peer certificates rejected, by reason.");
   for (const auto& [why, count] : member.refused)
     out.value("holdfast_trust_refused_total", "why", why, std::to_string(count));
   out.head("holdfast_peer_clock_offset_seconds", "gauge", "How far a member's clock is ahead of this one's.");
@@ -131,7 +132,7 @@ void write_trust(text_writer& out, const metrics_input& input, const member_labe
 
 void write_certificates(text_writer& out, const metrics_input& input) {
   out.head("holdfast_certificate_ends_seconds", "gauge",
-           "When a certificate of this node ends, in Unix time.");
+           "Expiry of a certificate of this node, in Unix time.");
   const std::pair<const char*, std::int64_t> rows[] = {{"api", input.api_certificate_ends_s},
                                                        {"member", input.member_trust.certificate_ends_s}};
   for (const auto& [which, ends] : rows) {
@@ -145,8 +146,8 @@ void write_store(text_writer& out, const msg::object_view& view) {
   out.head("holdfast_objects", "gauge", "Objects in the store.");
   for (const auto& desc : all_kinds())
     out.value("holdfast_objects", "prefix", desc.name, std::to_string(view.count(desc.name)));
-  out.single("holdfast_job_log_bytes", "gauge", "Room that the logs of all jobs take.", job_log_room(view));
-  out.single("holdfast_job_log_limit_bytes", "gauge", "Room that they may take.", most_logged_by_all);
+  out.single("holdfast_job_log_bytes", "gauge", "Total size of all job logs.", job_log_room(view));
+  out.single("holdfast_job_log_limit_bytes", "gauge", "Size limit for all job logs.", most_logged_by_all);
   if (const auto made_ms = static_cast<std::int64_t>(msg::read_backup_record(view).made_ms); made_ms != 0) {
     out.head("holdfast_backup_age_seconds", "gauge", "Time since the backup timer last completed a backup.");
     out.value("holdfast_backup_age_seconds", {},
@@ -160,9 +161,9 @@ void write_store(text_writer& out, const msg::object_view& view) {
              usage.nodes);
   out.single("holdfast_store_nodes_waiting", "gauge", "Parts of old versions that wait to be freed.",
              usage.waiting);
-  out.single("holdfast_store_answers", "gauge", "Answers remembered for repeats under an Idempotency-Key.",
+  out.single("holdfast_store_answers", "gauge", "Responses cached for retries with an Idempotency-Key.",
              usage.answers);
-  out.single("holdfast_store_answers_bytes", "gauge", "What these take.", usage.answer_bytes);
+  out.single("holdfast_store_answers_bytes", "gauge", "Size of the cached responses.", usage.answer_bytes);
 }
 
 void write_files(text_writer& out, const msg::files_status& files) {
@@ -175,20 +176,20 @@ void write_files(text_writer& out, const msg::files_status& files) {
   gauge("holdfast_files_names", "Names of files, ISOs, plugins and long job logs.", files.own.names);
   gauge("holdfast_files_bytes", "Distinct content that these names refer to.", files.own.bytes);
   gauge("holdfast_files_missing", "Contents that are not on this node yet.", files.own.missing);
-  gauge("holdfast_files_missing_bytes", "What these take.", files.own.missing_bytes);
-  gauge("holdfast_files_free_bytes", "Room for files on this node.", files.own.free_bytes);
-  gauge("holdfast_files_full", "1 while this node takes no more content.", files.own.full ? 1 : 0);
-  gauge("holdfast_files_strangers", "Files in the tree that have no name in the cluster.", files.strangers);
-  gauge("holdfast_files_aside", "Files that stood in the way of others and were set aside.", files.aside);
-  gauge("holdfast_files_lost", "Names whose content no member has right, counted up to 16.",
+  gauge("holdfast_files_missing_bytes", "Size of the content missing on this node.", files.own.missing_bytes);
+  gauge("holdfast_files_free_bytes", "Disk space available for files on this node.", files.own.free_bytes);
+  gauge("holdfast_files_full", "1 while this node has no space for more files.", files.own.full ? 1 : 0);
+  gauge("holdfast_files_strangers", "Untracked files in the file root.", files.strangers);
+  gauge("holdfast_files_aside", "Conflicting files that were quarantined.", files.aside);
+  gauge("holdfast_files_lost", "Files with no intact copy on any member, counted up to 16.",
         files.lost.size());
-  gauge("holdfast_files_uploads", "Uploads under way.", files.uploads);
-  count("holdfast_files_bad_total", "Contents found damaged.", files.bad);
+  gauge("holdfast_files_uploads", "Uploads in progress.", files.uploads);
+  count("holdfast_files_bad_total", "Corrupt files detected.", files.bad);
   count("holdfast_files_received_bytes_total", "Bytes of files from clients.", files.received);
   count("holdfast_files_pulled_bytes_total", "Bytes of files from other members.", files.pulled);
   count("holdfast_files_served_bytes_total", "Bytes of files to clients and members.", files.served);
   if (files.scrubbed_s >= 0)
-    gauge("holdfast_files_last_scrub_seconds", "Time since all content was last looked at.",
+    gauge("holdfast_files_last_scrub_seconds", "Time since all content was last verified.",
           static_cast<std::uint64_t>(files.scrubbed_s));
 }
 
@@ -204,9 +205,9 @@ void write_followers(text_writer& out, const msg::standby_status& pair, std::uin
        [](const msg::stream_row& row, std::uint64_t last) {
          return std::to_string(last > row.on_disk ? last - row.on_disk : 0);
        }},
-      {"holdfast_standby_lag_bytes", "What these take.",
+      {"holdfast_standby_lag_bytes", "Size of the entries that the standby is missing.",
        [](const msg::stream_row& row, std::uint64_t) { return std::to_string(row.lag_bytes); }},
-      {"holdfast_standby_lag_seconds", "Age of the oldest of them.",
+      {"holdfast_standby_lag_seconds", "Age of the oldest entry that the standby is missing.",
        [](const msg::stream_row& row, std::uint64_t) { return signed_seconds(row.lag_ms); }},
   };
   const auto is_node = [](const msg::stream_row& row) { return row.purpose != msg::stream_purpose::backup; };
@@ -252,38 +253,37 @@ void write_standby(text_writer& out, const msg::standby_status& pair, std::uint6
   if (!pair.paired)
     return;
   write_acks(out, pair);
-  out.single("holdfast_standby_alone", "gauge", "1 while writes rest on this node's disk alone.",
+  out.single("holdfast_standby_alone", "gauge", "1 while writes are stored only on this node's disk.",
              pair.alone ? 1 : 0);
   out.single("holdfast_standby_epoch", "gauge", "Epoch of the pair, as this node knows it.",
              pair.fence.now.which.number);
-  out.single("holdfast_standby_diverged_files", "gauge",
-             "Files of writes that only this node had, which nobody has looked at.", pair.diverged_files);
+  out.single("holdfast_standby_diverged_files", "gauge", "Unreviewed files of diverged writes.",
+             pair.diverged_files);
 }
 
 void write_http(text_writer& out, const net::http_server_stats& http) {
   out.single("holdfast_http_accepted_total", "counter", "Connections accepted.", http.accepted);
   out.single("holdfast_http_refused_total", "counter", "Requests of users with too many connections.",
              http.refused);
-  out.single("holdfast_http_gave_way_total", "counter", "Connections ended to make room for others.",
+  out.single("holdfast_http_gave_way_total", "counter", "Connections evicted to admit new ones.",
              http.gave_way);
   out.single("holdfast_http_handshakes_failed_total", "counter", "TLS handshakes failed.",
              http.handshakes_failed);
   out.single("holdfast_http_requests_total", "counter", "Requests.", http.requests);
   out.single("holdfast_http_bad_requests_total", "counter", "Requests refused unread.", http.bad_requests);
   out.single("holdfast_http_handler_errors_total", "counter", "Handlers that failed.", http.handler_errors);
-  out.single("holdfast_http_timed_out_total", "counter", "Connections cut by a deadline.", http.timed_out);
+  out.single("holdfast_http_timed_out_total", "counter", "Connections closed on timeout.", http.timed_out);
   out.single("holdfast_http_open", "gauge", "Open connections.", http.open);
   out.single("holdfast_http_websockets", "gauge", "Open websockets.", http.websockets);
 }
 
 void write_fast_path(text_writer& out, const fast_figures& fast) {
-  out.head("holdfast_fast_requests_total", "counter", "Requests answered on the fast path, by request loop.");
+  out.head("holdfast_fast_requests_total", "counter", "Requests served on the fast path, by request loop.");
   for (std::size_t i = 0; i < fast.answered.size(); ++i)
     out.value("holdfast_fast_requests_total", "loop", std::to_string(i + 1),
               std::to_string(fast.answered[i]));
   out.single("holdfast_write_contests_total", "counter",
-             "Times that a write lost against others again, so that its objects were left to the first loop.",
-             fast.contests);
+             "Times repeated write conflicts moved objects to the first loop.", fast.contests);
 }
 
 } // namespace

@@ -64,7 +64,7 @@ public:
   virtual boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call) {
     msg::cluster_answer none;
     none.status = http_status::not_implemented;
-    none.messages.emplace_back("This node has no part that looks after its cluster");
+    none.messages.emplace_back("Cluster management is not available on this node");
     co_return none;
   }
   /// The trust between the members, as this node sees it.

@@ -80,8 +80,7 @@ std::string member_labels::member(const std::string& id) const {
 }
 
 void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests) {
-  out.head("holdfast_build_info", "gauge",
-           "The version that runs, the one that a restart would run, and the format of the log.");
+  out.head("holdfast_build_info", "gauge", "Running version, installed version and log format.");
   out.value("holdfast_build_info",
             {{"version", HOLDFAST_VERSION},
              {"installed", figures.installed.version},
@@ -89,8 +88,8 @@ void write_node_metrics(text_writer& out, const node_figures& figures, const req
             "1");
   out.single("holdfast_consensus_elections_total", "counter",
              "Terms in which this node came to know a leader.", figures.elections);
-  out.single("holdfast_log_lines_lost_total", "counter", "Log lines that standard error did not take.",
-             figures.log_lines_lost);
+  out.single("holdfast_log_lines_lost_total", "counter",
+             "Log lines dropped because standard error was blocked.", figures.log_lines_lost);
   out.head("holdfast_wal_sync_seconds", "histogram", "Syncs of the log.");
   write_latencies(out, "holdfast_wal_sync_seconds", "", figures.syncs);
   const std::string name = "holdfast_request_seconds";
@@ -105,11 +104,10 @@ void write_member_metrics(text_writer& out, const msg::consensus_status& status,
   out.single("holdfast_consensus_voters", "gauge", "Members that vote.", status.voters);
   out.single("holdfast_consensus_has_leader", "gauge", "1 while this node knows a leader.",
              status.leader_id.empty() ? 0 : 1);
-  out.head("holdfast_loop_late_seconds", "gauge",
-           "The most that the event loop was late in the last second.");
+  out.head("holdfast_loop_late_seconds", "gauge", "Maximum event loop delay in the last second.");
   out.value("holdfast_loop_late_seconds", {}, seconds_of_us(status.own.loop_late_us));
   if (status.own.disk_size != 0) {
-    out.single("holdfast_disk_free_bytes", "gauge", "Room on the file system of the log.",
+    out.single("holdfast_disk_free_bytes", "gauge", "Free space on the file system of the log.",
                status.own.disk_free);
     out.single("holdfast_disk_size_bytes", "gauge", "Size of that file system.", status.own.disk_size);
   }
@@ -118,10 +116,12 @@ void write_member_metrics(text_writer& out, const msg::consensus_status& status,
     if (row.consensus_id != status.node_id)
       out.value("holdfast_peer_link_up", "peer", labels.member(row.consensus_id), row.offline ? "0" : "1");
   }
-  out.head("holdfast_peer_behind_entries", "gauge", "Entries that a member lacks; the leader alone tells.");
+  out.head("holdfast_peer_behind_entries", "gauge",
+           "Replication lag of a member in entries; reported by the leader only.");
   for (const auto& row : status.progress)
     out.value("holdfast_peer_behind_entries", "peer", labels.member(row.id), std::to_string(row.behind));
-  out.head("holdfast_peer_silent_seconds", "gauge", "Time since a member answered; the leader alone tells.");
+  out.head("holdfast_peer_silent_seconds", "gauge",
+           "Time since a member last responded; reported by the leader only.");
   for (const auto& row : status.progress)
     out.value("holdfast_peer_silent_seconds", "peer", labels.member(row.id), signed_seconds(row.silent_ms));
 }
@@ -132,7 +132,7 @@ void write_findings(text_writer& out, const std::vector<msg::standing_finding>& 
   for (const auto& one : findings)
     standing.emplace(one.rule, one.severity);
   out.head("holdfast_finding", "gauge",
-           "1 while this member has a finding of that rule; `holdfast status` tells what to do.");
+           "1 while this member has a finding of that rule; see `holdfast status` for the remedy.");
   for (const auto& [rule, severity] : standing)
     out.value("holdfast_finding", {{"rule", rule}, {"severity", severity}}, "1");
 }
@@ -154,8 +154,8 @@ void write_process_metrics(text_writer& out) {
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   out.single("process_open_fds", "gauge", "Open file descriptors.", open_descriptors());
-  out.single("process_max_fds", "gauge", "Most file descriptors that may be open.", files.rlim_cur);
-  out.head("process_start_time_seconds", "gauge", "When the process began, in Unix time.");
+  out.single("process_max_fds", "gauge", "Maximum number of open file descriptors.", files.rlim_cur);
+  out.head("process_start_time_seconds", "gauge", "Process start time, in Unix time.");
   out.value("process_start_time_seconds", {}, signed_seconds(process_began_ms));
 }
 

@@ -17,7 +17,7 @@ void refuse_unlisted(const router& routes) {
     if ((rule == admit::rule::anybody && !listed(open_routes, *one)) ||
         (rule == admit::rule::every_account && !listed(account_routes, *one)))
       throw std::logic_error("the route " + one->pattern +
-                             " asks for no right and is not in open_routes.hpp");
+                             " requires no permission and is not in open_routes.hpp");
   }
 }
 

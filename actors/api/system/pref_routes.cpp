@@ -19,7 +19,7 @@ pref_map decode(const request_context& ctx, std::string_view body) {
   if (!doc)
     throw api_error(undecodable(ctx.head().method_name, doc.error()));
   if (!doc->IsObject())
-    throw api_error(undecodable(ctx.head().method_name, "a map of preferences is wanted"));
+    throw api_error(undecodable(ctx.head().method_name, "expected a map of preferences"));
   pref_map out;
   for (const auto& member : doc->GetObject()) {
     if (!member.value.IsString())

@@ -95,11 +95,10 @@ awaitable<void> admit_to_log(request_context& ctx, system_services& with) {
   if (facts.format() >= msg::member_keys_format)
     co_return;
   const std::string open =
-      "The log still holds secrets that are not sealed, so superusers alone may have it: ";
+      "The log still contains secrets that are not sealed, so only superusers may read it: ";
   const std::string remedy =
       facts.global ? "when all members run this version, run `holdfast system ha upgrade --finish`"
-                   : "this node is in no cluster and in no pair, so take a superuser's token for "
-                     "it that is restricted to nothing";
+                   : "this node is standalone, so use an unrestricted superuser token";
   throw api_error({"system", "stream", ctx.head().method_name, {open + remedy}, http_status::conflict});
 }
 
@@ -115,7 +114,7 @@ void refuse_plain_request(const request_context& ctx) {
 /// Ends the stream when whoever has it may not have it any more, and when the API restarts: it would wait for this request.
 awaitable<void> watch_rights(request_context& ctx, system_services& with, net::websocket& socket, bool due) {
   if (ctx.shared->changes.ended())
-    socket.close_with(connect_again, "the API restarts: connect again");
+    socket.close_with(connect_again, "the API is restarting: reconnect");
   const bool changed = ctx.rights_changed();
   if (ctx.shared->changes.ended() || !(changed || due))
     co_return;
@@ -126,7 +125,7 @@ awaitable<void> watch_rights(request_context& ctx, system_services& with, net::w
     still = !changed && refusal.body().code == http_status::service_unavailable;
   }
   if (!still)
-    socket.close_with(connect_again, "your rights changed: connect again");
+    socket.close_with(connect_again, "your permissions changed: reconnect");
 }
 
 /// The log of a new pair or cluster begins with the secrets that its first node wrote while it stood alone, and they still sign
@@ -149,8 +148,8 @@ awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
   }
   throw api_error(
       unavailable(ctx.head().method_name,
-                  "The log still has files with secrets that are not sealed. The active node cuts them off "
-                  "when it is asked for a backup: try again, or ask that node"));
+                  "The log still has files with secrets that are not sealed. The active node compacts them "
+                  "when a backup is requested: try again, or connect to that node"));
 }
 
 awaitable<void> serve_log(request_context& ctx, system_services& with) {
@@ -185,7 +184,7 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
       next_check = now + admission_look;
     co_await watch_rights(ctx, with, *socket, due);
   }
-  socket->close("the stream ended: connect again");
+  socket->close("the stream ended: reconnect");
 }
 
 awaitable<void> get_stream(request_context& ctx, system_services& with, log_reading& log) {

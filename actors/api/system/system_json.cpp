@@ -239,9 +239,9 @@ void write_passives(object_writer& out, const msg::ha_state& state, const msg::c
 /// What needs somebody's attention in a synchronous pair.
 void add_pair_errors(const msg::standby_status& pair, std::vector<std::string>& errors) {
   if (pair.alone)
-    errors.emplace_back("No standby is in sync: what is written now is on this node's disk alone");
+    errors.emplace_back("No standby is in sync: new writes are stored only on this node's disk");
   if (pair.diverged_files != 0)
-    errors.emplace_back("Writes that only this node had were put aside: holdfast ha diverged");
+    errors.emplace_back("Diverged writes of this node were quarantined: holdfast ha diverged");
   if (!pair.trouble.empty())
     errors.push_back(pair.trouble);
 }

@@ -67,8 +67,8 @@ awaitable<net::http_response> control_actor(request_context& ctx, system_service
   if (stops_writes && state->consensus_enabled && !ctx.force()) {
     const auto status = co_await with.node.status();
     if (status && nobody_could_take_over(*status))
-      throw refuse(member + " is the active member and no other could take over: nothing would be written "
-                            "meanwhile. To do it anyway: --force",
+      throw refuse(member + " is the active member and no other member could take over, so writes would "
+                            "stop. To do it anyway: --force",
                    http_status::conflict);
   }
   const auto reason = co_await with.node.control(verb, name);

@@ -70,7 +70,7 @@ boost::asio::awaitable<net::http_response> get_verify(request_context& ctx, syst
   const auto index = index_of(ctx);
   const auto digest = co_await with.node.digest(index);
   if (!digest)
-    throw api_error(unavailable(ctx.head().method_name, "the log's writer does not answer"));
+    throw api_error(unavailable(ctx.head().method_name, "the log writer does not respond"));
   const auto state = co_await with.shared.store.read(msg::consistency::local);
   co_return json_response(digest_json(*digest, state.view.get(), with.node.ha_state()->consensus_id));
 }

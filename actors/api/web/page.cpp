@@ -67,7 +67,7 @@ std::optional<net::http_response> page_answer(const net::http_head& head) {
   if (file != all.end())
     return page_file_answer(head, *file);
   auto out = plain_page_answer(http_status::not_found);
-  out.body = "The page has no such file. It begins at /ui/\n";
+  out.body = "No such file. The web UI is at /ui/\n";
   return out;
 }
 

@@ -85,7 +85,7 @@ awaitable<std::string> admission::reach(std::string candidate_id, std::string ad
   if (!where || !own)
     co_return why;
   if (!known_.credentials)
-    co_return "this member has no links yet: try again in a moment";
+    co_return "this member has no peer connections yet: try again in a moment";
   net::peer_settings settings;
   settings.cluster_id = trial_cluster;
   settings.node_id = known_.own_raft_id();
@@ -123,7 +123,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
                      (!token.previous.empty() && now_ms < token.previous_until_ms &&
                       net::same_secret(call.token, token.previous));
   if (!known)
-    co_return refused(401, "The cluster token is not valid: take a fresh introduction from the cluster");
+    co_return refused(401, "The cluster token is not valid: get a new introduction from the cluster");
   candidate who;
   std::string phase;
   if (!read_candidate(call.body, who, phase))
@@ -133,7 +133,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
     const auto* active = known_.records.by_raft_id(raw.active_id);
     co_return refused(active != nullptr ? 409 : 503,
                       active != nullptr
-                          ? "This node is not the active one, which is " + active->consensus_id + " at " +
+                          ? "This node is not the active node, which is " + active->consensus_id + " at " +
                                 active->api_url + ": enroll there"
                           : "The cluster has no active node now: try again in a moment");
   }
@@ -141,12 +141,12 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
     co_return co_await records_.renew_key(std::move(who.record));
   if (known_.newcomers_wait)
     co_return refused(409,
-                      "The cluster ends an upgrade or changes its settings right now: try again in a moment");
+                      "The cluster is finishing an upgrade or changing its settings: try again in a moment");
   const auto now = std::chrono::steady_clock::now();
   const bool taken = under_way_ && now < ends_ && consensus_id_ != who.record.consensus_id;
   if (taken)
-    co_return refused(409, "The cluster is busy with enrolling " + consensus_id_ +
-                               ": try again when that is done");
+    co_return refused(409,
+                      "The cluster is busy enrolling " + consensus_id_ + ": try again when that is done");
   if (phase == "cancel") {
     under_way_ = false;
     msg::cluster_answer out;
@@ -164,7 +164,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
     co_return out;
   }
   if (phase != "add" || !under_way_ || consensus_id_ != who.record.consensus_id)
-    co_return refused(409, "No admission is under way for this node: begin again");
+    co_return refused(409, "No admission is in progress for this node: start again");
   ends_ = now + admission_limit;
   const auto mine = number_;
   auto out = co_await add(who);
@@ -191,7 +191,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   const auto& address = who.record.consensus_addr;
   if (const auto error = co_await reach(who.record.consensus_id, address); !error.empty()) // ENR-14
     co_return refused(422, "Member " + known_.state->consensus_addr + " cannot reach the node at " + address +
-                               ": " + error + ": open that path both ways, then repeat the command");
+                               ": " + error + ": allow traffic in both directions, then repeat the command");
   std::vector<std::string> list;
   const auto members = known_.members(); // they may change while one is asked
   for (const auto& member : members->members) {
@@ -216,7 +216,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
     if (seen.status == 422)
       co_return refused(422, "Member " + where.consensus_addr + " cannot reach the node at " + address +
                                  ": " + (seen.messages.empty() ? "" : seen.messages.front()) +
-                                 ": open that path both ways, then repeat the command");
+                                 ": allow traffic in both directions, then repeat the command");
   }
   const bool keeps_log = co_await has_beginning(who.log);
   const auto incarnation = next_incarnation(*members);
@@ -244,7 +244,7 @@ awaitable<bool> admission::has_beginning(log_end theirs) {
 /// it.
 awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   if (who.record.format < known_.records.format()) // an upgrade was finished since its check
-    co_return refused(409, "The cluster moved to a newer format meanwhile: begin again");
+    co_return refused(409, "The cluster moved to a newer format meanwhile: start again");
   raft::membership_change change;
   change.kind = raft::change_kind::add_learner;
   change.id = raft::parse_node_id(who.record.raft_id).value_or(raft::node_id{});
@@ -252,7 +252,7 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   change.observer = who.record.observer;
   if (who.record.raft_id != raft_id_ ||
       who.record.raft_id != raft_id_of(who.record.consensus_id, who.record.incarnation))
-    co_return refused(400, "RaftID is not the one that this admission began with: begin again");
+    co_return refused(400, "RaftID is not the one that this admission began with: start again");
   if (const auto stale = stale_learner(known_.members(), change)) { // of an attempt that was given up
     raft::membership_change undo;
     undo.kind = raft::change_kind::remove;
@@ -264,8 +264,8 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   if (!added.done)
     added = co_await node_.change_members_surely(change);
   if (added.unknown)
-    co_return refused(504, "Whether the node was taken in is not known yet: " + added.reason +
-                               ": it finds out by itself once the cluster has an active node");
+    co_return refused(504, "It is not yet known whether the node was added: " + added.reason +
+                               ": this resolves automatically once the cluster has an active node");
   if (!added.done)
     co_return refused(409, "The node could not be added: " + added.reason);
   msg::transaction tx;

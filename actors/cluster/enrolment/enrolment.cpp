@@ -68,10 +68,10 @@ msg::cluster_answer finished(const msg::ha_state& state, const std::string& tick
 
 msg::cluster_answer unconfirmed(const msg::ha_state& state) {
   return refused(503,
-                 "By its own settings this node, " + state.consensus_id + ", is a member of the cluster " +
-                     state.ha_id +
-                     " already, but no other member confirms it: start the others and repeat the command, "
-                     "or remove this node there (holdfast system ha remove) and enroll it anew");
+                 "According to its own settings this node, " + state.consensus_id +
+                     ", is a member of the cluster " + state.ha_id +
+                     " already, but no other member confirms it: start the others and repeat the command, or "
+                     "remove this node there (holdfast system ha remove) and enroll it again");
 }
 
 } // namespace
@@ -90,9 +90,9 @@ awaitable<enrolment_ground> enrolment::ground() {
     const auto asked =
         co_await config_.ask->ask(config_.vip, std::chrono::milliseconds(800), msg::status_atom::value);
     if (!asked)
-      out.vip_missing = "a guard that answers";
+      out.vip_missing = "a responsive guard";
     else if (!asked.value->guard_ready)
-      out.vip_missing = asked.value->guard_missing.empty() ? "a guard that runs" : asked.value->guard_missing;
+      out.vip_missing = asked.value->guard_missing.empty() ? "a running guard" : asked.value->guard_missing;
   }
   out.current = *known_.state;
   out.drp_id = config_.drp_id;
@@ -107,7 +107,7 @@ awaitable<std::string> enrolment::script_defect(std::string path) {
     co_return std::string{};
   const auto asked =
       co_await config_.ask->ask(config_.vip, std::chrono::seconds(2), msg::script_atom::value, path);
-  co_return asked ? *asked.value : "cannot be looked at: " + asked.error;
+  co_return asked ? *asked.value : "cannot be checked: " + asked.error;
 }
 
 awaitable<std::string> enrolment::owner_of(msg::ha_state state) {
@@ -126,8 +126,8 @@ awaitable<std::string> enrolment::in_use(const msg::ha_state& posted) {
   if (owner.empty())
     co_return std::string{};
   co_return "VirtAddr " + posted.virt_addr + " is in use: the host with the MAC " + owner +
-      " answers for it on " + posted.virt_interface +
-      ". Choose a free address, or take it off that host. To take it all the same, add Force true";
+      " responds to it on " + posted.virt_interface +
+      ". Choose a free address, or remove it from that host. To use it anyway, add Force true";
 }
 
 awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
@@ -146,7 +146,7 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
     if (again)
       co_return co_await answer_again(ticket_of(posted));
     co_return refused(409,
-                      "This node is busy with another enrolment: wait for its end, then look at the state");
+                      "This node is busy with another enrolment: wait for it to finish, then check ha state");
   }
   known_.enrolment.begin();
   const auto mine = ++attempts_;
@@ -244,12 +244,11 @@ awaitable<msg::cluster_answer> enrolment::answer_again(std::string ticket) {
          std::chrono::steady_clock::now() < deadline)
     co_await progress.changed(deadline);
   if (progress.busy())
-    co_return refused(409, "This node is still busy with this enrolment: wait for its end, then look at the "
-                           "state");
+    co_return refused(
+        409, "This node is still busy with this enrolment: wait for it to finish, then check ha state");
   if (!known_.state->consensus_enabled)
-    co_return refused(503,
-                      "The enrolment that was under way did not succeed: look at the cluster and at this "
-                      "node's log, then repeat the command");
+    co_return refused(503, "The enrolment in progress did not succeed: check the cluster and this node's "
+                           "log, then repeat the command");
   auto out = finished(*known_.state, ticket);
   if (progress.join() != nullptr)
     out.status = 202;
@@ -298,7 +297,7 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
                                "): try again in a moment");
   const auto view = co_await node_.view(msg::consistency::local);
   if (!view || !known_.members())
-    co_return refused(503, "This node's store does not answer: try again in a moment");
+    co_return refused(503, "This node's store does not respond: try again in a moment");
   const auto next = founded_state(posted, dissolved_roots(*view));
   auto written = co_await write_founding(next);
   if (written.status >= 400)
@@ -348,7 +347,7 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   if (!unknown)
     co_await files_.keep_state(old);
   co_return refused(unknown ? 504 : 503, "The cluster's settings could not be written (" + written.reason +
-                                             "): look at the state, then repeat the command");
+                                             "): check the state, then repeat the command");
 }
 
 awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next) {

@@ -28,7 +28,7 @@ void check_consensus_addr(const msg::ha_state& posted, const enrolment_ground& g
   }
   if (!ground.can_bind(at->address))
     out.push_back("ConsensusAddr " + at->address +
-                  " is not an address of this host: use one of its own, which does not move");
+                  " is not an address of this host: use one of its static addresses");
   if (!posted.virt_addr.empty() && net::same_ip(net::without_prefix(posted.virt_addr), at->address))
     out.push_back("ConsensusAddr and VirtAddr are both " + at->address +
                   ": the consensus address must stay with the node, choose another one");
@@ -80,28 +80,27 @@ std::string own_address(const msg::ha_state& posted, const enrolment_ground& gro
 void check_virtual_address(const msg::ha_state& posted, const enrolment_ground& ground, texts& out) {
   if (posted.load_balanced) {
     if (!posted.virt_interface.empty())
-      out.emplace_back("VirtInterface is set though LoadBalanced is true: leave it out, the balancer owns "
-                       "the address");
+      out.emplace_back(
+          "VirtInterface is set though LoadBalanced is true: omit it, the balancer owns the address");
     if (!posted.virt_interface_script.empty())
-      out.emplace_back("VirtInterfaceScript is set though LoadBalanced is true: leave it out, the balancer "
-                       "owns the address");
+      out.emplace_back(
+          "VirtInterfaceScript is set though LoadBalanced is true: omit it, the balancer owns the address");
   } else if (posted.virt_interface.empty()) {
-    out.emplace_back("VirtInterface is missing: name the link of this host that is to carry VirtAddr, or set "
-                     "LoadBalanced true");
+    out.emplace_back(
+        "VirtInterface is missing: name the network interface for VirtAddr, or set LoadBalanced true");
   } else if (!ground.host.has_link(posted.virt_interface)) {
     out.push_back("VirtInterface '" + posted.virt_interface +
-                  "' is no link of this host: choose one that ip link shows");
+                  "' is not an interface of this host: choose one that ip link shows");
   } else if (const auto why = own_address(posted, ground); !why.empty()) {
-    out.push_back(
-        "VirtAddr " + posted.virt_addr + " " + why +
-        ", and VirtAddr moves between the members: choose a free address for it, or give this server "
-        "another one of its own first");
+    out.push_back("VirtAddr " + posted.virt_addr + " " + why +
+                  ", and VirtAddr moves between the members: choose a free address, or give this server "
+                  "another static address first");
   } else if (!fits(posted, ground.host)) {
-    out.push_back("VirtAddr " + posted.virt_addr + " is in the network of no address on VirtInterface " +
-                  posted.virt_interface + ": choose the link that is in the clients' network");
+    out.push_back("VirtAddr " + posted.virt_addr + " is not in any subnet of VirtInterface " +
+                  posted.virt_interface + ": choose the interface on the clients' network");
   }
   if (!posted.load_balanced && !ground.vip_missing.empty())
-    out.push_back("This node cannot carry VirtAddr: it lacks " + ground.vip_missing +
+    out.push_back("This node cannot hold VirtAddr: it lacks " + ground.vip_missing +
                   "; start holdfastd as root (with --user for another user), or give it CAP_NET_ADMIN and "
                   "CAP_NET_RAW");
   if (!posted.virt_interface_script.empty() && !posted.virt_interface_script.starts_with('/'))
@@ -144,7 +143,7 @@ void check_kept_settings(const msg::ha_state& posted, const msg::ha_state& own, 
                      (posted.virt_addr == own.virt_addr && posted.load_balanced == own.load_balanced));
   if (paired && !kept)
     out.push_back("This node belongs to the pair " + own.ha_id +
-                  ", which becomes the cluster with its HaID, LoadBalanced and VirtAddr: leave them out");
+                  ", which becomes the cluster with its HaID, LoadBalanced and VirtAddr: omit them");
 }
 
 } // namespace
@@ -161,21 +160,21 @@ std::vector<std::string> refuse_bootstrap(const msg::ha_state& posted, const enr
   if (ground.current.consensus_enabled) {
     out.push_back(
         "This node is already in the cluster " + ground.current.ha_id +
-        ": nothing to do; run enroll for the other nodes, with this cluster as the session"); // SEL-10
+        ": nothing to do; to add other nodes, run enroll against this cluster with their URLs"); // SEL-10
     return out;
   }
   if (posted.ha_id.empty())
-    out.emplace_back("HaID is missing: give the cluster a name of its own, equal on all members");
+    out.emplace_back("HaID is missing: give the cluster a unique name");
   else if (posted.ha_id == ground.drp_id)
     out.push_back("HaID " + posted.ha_id +
-                  " is also this node's own id: the cluster needs a name no node has"); // CFG-04
+                  " is also this node's own id: the cluster name must differ from every node id"); // CFG-04
   check_kept_settings(posted, ground.current, out);
   check_consensus_addr(posted, ground, out);
   check_virt_addr(posted, ground, out);
   check_virtual_address(posted, ground, out);
   if (posted.observer)
-    out.emplace_back("Observer is true on the first node: a cluster of an observer alone has nobody who may "
-                     "become active; enroll it as an ordinary member first"); // SEL-13
+    out.emplace_back("Observer is true on the first node, but an observer can never become active: enroll it "
+                     "as an ordinary member first"); // SEL-13
   return out;
 }
 
@@ -214,12 +213,12 @@ std::vector<std::string> refuse_join(const msg::ha_state& posted, const enrolmen
   check_consensus_addr(posted, ground, out);
   check_virtual_address(posted, ground, out);
   if (posted.consensus_join.empty())
-    out.emplace_back("ConsensusJoin is empty: the introduction names no active node; take it again once the "
-                     "cluster has one");
+    out.emplace_back("ConsensusJoin is empty: the introduction names no active node; get a new one once the "
+                     "cluster has an active node");
   if (posted.roots.empty() || posted.roots.front().data.empty())
-    out.emplace_back("Roots are missing: take a fresh introduction from the cluster as a superuser");
+    out.emplace_back("Roots are missing: get a new introduction from the cluster as a superuser");
   if (posted.token.empty())
-    out.emplace_back("Token is missing: take a fresh introduction from the cluster as a superuser");
+    out.emplace_back("Token is missing: get a new introduction from the cluster as a superuser");
   return out;
 }
 
@@ -281,13 +280,13 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
     const auto& global = *cluster.global;
     if (who.ha_id != global.ha_id)
       out.push_back("HaID " + who.ha_id + " is not the cluster's, which is " + global.ha_id +
-                    ": HaID is set once, on the first node; leave it out");
+                    ": HaID is set once, on the first node; omit it");
     if (who.load_balanced != global.load_balanced)
       out.push_back(std::string("LoadBalanced is ") + (global.load_balanced ? "true" : "false") +
-                    " in this cluster and set once, on the first node: leave it out");
+                    " in this cluster and set once, on the first node: omit it");
     if (who.virt_addr != global.virt_addr)
       out.push_back("VirtAddr " + who.virt_addr + " is not the cluster's, which is " + global.virt_addr +
-                    ": it is set once, on the first node; leave it out");
+                    ": it is set once, on the first node; omit it");
     if (!record.drp_id.empty() && record.drp_id == global.ha_id)
       out.push_back("The node's id " + record.drp_id +
                     " is also the cluster's HaID: give the node another --drp-id"); // CFG-04
@@ -307,7 +306,7 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
   }
   if (cluster.members.size() >= most_members)
     out.push_back("The cluster has " + std::to_string(cluster.members.size()) +
-                  " members, which is the most it may have");
+                  " members, which is the maximum");
   return out;
 }
 
@@ -331,15 +330,15 @@ std::vector<std::string> refuse_gate(const msg::members_info& members, const msg
     const auto raft_id = to_string(member.id);
     const auto* record = cluster.by_raft_id(raft_id);
     if (record == nullptr)
-      out.push_back("Member " + raft_id + " at " + member.address + " has not told its version yet: wait " +
-                    "until it has caught up");
+      out.push_back("Member " + raft_id + " at " + member.address +
+                    " has not reported its version yet: wait " + "until it has caught up");
     else if (record->format < msg::newest_format)
       out.push_back("Member " + record->consensus_id + " at " + member.address + " runs version " +
                     record->version + ", which cannot read the new format: upgrade it first");
     else if (member.id != members.self && !linked(raft_id))
       out.push_back("Member " + record->consensus_id + " at " + member.address +
-                    " cannot be reached, and may have gone back to an older version meanwhile: start it, or "
-                    "remove it if it is gone for good");
+                    " cannot be reached and may have been downgraded: start it, or remove it if it is "
+                    "permanently lost");
   }
   return out;
 }

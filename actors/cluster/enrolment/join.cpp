@@ -41,7 +41,7 @@ std::vector<std::string> messages_of(const net::client_response& from) {
     }
   }
   if (out.empty())
-    out.push_back("it answered with status " + std::to_string(from.status));
+    out.push_back("it returned status " + std::to_string(from.status));
   return out;
 }
 
@@ -70,9 +70,8 @@ awaitable<std::string> join::prove(net::http_client& client, const net::http_url
     if (net::signature_holds(root, proof_text(nonce, fingerprint), signature))
       co_return std::string{};
   }
-  co_return "it cannot prove that it belongs to the cluster of the introduction: take a fresh introduction, "
-            "and "
-            "look who answers at that address";
+  co_return "it cannot prove that it belongs to the cluster of the introduction: get a new introduction, and "
+            "check which server has that address";
 }
 
 awaitable<msg::cluster_answer> join::tell_active(net::http_client& client, const join_intent& intent,
@@ -106,7 +105,7 @@ awaitable<msg::cluster_answer> join::tell_active(net::http_client& client, const
   const auto response = co_await client.send(*url, request, call_limit, answer_limit);
   if (response.failure) {
     out = refused(response.failure.sent ? 504 : 503,
-                  "The active node at " + intent.join_url + " does not answer: " + response.failure.message);
+                  "The active node at " + intent.join_url + " does not respond: " + response.failure.message);
   } else if (response.status >= 400) {
     out = refused(response.status, messages_of(response));
   } else {
@@ -167,7 +166,7 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
   }
   if (!unfit.empty())
     co_return refused(422, "Roots cannot be used: " + unfit +
-                               ": take a fresh introduction from the cluster as a superuser");
+                               ": get a new introduction from the cluster as a superuser");
   net::http_client client(config_.executor, {});
   if (const auto error = co_await prove(client, *url, posted.roots, intent.fingerprint); !error.empty())
     co_return refused(502, "The node at " + intent.join_url + " was not accepted as the cluster: " + error);
@@ -207,13 +206,13 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
     unfit = error.what();
   }
   if (!unfit.empty())
-    co_return refused(422, "This node cannot show itself on " + posted.consensus_addr +
+    co_return refused(422, "This node cannot accept peer connections on " + posted.consensus_addr +
                                " with the roots of the introduction: " + unfit);
   const auto own_log = co_await find_log_end();
   auto checked = co_await tell_active(client, intent, "check", own_log);
   rapidjson::Document doc;
   if (checked.status < 400 && !msg::parse_object(checked.json, doc))
-    checked = refused(502, "The active node's answer cannot be read");
+    checked = refused(502, "The active node's response cannot be read");
   if (checked.status >= 400)
     co_return checked;
   intent.cluster_id = msg::text_at(doc, "ClusterID");
@@ -237,8 +236,8 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
     co_await tell_active(client, intent, "cancel");
     co_return refused(422, "This node (" + posted.consensus_addr + ") cannot reach member " +
                                member.consensus_addr + ": " + error +
-                               ": open that path both ways, or remove that member if it is gone for good, "
-                               "then repeat the command");
+                               ": allow traffic in both directions, or remove that member if it is "
+                               "permanently lost, then repeat the command");
   }
   co_return checked;
 }
@@ -252,9 +251,8 @@ awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
          !known_.closed)
     co_await progress.changed(deadline);
   if (progress.join() == nullptr && !known_.state->consensus_enabled)
-    co_return refused(503,
-                      "The cluster did not take this node in, which stands alone again with its old data: "
-                      "look at the cluster, then repeat the command");
+    co_return refused(503, "The cluster did not admit this node, which is standalone again with its old "
+                           "data: check the cluster, then repeat the command");
   msg::cluster_answer out;
   out.json = to_json(*known_.state, msg::secrets::keep);
   if (progress.join() != nullptr) {

@@ -20,7 +20,7 @@ constexpr std::uint64_t ticket_life_s = 10 * 60; ///< unless a shorter one is as
 constexpr auto longest_settling = 15s;
 constexpr auto redeem_limit = 25s;
 constexpr const char* unsettled =
-    "The cluster replaces its trust root and token after a removal: try again in a moment";
+    "The cluster is rotating its trust root and token after a removal: try again in a moment";
 
 std::string ticket_text(const std::string& id, const std::string& nonce, const std::string& fingerprint) {
   return "holdfast-ticket|" + id + "|" + nonce + "|" + fingerprint;
@@ -91,7 +91,7 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
 awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled)
-    co_return refused(409, "This node is not in a cluster yet: enroll it by itself first");
+    co_return refused(409, "This node is not in a cluster yet: enroll it with its own URL first");
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay_to_active("ticket", call.wish);
   rapidjson::Document doc;
@@ -142,7 +142,7 @@ awaitable<msg::cluster_answer> join_tickets::redeem(msg::redeem_ticket call) {
                           ? read.value->view->get(msg::cluster_prefix, msg::ticket_key(id))
                           : msg::object_ref{};
   msg::ticket_record ticket;
-  const std::string not_good = "The ticket is unknown, used or expired: take a new one";
+  const std::string not_good = "The ticket is unknown, used or expired: get a new one";
   if (nonce.size() < 16 || !object || !msg::parse_record(object->json, ticket) ||
       ticket.expires_ms < static_cast<std::uint64_t>(msg::wall_ms()) ||
       !net::same_secret(
@@ -196,16 +196,15 @@ awaitable<std::string> join_tickets::use(const std::string& ticket_json, msg::ha
         .with("url", msg::text_at(doc, "Url"))
         .with("reason", response.failure.message)
         .warn();
-    co_return "the node that gave it could not be asked: this node's log says why (join_ticket_not_used); "
-              "see "
-              "that it reaches the cluster's API, then take a new one";
+    co_return "the issuing node could not be contacted (see join_ticket_not_used in this node's log); check "
+              "that this node reaches the cluster's API, then get a new ticket";
   }
   auto parsed = msg::parse_ha_state(response.body);
   const auto* given = std::get_if<msg::parsed_ha_state>(&parsed);
   if (response.status == 503)
     co_return "the cluster cannot be joined right now: try again in a moment";
   if (response.status != 200 || given == nullptr)
-    co_return "the cluster did not accept the ticket: take a new one";
+    co_return "the cluster did not accept the ticket: get a new one";
   const auto& from = given->state;
   posted.enabled = from.enabled;
   posted.consensus_enabled = from.consensus_enabled;

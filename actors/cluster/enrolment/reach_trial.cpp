@@ -72,7 +72,7 @@ boost::asio::awaitable<std::string> try_reach(boost::asio::any_io_executor execu
   const auto dialler = network.dial(peer, where, net::link_purpose::watch);
   boost::system::error_code cut_short;
   co_await watch.done.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cut_short));
-  co_return watch.outcome.value_or("no answer within " + std::to_string(reach_limit.count()) + " s");
+  co_return watch.outcome.value_or("no response within " + std::to_string(reach_limit.count()) + " s");
 }
 
 } // namespace holdfast::cluster

@@ -25,7 +25,7 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   std::string why;
   auto url = net::parse_url(who.join_url, 8092, why);
   if (!url || posted.roots.empty() || posted.token.empty())
-    co_return refused(422, "ConsensusJoin, Roots or Token of the introduction are missing: take a fresh one");
+    co_return refused(422, "ConsensusJoin, Roots or Token of the introduction are missing: get a new one");
   url->own_certificate = true;
   net::http_client client(config_.executor, {});
   const auto stranger = co_await prove(client, *url, posted.roots, who.fingerprint);
@@ -44,7 +44,7 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   next.token = posted.token;
   const auto unsaved = co_await files_.keep_state(std::move(next));
   if (!unsaved.empty())
-    co_return refused(500, "The new trust could not be saved: " + unsaved);
+    co_return refused(500, "The new trust roots could not be saved: " + unsaved);
   known_.told_out = false;
   const auto unlinked = co_await links_.set_up();
   if (!unlinked.empty())

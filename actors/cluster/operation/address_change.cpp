@@ -37,10 +37,11 @@ awaitable<std::vector<std::string>> address_change::objections(std::string addre
       told = co_await others_.ask(record, body, carry_answer_limit);
     if (told.status == 422) {
       for (const auto& reason : told.messages)
-        out.push_back(name_of_member(id, known_, config_) + " cannot carry it: " + reason);
+        out.push_back(name_of_member(id, known_, config_) + " cannot hold the address: " + reason);
     } else if (told.status >= 400) {
-      out.push_back(name_of_member(id, known_, config_) +
-                    " does not say whether it can carry it: start it, upgrade it, or remove it first");
+      out.push_back(
+          name_of_member(id, known_, config_) +
+          " did not confirm that it can hold the address: start it, upgrade it, or remove it first");
     }
   }
   auto wanted = *known_.state;
@@ -50,9 +51,9 @@ awaitable<std::vector<std::string>> address_change::objections(std::string addre
     co_return out;
   const auto owner = co_await enrols_.owner_of(wanted);
   if (!owner.empty())
-    out.push_back(address + " is in use: the host with the MAC " + owner + " answers for it on " +
+    out.push_back(address + " is in use: the host with the MAC " + owner + " responds to it on " +
                   wanted.virt_interface +
-                  ". Choose a free address, or repeat with ?force=true to take it all the same");
+                  ". Choose a free address, or repeat with ?force=true to use it anyway");
   co_return out;
 }
 
@@ -67,7 +68,7 @@ awaitable<msg::cluster_answer> address_change::take(std::string argument) {
 
 awaitable<msg::cluster_answer> address_change::change(msg::change_address call) {
   if (!known_.state->consensus_enabled || !known_.records.global)
-    co_return refused(409, config_.name + " is in no cluster: its address is given when it is enrolled");
+    co_return refused(409, config_.name + " is not in a cluster: set the virtual IP when you enroll it");
   if (const auto reasons = refuse_address_form(call.address, known_.state->load_balanced); !reasons.empty())
     co_return refused(422, reasons);
   const auto raw = co_await node_.status();
@@ -97,8 +98,8 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
   };
   const auto written = co_await gate_.change_global(std::move(move_it), call.principal);
   if (written.status == msg::write_status::unknown)
-    co_return refused(504, "Whether the address was changed is not known (" + written.reason +
-                               "): repeat the command, which does nothing if it was");
+    co_return refused(504, "It is not known whether the address was changed (" + written.reason +
+                               "): it is safe to repeat the command");
   if (written.status != msg::write_status::applied)
     co_return refused(503, "The address was not changed (" + written.reason + "): try again in a moment");
   msg::log_line("address_changed")
@@ -106,7 +107,7 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
       .with("to", call.address)
       .with("principal", call.principal)
       .with("index", written.index)
-      .journal("The virtual address is " + call.address + " now; it was " + before + ".")
+      .journal("The virtual IP is " + call.address + " now; it was " + before + ".")
       .info();
   co_return out;
 }

@@ -37,7 +37,7 @@ awaitable<msg::cluster_answer> backup_turn::ask(msg::take_backup_turn call) {
 awaitable<msg::cluster_answer> backup_turn::decide(std::string asker, bool made) {
   const auto view = co_await node_.view(msg::consistency::linear);
   if (!view)
-    co_return refused(503, "The active node cannot read whose turn it is: try again in a moment");
+    co_return refused(503, "The active node cannot read the backup assignment: try again in a moment");
   const auto members = msg::read_cluster_facts(*view).members;
   auto record = msg::read_backup_record(*view);
   const auto named = members.find(record.member);
@@ -66,8 +66,8 @@ awaitable<msg::cluster_answer> backup_turn::decide(std::string asker, bool made)
   if (written.status == msg::write_status::conflict) // the timers of two members rang together
     co_return say_backup_turn(false, "");
   if (written.status != msg::write_status::applied)
-    co_return refused(503,
-                      "The backup's turn could not be noted (" + written.reason + "): try again in a moment");
+    co_return refused(503, "The backup assignment could not be recorded (" + written.reason +
+                               "): try again in a moment");
   if (takes_over)
     msg::log_line("backup_member_named")
         .with("member", asker)

@@ -20,13 +20,12 @@ msg::cluster_answer say_departed(const msg::ha_state& state) {
 
 awaitable<msg::cluster_answer> departure::leave(msg::leave_cluster call) {
   if (!known_.state->consensus_enabled)
-    co_return refused(409, config_.name + " is in no cluster: there is nothing to leave");
+    co_return refused(409, config_.name + " is not in a cluster: there is nothing to leave");
   if ((known_.members() && known_.members()->removed) || known_.was_told_removed())
     co_return say_departed(*known_.state);
   const auto raw = co_await node_.status();
   if (raw.members.size() == 1)
-    co_return refused(409,
-                      config_.name + " is the last member: ha dissolve makes it a node that stands alone");
+    co_return refused(409, config_.name + " is the last member: ha dissolve makes it a standalone node");
   if (!raw.active_id.empty() && raw.active_id == raw.node_id) {
     auto handed = co_await role_.transfer("");
     if (handed.status >= 400)
@@ -71,11 +70,11 @@ awaitable<msg::write_result> departure::write_dissolution(std::string principal)
 awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
   const auto name = config_.name;
   if (!known_.state->consensus_enabled)
-    co_return refused(409, name + " is in no cluster: there is nothing to dissolve");
+    co_return refused(409, name + " is not in a cluster: there is nothing to dissolve");
   const auto members = known_.members();
   if (members && members->removed)
     co_return refused(
-        409, name + " was removed from a cluster that goes on: enroll it again, or empty its base root");
+        409, name + " was removed from a cluster that still exists: enroll it again, or empty its base root");
   if (members && members->members.size() > 1)
     co_return refused(409,
                       name + " is not the last member: let the others leave first (ha leave, ha remove)");
@@ -89,19 +88,19 @@ awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
   if (written.status != msg::write_status::applied)
     co_return refused(written.status == msg::write_status::unknown ? 504 : 503,
                       "The cluster is not dissolved yet (" + written.reason +
-                          "): look at ha state, then repeat the command");
+                          "): check ha state, then repeat the command");
   msg::log_line("cluster_dissolved")
       .with("ha_id", cluster_name)
       .with("principal", call.principal)
       .with("index", written.index)
-      .journal("The cluster " + cluster_name + " was dissolved; " + name + " stands alone.")
+      .journal("The cluster " + cluster_name + " was dissolved; " + name + " is standalone.")
       .info();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (known_.state->consensus_enabled && !known_.closed && std::chrono::steady_clock::now() < deadline)
     co_await node_.rest(std::chrono::milliseconds(10));
   if (known_.state->consensus_enabled)
     co_return refused(504, "The cluster is dissolved, and ha-state.json of " + name +
-                               " follows by itself: see ha state");
+                               " is updated automatically: see ha state");
   co_return say_departed(*known_.state);
 }
 

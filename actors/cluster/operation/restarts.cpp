@@ -23,10 +23,9 @@ bool speaks_first_protocol(const known_facts& known, const std::string& raft_id)
 awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
   const auto name = config_.name;
   if (!config_.restart)
-    co_return refused(422,
-                      "Nobody would start " + name +
-                          " again: it is no service of systemd. Restart it by what started it, or give it "
-                          "--supervised if that starts it again whenever it ends");
+    co_return refused(422, "Nothing would start " + name +
+                               " again: it is not a systemd service. Restart it manually, or set "
+                               "--supervised if a process supervisor restarts it on exit");
   const auto defect = co_await program_defect();
   if (!defect.empty())
     co_return refused(422, name + " would not come back: " + defect);
@@ -40,7 +39,7 @@ awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
       .with("principal", call.principal)
       .with("installed", installed)
       .with("force", call.force)
-      .journal(name + " restarts, with version " + installed + ".")
+      .journal(name + " is restarting with version " + installed + ".")
       .info();
   config_.restart();
   msg::cluster_answer out;
@@ -76,15 +75,16 @@ awaitable<msg::cluster_answer> restarts::ask_for_turn() {
     co_return msg::cluster_answer{};
   if (!known_.state->consensus_enabled || raw.members.size() < 2)
     co_return refused(
-        422, "No other member takes the place of " + config_.name +
+        422, "No other member can take over from " + config_.name +
                  ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
   if (raw.active_id == raw.node_id)
     co_return co_await allow(raw.node_id, known_.starts);
   const auto starts = std::to_string(known_.starts);
   auto told = co_await others_.relay_to_active("restart", starts);
   if (told.status == 404)
-    co_return refused(422, "The active member runs version 0.1.0, and cannot tell whether " + config_.name +
-                               " may restart: hand the role to a newer member first (ha transfer)");
+    co_return refused(422, "The active member runs version 0.1.0 and cannot determine whether " +
+                               config_.name +
+                               " may restart: transfer the role to a newer member first (ha transfer)");
   if (told.status == 504) // asking again is harmless
     told.status = 503;
   co_return told;
@@ -120,25 +120,23 @@ awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_
   const auto last = read_restart_record(*view);
   if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms) &&
       !speaks_first_protocol(known_, facts.members.at(last.member).raft_id))
-    co_return refused(409, name_of_member(last.member, known_, config_) + " restarts right now: " + name +
-                               " may follow when that one is back");
+    co_return refused(409, name_of_member(last.member, known_, config_) + " is restarting: " + name +
+                               " can restart once that member is back");
   const bool spared = co_await others_suffice(raft_id, asked);
   if (!spared)
-    co_return refused(
-        409, "Writes would stop without " + name +
-                 ": too few other members answer and have caught up. Bring them back first (ha doctor), "
-                 "or repeat with ?force=true to accept the outage");
+    co_return refused(409, "Writes would stop without " + name +
+                               ": too few other members are reachable and up to date. Bring them back first "
+                               "(ha doctor), or repeat with ?force=true to accept the outage");
   const restart_record next{asker->consensus_id, starts, asker->version, now_ms};
   msg::transaction tx;
   tx.preconditions.push_back(unchanged_since(*view, msg::cluster_prefix, restart_key));
   tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(restart_key), to_json(next)});
   const auto written = co_await node_.write(std::move(tx));
   if (written.status == msg::write_status::conflict)
-    co_return refused(409,
-                      "Another member restarts right now: " + name + " may follow when that one is back");
+    co_return refused(409, "Another member is restarting: " + name + " can restart once that member is back");
   if (written.status != msg::write_status::applied)
-    co_return refused(503, name + " does not restart, for the cluster could not note it (" + written.reason +
-                               "): try again in a moment");
+    co_return refused(503, name + " was not restarted because the cluster could not record the restart (" +
+                               written.reason + "): try again in a moment");
   msg::cluster_answer out;
   out.json = "{}";
   co_return out;

@@ -33,7 +33,7 @@ boost::asio::awaitable<void> backup_care::look() {
   if (const auto error = co_await files_.run(std::move(sweep)); !error.empty())
     msg::log_line("backup_not_deleted")
         .with("reason", error)
-        .with("advice", "delete it by hand: it holds keys and password hashes")
+        .with("advice", "delete it manually: it contains keys and password hashes")
         .warn();
   bytes_ = left->bytes;
 }

@@ -23,7 +23,7 @@ awaitable<msg::cluster_answer> copies::own_copy(const msg::consensus_status& see
   const auto digest =
       co_await config_.ask->ask(config_.log_writer, digest_limit, msg::digests_atom::value, std::uint64_t{0});
   if (!digest)
-    co_return refused(503, "The log does not answer: " + digest.error);
+    co_return refused(503, "The log does not respond: " + digest.error);
   msg::cluster_answer out;
   out.json = msg::json_object()
                  .flag("Votes", has_vote(seen.role))
@@ -46,9 +46,8 @@ bool copies::calls_of_strangers() {
   if (const auto held = lines_.allow("strangers", std::chrono::steady_clock::now()))
     msg::log_line("copy_waits")
         .with("for", "members with other roots")
-        .with("advice",
-              "this node runs on a copy of its data that is older than the cluster's roots: enrol it once "
-              "more (holdfast system ha enroll URL USER PASSWORD); it stays a member")
+        .with("advice", "this node runs on a copy of its data that is older than the cluster's roots: "
+                        "re-enroll it (holdfast system ha enroll URL USER PASSWORD); it stays a member")
         .with("held_back", *held)
         .warn();
   return true;
@@ -90,8 +89,8 @@ awaitable<void> copies::judge() {
       msg::log_line("copy_waits")
           .with("for", where.raft_id)
           .with("advice",
-                "this node runs on a copy of its data and votes once a leader found them equal: start "
-                "the other members; if they are gone for good, see holdfast ha recover")
+                "this node runs on a copy of its data and cannot vote until a leader has verified it: start "
+                "the other members; if they are permanently lost, see holdfast ha recover")
           .warn();
       co_return;
     }
@@ -105,9 +104,8 @@ awaitable<void> copies::judge() {
 
 awaitable<void> copies::vote_again(const msg::members_info& members) {
   msg::log_line("copies_agreed")
-      .with("what",
-            "a majority of the members runs on copies of their data; those with the most of the log vote "
-            "again, and what none of them holds is lost")
+      .with("what", "a majority of the members run on copies of their data; those with the longest log vote "
+                    "again, and writes that none of them has are lost")
       .critical();
   group_plan plan;
   plan.self = members.self;

@@ -78,7 +78,7 @@ awaitable<msg::cluster_answer> member_records::take(msg::member_record record, s
   if (!may_write_record(record, known ? &stored : nullptr, caller, known_.records.format())) {
     msg::log_line("foreign_record_refused").with("sender", caller).with("record", record.consensus_id).warn();
     co_return refused(403, "The record of " + record.consensus_id +
-                               " is not the sender's own, and a member writes no other");
+                               " does not belong to the sender; a member may write only its own record");
   }
   co_return co_await replace(object, std::move(record));
 }
@@ -108,8 +108,8 @@ awaitable<msg::cluster_answer> member_records::renew_key(msg::member_record told
   // Else whoever has the token takes a living member's place.
   if (told.raft_id == known_.own_raft_id() || known_.is_linked(told.raft_id))
     co_return refused(409, "Member " + told.consensus_id +
-                               " is linked with the active node under its present key: stop "
-                               "it, if that is somebody else, and repeat the command");
+                               " is connected to the active node with its current key: if that is another "
+                               "server, stop it and repeat the command");
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
   if (!read || !read.value->view)
@@ -120,7 +120,7 @@ awaitable<msg::cluster_answer> member_records::renew_key(msg::member_record told
   const bool member = object && msg::parse_record(object->json, stored) && stored.raft_id == told.raft_id &&
                       known_.members() && std::ranges::any_of(known_.members()->members, is_it);
   if (!member)
-    co_return refused(404, "Node " + told.consensus_id + " is no member of this cluster (any more)");
+    co_return refused(404, "Node " + told.consensus_id + " is not a member of this cluster");
   stored.public_key = told.public_key;
   auto out = co_await replace(std::move(object), std::move(stored));
   if (out.status < 400)
@@ -182,8 +182,8 @@ awaitable<msg::cluster_answer> member_records::forget_standby(std::string node, 
   msg::cluster_answer out;
   out.json = msg::json_object()
                  .text("ConsensusID", node)
-                 .text("Warning", "If that node runs on, the --ha-token that it was given brings it back: "
-                                  "stop it, or start the others with another one")
+                 .text("Warning", "If that node keeps running, it can rejoin with its --ha-token: stop it, "
+                                  "or restart the others with a new token")
                  .take();
   co_return out;
 }
@@ -191,10 +191,10 @@ awaitable<msg::cluster_answer> member_records::forget_standby(std::string node, 
 void member_records::note_foreign_key() {
   if (key_lines_.allow("", std::chrono::steady_clock::now()))
     msg::log_line("member_key_unknown")
-        .with("text",
-              "the other members know this node by another key than that in raft/member.key, and refuse "
-              "it")
-        .with("advice", "if that file was lost, or the node restored from an old backup, enrol it once more: "
+        .with(
+            "text",
+            "raft/member.key does not match the key registered for this node, so the other members refuse it")
+        .with("advice", "if that file was lost, or the node restored from an old backup, re-enroll it: "
                         "holdfast system ha enroll URL USER PASSWORD; it stays a member and keeps its data")
         .error();
 }

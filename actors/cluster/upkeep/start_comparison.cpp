@@ -90,8 +90,8 @@ awaitable<void> start_comparison::take_later_start(std::uint64_t told, bool reco
     msg::log_line("machine_rolled_back")
         .with("start", counted)
         .with("known_starts", told)
-        .with("advice", "this member runs on older data than it had: it neither votes nor counts until the "
-                        "cluster found its log equal; never restore a member, enroll it anew")
+        .with("advice", "this member's data was rolled back: it does not vote or count toward quorum until "
+                        "the cluster has verified its log; never restore a member, enroll it again")
         .critical();
     group_plan plan;
     plan.self = known_.members()->self;

@@ -32,9 +32,9 @@ std::string text_of(const msg::state_digest& digest) {
   return fmt::format("{:016x}/{:016x}", digest.commands, digest.contents);
 }
 
-constexpr const char* state_advice = "this node serves nothing and sets its log aside no more; find out "
-                                     "which members are wrong, then remove a "
-                                     "wrong one and enroll it anew: it replays the log";
+constexpr const char* state_advice =
+    "this node has stopped serving and will not retry the repair; find out which members are inconsistent, "
+    "then remove each and enroll it again to replay the log";
 
 } // namespace
 
@@ -87,7 +87,7 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
     msg::log_line("state_undecided")
         .with("index", index)
         .with("what", out.agreed)
-        .with("advice", "no majority of the members has told one state; they are asked again")
+        .with("advice", "no majority of the members reported the same state; retrying")
         .warn();
   co_return out;
 }
@@ -211,7 +211,7 @@ awaitable<void> state_repair::stay_out(std::uint64_t index, comparison how) {
   const bool known = std::exchange(stays_out_at_, index) == index;
   const auto what = "the state of node " + known_.state->consensus_id +
                     " differs from the majority's at index " + std::to_string(index) +
-                    ", also after its log was set aside " + std::to_string(repairs_.size()) + " times" +
+                    ", even after its log was quarantined " + std::to_string(repairs_.size()) + " times" +
                     (how.agreed.empty() ? "" : ": " + how.agreed);
   config_.verdict->set_trouble(what + "; " + state_advice);
   if (known)

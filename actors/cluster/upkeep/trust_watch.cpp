@@ -89,14 +89,14 @@ void trust_watch::look_at_certificate(std::chrono::steady_clock::time_point now)
     return told_.forget("late");
   if (!told_.allow("late", now))
     return;
-  const std::string why = "its certificate should have been renewed by now: look at its log and its clock";
+  const std::string why = "its certificate should have been renewed by now: check its log and its clock";
   msg::log_line("trust_certificate_late").with("reason", why).warn();
   tell({"late", known_.state->consensus_id, why});
 }
 
 void trust_watch::note_renewal() {
   ++renewed_;
-  tell({"renewed", known_.state->consensus_id, "it was away while roots were replaced"});
+  tell({"renewed", known_.state->consensus_id, "it was unreachable while the roots were rotated"});
 }
 
 void trust_watch::tell(event what) {

@@ -121,22 +121,22 @@ private:
   void look_at_member(const examined_member& member, bool majority) {
     const auto differs = number(member.health, "StateDiffers");
     if (differs != 0 || member.error.find(state_differs) != std::string::npos)
-      return add(
-          "state-differs", severity::error, member.id,
-          "serves nothing: " + (differs != 0
-                                    ? fmt::format("its state differs from the others' at index {}", differs)
-                                    : member.error),
-          "if it stays so, find out which members are wrong: its own copies are in its base root (wal and "
-          "wal.damaged-*). Look at the memory, the disk and the version of a wrong one, remove it and "
-          "enroll it anew, which replays the log; with a right majority the rest heals by itself");
+      return add("state-differs", severity::error, member.id,
+                 "is not serving: " +
+                     (differs != 0 ? fmt::format("its state differs from the others' at index {}", differs)
+                                   : member.error),
+                 "if this persists, find out which members are inconsistent; this member's logs are in its "
+                 "base root (wal and wal.damaged-*). Check the memory, disk and version of an inconsistent "
+                 "member, remove it and enroll it again, which replays the log; with a consistent majority "
+                 "the rest recover automatically");
     // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
     if (!member.error.empty())
-      return add(
-          "member-away", severity::error, member.id,
-          (member.second_hand ? "is away: " : "does not answer at " + member.address + ": ") + member.error +
-              (majority && !spare_ ? "; one more failure stops all writes" : ""),
-          "look whether its daemon runs and its address is reachable" +
-              (majority ? "; a member that is gone for good: holdfast system ha remove " + member.id : ""));
+      return add("member-away", severity::error, member.id,
+                 (member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") +
+                     member.error + (majority && !spare_ ? "; one more failure stops all writes" : ""),
+                 "check that its daemon is running and its address is reachable" +
+                     (majority ? "; if the member is permanently lost: holdfast system ha remove " + member.id
+                               : ""));
     look_at_lag(member);
     if (!member.second_hand)
       examine_member(member, members_, out_);
@@ -148,7 +148,8 @@ private:
       add("role-moves-often", severity::warning, "",
           "the active role has moved three times in ten minutes, and now stays where it is unless that "
           "member fails",
-          "`holdfast journal` tells each reason; it moves again after an hour, or after a hand-over by hand");
+          "`holdfast journal` shows each reason; automatic switchover resumes after an hour, or after a "
+          "manual transfer");
   }
 
   /// False when there is no majority, so that members cannot be removed.
@@ -168,29 +169,28 @@ private:
       }
     }
     if (voters == 0) {
-      add("nothing-known", severity::error, "",
-          "no member tells how it is: nothing is known of their majority",
-          "look at what each of them answered; who asks needs the right to list `system`");
+      add("nothing-known", severity::error, "", "quorum unknown: no member reported its health",
+          "check the error from each member; the user needs permission to list `system`");
       return false;
     }
     const bool majority = answering >= voters / 2 + 1;
     spare_ = answering > voters / 2 + 1;
     if (!majority)
       add("no-quorum", severity::error, "",
-          fmt::format("no quorum: {} of {} voting members answer, {} are needed; nothing is written",
-                      answering, voters, voters / 2 + 1),
-          "bring members back, or let the reachable majority side serve; when a majority will never run "
-          "again, stop what is left and go on with one of these members: holdfast system ha recover");
+          fmt::format(
+              "no quorum: {} of {} voting members are reachable, {} are needed; writes are unavailable",
+              answering, voters, voters / 2 + 1),
+          "bring members back, or use the side of the partition that has quorum; if a majority is "
+          "permanently lost, stop the remaining members and run on one of them: holdfast system ha recover");
     else if (active.empty())
-      add("no-active", severity::error, "", "no member is active, though a majority answers",
-          "wait some seconds; if it stays so, look at the log of the leader for the reason it does not "
-          "serve");
+      add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
+          "wait a few seconds; if this persists, check the leader's log for the reason");
     if (voters < 3)
       add("no-spare", severity::warning, "", fmt::format("not fault tolerant: {} voting member(s)", voters),
           "enroll members until there are three");
     else if (voters % 2 == 0)
       add("even-voters", severity::warning, "", fmt::format("an even number of voting members ({})", voters),
-          "enroll one more, or remove one: the even one only costs");
+          "enroll one more, or remove one: an even member count adds no failure tolerance");
     return majority;
   }
 
@@ -214,10 +214,10 @@ private:
       since = std::max(since, member.error.empty() ? number(member.health, "UpgradedAt") : 0);
     if (since != 0 && since + reminded_after < now_s_)
       add("gate-open", severity::warning, "",
-          fmt::format("all members run the new version for {} days, and the cluster still keeps to "
-                      "the old one's format",
-                      (now_s_ - since) / day_s),
-          "when nobody wants to go back: holdfast system ha upgrade --finish");
+          fmt::format(
+              "all members have run the new version for {} days, but the cluster still uses the old format",
+              (now_s_ - since) / day_s),
+          "once you no longer need to downgrade: holdfast system ha upgrade --finish");
   }
 
   /// A package restarts nothing (VER-05).
@@ -225,11 +225,11 @@ private:
     for (const auto& member : members_) {
       const auto installed = text(member.health, "Installed");
       if (const auto trouble = text(member.health, "InstalledTrouble"); !trouble.empty())
-        add("upgrade-waits", severity::warning, member.id, "could not be started again: " + trouble,
-            "install the package holdfastd there again");
+        add("upgrade-waits", severity::warning, member.id, "would fail to restart: " + trouble,
+            "reinstall the holdfastd package on that member");
       else if (flag(member.health, "Replaced") && !installed.empty())
         add("upgrade-waits", severity::note, member.id,
-            fmt::format("{} installed, {} runs", installed, text(member.health, "Version")),
+            fmt::format("{} installed, {} running", installed, text(member.health, "Version")),
             "when all members have it installed: holdfast ha upgrade");
     }
   }
@@ -241,7 +241,7 @@ private:
       age_s = std::max(age_s, number(member.health, "BackupAgeS"));
     if (age_s >= 2 * day_s)
       add("backup-old", severity::warning, "", fmt::format("the last backup is {} days old", age_s / day_s),
-          "look at `systemctl status holdfast-backup` on the members, and that its timer runs on all");
+          "check `systemctl status holdfast-backup` and that its timer is enabled on all members");
   }
 
   void look_at_password() {
@@ -250,7 +250,7 @@ private:
     });
     if (known)
       add("default-password", severity::warning, "",
-          "ANYBODY CAN LOG IN AS SUPERUSER: rocketskates has the well-known password",
+          "ANYONE CAN LOG IN AS SUPERUSER: rocketskates has the default password",
           "change it now: holdfast users password rocketskates");
   }
 
@@ -266,9 +266,10 @@ private:
     }
     if (used >= warned_at)
       add("job-logs-full", severity::warning, "",
-          fmt::format("the logs of jobs take {} % of their room; when it is full, agents are refused", used),
-          "let ended jobs go by themselves (holdfast prefs set jobsToKeep 3), then delete them now: "
-          "holdfast jobs purge");
+          fmt::format("job logs use {} % of their quota; when it is full, agents cannot append to them",
+                      used),
+          "limit how many finished jobs are kept (holdfast prefs set jobsToKeep 3), then delete the rest "
+          "now: holdfast jobs purge");
   }
 
   /// Different timings are safe, but a fail-over then takes as long as the longest lease.
@@ -288,7 +289,7 @@ private:
       groups.push_back(fmt::format("{} on {}", timing, fmt::join(ids, ", ")));
     add("timing-mixed", severity::warning, "",
         fmt::format("members have different timings: {}", fmt::join(groups, "; ")),
-        "set the three options alike on all members, and restart them one by one, the active last");
+        "set the same three options on all members, and restart them one by one, the active member last");
   }
 
   void look_at_lag(const examined_member& member) {
@@ -297,11 +298,12 @@ private:
       add("follower-behind", severity::error, member.id,
           fmt::format("is {} entries ({} bytes, {:.1f} s) behind the leader", behind.entries, behind.bytes,
                       behind.seconds),
-          "look at its disk latency and its link; it does not count for failover until it caught up");
+          "check its disk latency and network; it is not a failover candidate until it has caught up");
     else if (behind.entries > 0 && behind.seconds > 2)
       add("follower-behind", severity::warning, member.id,
-          fmt::format("took nothing for {:.1f} s and is {} entries behind", behind.seconds, behind.entries),
-          "look at its link and its daemon's log");
+          fmt::format("has replicated nothing for {:.1f} s and is {} entries behind", behind.seconds,
+                      behind.entries),
+          "check its network and its daemon's log");
   }
 
   const std::vector<examined_member>& members_;

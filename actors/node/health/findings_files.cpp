@@ -19,7 +19,7 @@ public:
 
   void look_at(const examined_member& member) {
     if (const auto why = text(member.health, "VoteWaits"); !why.empty())
-      add("vote-waits", severity::note, "", "a new member gets its vote later: " + why,
+      add("vote-waits", severity::note, "", "promotion of a new member to voter is delayed: " + why,
           "wait until the others have all files: holdfast files status");
     const auto* files = object_in(member.health, "Files");
     if (files == nullptr)
@@ -37,16 +37,16 @@ private:
     look_at_lost(files);
     if (flag(files, "Full"))
       add("files-full", severity::error, member,
-          fmt::format("has no room for files: {} are free, {} files are missing",
+          fmt::format("has no disk space for files: {} free, {} files missing",
                       mib(number(files, "FreeBytes")), number(files, "Missing")),
-          "free space on the disk of --file-root, or raise --files-limit; it goes on by itself");
+          "free space on the disk of --file-root, or raise --files-limit; replication resumes automatically");
     else if (!alone_) // else what is missing is lost
       look_at_missing(member, files);
     if (const auto bad = number(files, "Bad"); bad > 0)
       add("file-damaged", severity::warning, member,
-          fmt::format("found {} damaged files since its start", bad),
-          std::string(alone_ ? "upload again what is lost" : "they were copied anew from other members") +
-              "; look at the health of its disk");
+          fmt::format("found {} corrupt files since it started", bad),
+          std::string(alone_ ? "upload the lost files again" : "they were repaired from other members") +
+              "; check the health of its disk");
   }
 
   void look_at_lost(const value& files) {
@@ -55,7 +55,7 @@ private:
         return;
       const std::string file = name.GetString();
       add("file-lost", severity::error, "",
-          alone_ ? "the content of " + file + " is damaged or missing, and there is no other copy"
+          alone_ ? "the content of " + file + " is corrupt or missing, and there is no other copy"
                  : "no member has the content of " + file + " any more",
           "upload it again, or delete it");
     });
@@ -66,11 +66,12 @@ private:
     const auto trouble = text(files, "Trouble");
     if (missing > 0 && !trouble.empty())
       add("file-missing", severity::warning, member,
-          fmt::format("lacks {} files, and none arrive: {}", missing, trouble),
-          "look at its links and its disk; `holdfast files status` shows how it goes on");
+          fmt::format("is missing {} files, and replication is stalled: {}", missing, trouble),
+          "check its network and its disk; `holdfast files status` shows the progress");
     else if (missing > 0)
       add("file-missing", severity::note, member,
-          fmt::format("lacks {} files ({}) and copies them", missing, mib(number(files, "MissingBytes"))),
+          fmt::format("is missing {} files ({}) and is copying them", missing,
+                      mib(number(files, "MissingBytes"))),
           "wait: holdfast files wait --all");
   }
 
@@ -78,21 +79,22 @@ private:
   void look_at_tree(const std::string& member, const value& files, bool adopts) {
     if (const auto other = text(files, "SharesTreeWith"); !other.empty())
       add("tree-shared", severity::warning, member,
-          fmt::format("has its files in the same directory as {}: they are one copy", other),
-          "give each a --file-root of its own, unless the directory itself is kept safe");
+          fmt::format("shares its file root with {}: they count as one copy", other),
+          "give each member its own --file-root, unless the shared storage is redundant");
     if (const auto why = text(files, "NamesClash"); !why.empty())
       add("tree-names-clash", severity::warning, member,
-          "its file system takes different names for one: " + why,
-          "the API is right; for TFTP and HTTP servers put --file-root on a file system such as ext4 or xfs");
+          "its file system treats different names as the same: " + why,
+          "the API is not affected; for TFTP and HTTP servers put --file-root on a file system such as ext4 "
+          "or xfs");
     if (const auto strangers = number(files, "Strangers"); strangers > 0)
       add("tree-strangers", severity::note, member,
-          fmt::format("its tree has {} files that are not the cluster's, and no other member has", strangers),
-          adopts ? "delete them, or give them names: holdfast files adopt PATH"
+          fmt::format("its file root has {} untracked files, which are not replicated", strangers),
+          adopts ? "delete them, or add them to the cluster: holdfast files adopt PATH"
                  : "delete them, or upload them from its host: holdfast files upload FILE as PATH");
     if (const auto aside = number(files, "Aside"); aside > 0)
       add("files-aside", severity::note, member,
-          fmt::format("set {} files aside that stood in the way of the cluster's", aside),
-          "look whether you need them; each is deleted after 90 days, all of them now by: rm -r '" +
+          fmt::format("quarantined {} files that conflicted with the cluster's files", aside),
+          "check whether you need them; each is deleted after 90 days. To delete them now: rm -r '" +
               text(files, "AsideDirectory") + "'");
   }
 

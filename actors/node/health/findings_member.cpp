@@ -53,15 +53,15 @@ private:
     const auto role = text(health_, "Role");
     if (role == "learner" || flag(health_, "Joining"))
       add("member-joining", severity::note, "is still catching up and has no vote",
-          "wait; its log tells the progress");
+          "wait; its log shows the progress");
     else if (role == "recovering" && flag(health_, "Copied"))
       add("member-recovering", severity::warning,
-          "runs on an older copy of its data; no vote before the cluster found them equal",
-          "start all other members; never restore a member, enroll it anew");
+          "runs on an older copy of its data; it cannot vote until the cluster has verified its log",
+          "start all other members; never restore a member, enroll it again");
     else if (role == "recovering")
       add("member-recovering", severity::warning,
-          "lost part of its log and is being repaired from the others; no vote",
-          "wait; if the damage returns, replace its disk");
+          "lost part of its log and is being repaired from the others; it cannot vote yet",
+          "wait; if the corruption recurs, replace its disk");
   }
 
   void look_at_room() {
@@ -74,7 +74,7 @@ private:
     const auto used = size == 0 ? 0 : (size - room) * percent / size;
     const auto left_s = number(*trends_, "DiskFullInS");
     if (flag(health_, "DiskFull"))
-      add("disk-full", severity::error, "has no room for its log", remedy);
+      add("disk-full", severity::error, "has no disk space for its log", remedy);
     else if (left_s != 0 && left_s < day_s)
       add("disk-full", severity::warning,
           fmt::format("disk {} % full, full in about {} h", used, std::max<std::uint64_t>(left_s / hour, 1)),
@@ -85,17 +85,17 @@ private:
     if (const auto bytes = number(health_, "BackupBytes"); bytes >= large_backup)
       add("old-backups", severity::note,
           fmt::format("keeps {} MiB of its data from before its enrolment", bytes >> 20U),
-          "it deletes them after 30 days; when nobody needs them, delete backup/ in its base root now");
+          "the data is deleted after 30 days; if you do not need it, delete backup/ in its base root now");
   }
 
   void look_at_speed() {
-    const std::string remedy =
-        "give the log a faster or less busy disk; above the election timeout the role moves";
+    const std::string remedy = "move the log to a faster or less busy disk; a sync longer than the election "
+                               "timeout causes a failover";
     const bool tells_lately =
         whole(health_, "SyncP99Us") >= 0; // members of 0.1.0 tell the slowest sync alone
     if (!flag(health_, "LogAnswers"))
-      add("slow-disk", severity::error, "its log's writer does not answer: the disk hangs or is very slow",
-          "look at the disk and the kernel log; the active role moves away by itself");
+      add("slow-disk", severity::error, "its log writer does not respond: the disk is hung or very slow",
+          "check the disk and the kernel log; the active role moves automatically");
     else if (const auto lately = number(health_, "SyncP99Us"); lately > slow_sync_us)
       add("slow-disk", severity::warning, fmt::format("syncs of its log take up to {} ms", lately / 1000),
           remedy);
@@ -105,7 +105,7 @@ private:
           fmt::format("its slowest sync took {} ms since the start", longest / 1000), remedy);
     if (const auto late = number(health_, "LoopLateUs"); late > late_loop_us)
       add("loop-late", severity::warning, fmt::format("its event loop runs {} ms late", late / 1000),
-          "look at the load and the CPU limits of its host; `holdfast console actors` shows which actor is "
+          "check the load and the CPU limits of its host; `holdfast console actors` shows which actor is "
           "busy");
   }
 
@@ -127,18 +127,18 @@ private:
       const auto state = text(row, "State");
       const auto why = text(row, "LastError");
       if (state == "failed")
-        add("actor-failed", severity::error, fmt::format("actor {} is failed: {}", name, why),
-            "once the cause in its log is gone: " + control("revive", name));
+        add("actor-failed", severity::error, fmt::format("actor {} has failed: {}", name, why),
+            "fix the cause shown in its log, then run: " + control("revive", name));
       else if (state == "suspended")
         add("actor-suspended", severity::warning, fmt::format("actor {} is suspended", name),
-            "it goes on by itself within a minute, or now: " + control("resume", name));
+            "it resumes automatically within a minute; to resume it now: " + control("resume", name));
       // An actor is killed together with others of its group, by a join, or by hand. The one that failed
       // first has another reason.
       else if (number(row, "Restarts") > 0 && why.find("kill") == std::string::npos &&
                !name.starts_with("peer:"))
         add("actor-restarted", severity::note,
             fmt::format("actor {} was restarted ({} times: {})", name, number(row, "Restarts"), why),
-            "nothing to do; report it if it repeats");
+            "no action needed; report it if it recurs");
     });
   }
 
@@ -151,20 +151,21 @@ private:
         add("actor-stuck", severity::error,
             fmt::format("actor {} has handled none of its {} messages for {} s", name, number(row, "Mailbox"),
                         stuck),
-            "look at the disk and the load of its host; restart its daemon if it stays so");
+            "check the disk and the load of its host; restart its daemon if this persists");
       else if (flag(row, "Growing"))
         add("mailbox-growing", severity::warning,
-            fmt::format("actor {} gets more messages than it handles: {} wait", name, number(row, "Mailbox")),
+            fmt::format("actor {} is overloaded: {} messages are queued", name, number(row, "Mailbox")),
             "`holdfast console actors` shows what they are; take load off this member");
       if (const auto restarts = number(row, "Restarts"); restarts >= too_many_restarts)
         add("restart-loop", severity::warning,
             fmt::format("actor {} was restarted {} times in ten minutes", name, restarts),
-            "`holdfast journal` tells why it ended");
+            "`holdfast journal` shows why it exited");
     });
     if (const auto crashes = number(health_, "Crashes"); crashes >= too_many_restarts)
       add("restart-loop", severity::warning,
-          fmt::format("its daemon ended {} times in ten minutes, and it is not made the active one", crashes),
-          "`holdfast journal` tells why it ended");
+          fmt::format("its daemon exited {} times in ten minutes, so it is not eligible for the active role",
+                      crashes),
+          "`holdfast journal` shows why it exited");
   }
 
   void look_at_links() {

@@ -21,7 +21,7 @@ public:
     look_at_diverged();
     if (const auto trouble = text(pair_, "Trouble"); !trouble.empty())
       add("standby-trouble", severity::warning, trouble,
-          "as the text says; `holdfast system standby` shows what each node knows of the pair");
+          "follow the advice in the finding; `holdfast system standby` shows each node's view of the pair");
   }
 
 private:
@@ -38,12 +38,13 @@ private:
     const auto active = text(pair_, "ActiveUrl");
     std::string remedy = "list them on its host (holdfast ha diverged)";
     if (here || !active.empty())
-      remedy += ", write back what is still wanted (holdfast ha diverged FILE --apply" +
+      remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
                 (here ? "" : " -E " + active) + "), then delete each: rm FILE";
     else
-      remedy += "; once this node knows the active one, this text says how to write them back";
+      remedy += "; once this node finds the active node, this remedy shows how to reapply them";
     add("log-diverged", severity::warning,
-        fmt::format("put writes aside in {} file(s) that the active node never had", files), remedy);
+        fmt::format("quarantined {} file(s) of diverged writes that the active node never had", files),
+        remedy);
   }
 
   void look_at_copies() {
@@ -56,9 +57,8 @@ private:
       look_at_stream(row);
     });
     if (flag(pair_, "Alone"))
-      add("standby-alone", severity::error,
-          "no standby is in sync: what is written now is on this disk alone",
-          standbys ? "look at the findings about the standbys; they come into sync by themselves"
+      add("standby-alone", severity::error, "no standby is in sync: new writes are stored only on this disk",
+          standbys ? "check the findings about the standbys; they resynchronize automatically"
                    : "start the second node with --ha-enabled --ha-passive and this node's address");
   }
 
@@ -68,15 +68,15 @@ private:
     if (state == "Connecting")
       add("standby-away", severity::warning,
           number(row, "SilentMs") == 0
-              ? fmt::format("{} has had no stream since this node serves", name)
-              : fmt::format("{} has no stream since {} s", name, number(row, "SilentMs") / 1000),
-          "look whether its daemon runs and reaches this node's API; its log says why it does not connect. "
-          "If it is gone for good: holdfast system ha remove " +
+              ? fmt::format("{} has not connected since this node became active", name)
+              : fmt::format("{} has been disconnected for {} s", name, number(row, "SilentMs") / 1000),
+          "check that its daemon is running and can reach this node's API; its log shows why it does not "
+          "connect. If it is permanently lost: holdfast system ha remove " +
               text(row, "Id"));
     else if (state == "Syncing")
       add("standby-behind", severity::note,
-          fmt::format("{} still lacks {} bytes of the log", name, number(row, "LagBytes")),
-          "wait; if it does not end, look at the link between the nodes and at the standby's disk");
+          fmt::format("{} is still {} bytes behind", name, number(row, "LagBytes")),
+          "wait; if this persists, check the network between the nodes and the standby's disk");
   }
 
   void look_at_follower() {
@@ -85,14 +85,15 @@ private:
     if (role == "waiting")
       add("standby-behind", severity::warning,
           "has no copy of the active node's data yet, and cannot be promoted",
-          "start the active node; look in this node's log whether it refuses the token or the HaID");
+          "start the active node; check this node's log for a rejected token or HaID");
     else if (role == "promoting" || role == "diverged")
-      add("standby-trouble", severity::warning, "is on its way to another role: " + role,
-          "wait some seconds; if it stays so, look at its log for the last standby_step");
+      add("standby-trouble", severity::warning, "is changing role: " + role,
+          "wait a few seconds; if this persists, check its log for the last standby_step");
     else if (text(pair_, "State") == "Connecting")
       add("standby-no-active", severity::error,
-          active.empty() ? "finds no active node" : "does not reach the active node at " + active,
-          "bring the active node back. If it is gone for good, and only then: holdfast system active, here");
+          active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
+          "bring the active node back. Only if it is permanently lost, run on this node: holdfast system "
+          "active");
   }
 
   const examined_member& member_;

@@ -51,19 +51,17 @@ private:
     if (ends == 0)
       return;
     const auto life = made != 0 && ends > made ? ends - made : usual_root_life_s;
-    const std::string remedy =
-        "bring up an active node, which rotates the roots within seconds; if there is one, look at its "
-        "clock and at its log (trust_clock, trust_root_late). Members of version 0.1.0 rotate nothing: "
-        "upgrade them";
+    const std::string remedy = "bring up an active node, which rotates the roots within seconds; if there is "
+                               "one, check its clock and its log (trust_clock, trust_root_late). Members of "
+                               "version 0.1.0 do not rotate roots: upgrade them";
     if (ends <= now_s_)
-      add("trust-late", severity::error, "", "the cluster's newest root has expired", remedy);
+      add("trust-late", severity::error, "", "the cluster's newest root CA has expired", remedy);
     else if (ends - now_s_ < life / 3)
       add("trust-late", severity::error, "",
-          fmt::format("the cluster's newest root expires in {} days", (ends - now_s_) / day_s), remedy);
+          fmt::format("the cluster's newest root CA expires in {} days", (ends - now_s_) / day_s), remedy);
     else if (made != 0 && rotation != 0 && now_s_ > made + rotation + rotation / 3)
       add("trust-late", severity::warning, "",
-          fmt::format("the rotation of roots is late: the newest one is {} days old",
-                      (now_s_ - made) / day_s),
+          fmt::format("root CA rotation is overdue: the newest root is {} days old", (now_s_ - made) / day_s),
           remedy);
   }
 
@@ -72,9 +70,8 @@ private:
       return;
     told_.insert(member.id); // so it is no other that uses its name
     add("member-distrusted", severity::error, member.id,
-        "the other members know it by another key, and refuse it",
-        "its raft/member.key was lost, or comes from an old backup: enrol it once more, through another "
-        "member "
+        "its key does not match the registered key, so the other members refuse it",
+        "its raft/member.key was lost, or comes from an old backup: re-enroll it, through another member "
         "(holdfast system ha enroll URL USER PASSWORD); it keeps its data");
   }
 
@@ -85,10 +82,10 @@ private:
     const auto since = number(newest_->health, "NewestRootMade");
     if (own != 0 && own < newest && now_s_ > since + hour_s)
       add("trust-late", severity::warning, member.id,
-          fmt::format(
-              "has not taken the cluster's newest root for {} hours: it knows root {}, others root {}",
-              (now_s_ - since) / hour_s, own, newest),
-          "look at its log for ha_state_not_kept and trust_not_renewed, and at its disk and its links");
+          fmt::format("has not adopted the cluster's newest root CA for {} hours: it has root {}, others "
+                      "have root {}",
+                      (now_s_ - since) / hour_s, own, newest),
+          "check its log for ha_state_not_kept and trust_not_renewed, and check its disk and network");
   }
 
   void look_at_certificates(const examined_member& member) {
@@ -98,14 +95,14 @@ private:
     if (ends != 0 && ends < now_s_ + life / 4)
       add("certificate-ends", ends < now_s_ ? severity::error : severity::warning, member.id,
           ends < now_s_ ? "its node certificate has expired"
-                        : "its node certificate is near its end and was not renewed",
-          "it renews by itself while the daemon runs: check its clock, then restart the daemon");
+                        : "its node certificate expires soon and was not renewed",
+          "renewal is automatic while the daemon runs: check its clock, then restart the daemon");
     const auto api_ends = number(member.health, "ApiCertificateEnds");
     if (api_ends != 0 && api_ends < now_s_ + 30 * day_s)
       add("certificate-ends", api_ends < now_s_ ? severity::error : severity::warning, member.id,
           api_ends < now_s_
-              ? "the certificate of its API has expired"
-              : fmt::format("the certificate of its API expires in {} days", (api_ends - now_s_) / day_s),
+              ? "its API certificate has expired"
+              : fmt::format("its API certificate expires in {} days", (api_ends - now_s_) / day_s),
           "install another one: holdfast system certs set CERTFILE KEYFILE");
   }
 
@@ -118,17 +115,15 @@ private:
         return;
       if (used.empty())
         add("stranger-refused", severity::warning, "",
-            "a node that is no member showed a certificate of this cluster: " + why,
-            "most likely a removed node that still runs: stop it. If you know of none, somebody has a key "
-            "of the cluster: holdfast system ha rotate --now");
+            "a node that is not a member presented a certificate of this cluster: " + why,
+            "most likely a removed node is still running: stop it. Otherwise a cluster key is compromised: "
+            "holdfast system ha rotate --now");
       else
         add("member-distrusted", severity::error, used,
-            "somebody without its key uses the name of this member: " + why,
-            "when its host was set up anew or restored, enroll it once more (holdfast system ha enroll URL "
-            "USER "
-            "PASSWORD). If not, somebody has a key of the cluster: holdfast system ha rotate --now, and ha "
-            "remove --hostile for a member that "
-            "was broken into");
+            "a node with a different key claims to be this member: " + why,
+            "if its host was reinstalled or restored, re-enroll it (holdfast system ha enroll URL USER "
+            "PASSWORD). Otherwise a cluster key is compromised: holdfast system ha rotate --now, and ha "
+            "remove --hostile for a compromised member");
     });
   }
 

@@ -16,8 +16,9 @@ public:
 
   void run() {
     if (text(vip_, "Mode") == "unknown")
-      return add("address-unfit", severity::error, "the actor of the virtual address does not answer",
-                 "holdfast actors (is it suspended?); its log's last lines that begin with vip_");
+      return add(
+          "address-unfit", severity::error, "the vip actor does not respond",
+          "check whether it is suspended (holdfast actors), and check the latest vip_ events in its log");
     look_at_guard();
     look_at_link();
     look_at_lease();
@@ -41,13 +42,13 @@ private:
     } else if (!flag(guard, "Ready")) {
       explained_ = true;
       add("address-unfit", severity::error,
-          "the guard of the virtual address is dead or not ready; this member cannot be active",
-          "a new one is forked by itself within a second; if the log says vip_keeper_gone, restart the "
+          "the virtual IP guard is dead or not ready; this member cannot be active",
+          "the guard restarts automatically within a second; if the log shows vip_keeper_gone, restart the "
           "daemon");
     } else if (const auto deaths = number(guard, "Restarts"); deaths > 0) {
       add("address-history", severity::note,
           fmt::format("its guard died {} times since the start and was replaced", deaths),
-          "nothing to do; look who kills holdfast-guard if it repeats");
+          "no action needed; if it recurs, find out what kills holdfast-guard");
     }
   }
 
@@ -56,8 +57,8 @@ private:
       explained_ = true;
       add("address-unfit", severity::error,
           "the interface " + text(vip_, "VirtInterface") + " is missing, down or without a carrier",
-          "cable, switch port, ip link; a renamed interface: give it its old name, or remove and enrol the "
-          "member with the new one");
+          "check the cable, the switch port and ip link; if the interface was renamed, restore its name, or "
+          "remove the member and enroll it with the new name");
     }
   }
 
@@ -66,18 +67,17 @@ private:
     if (active && whole(vip_, "LeaseLeftMs") <= 0) {
       explained_ = true;
       add("address-not-held", severity::error,
-          "is active, but its lease is not extended: no majority answers its heartbeats in time",
-          "look at the links between the members and at the load of this host");
+          "is active, but its lease is not being renewed: no quorum acknowledges its heartbeats in time",
+          "check the network between the members and the load of this host");
     } else if (active && !flag(vip_, "Holding") && text(vip_, "Trouble").empty()) {
-      add("address-not-held", severity::error, "is active but does not carry " + where_,
-          "if it stays so: holdfast vip status, and the log's lines that begin with vip_");
+      add("address-not-held", severity::error, "is active but does not hold " + where_,
+          "if this persists, check `holdfast vip status` and the vip_ events in its log");
     }
     const auto* counters = object_in(vip_, "Counters");
     if (const auto lost = counters != nullptr ? number(*counters, "Lapsed") : 0; lost > 0)
       add("address-history", severity::note,
-          fmt::format("its lease was not extended in time {} times since the start, and the address went",
-                      lost),
-          "an overloaded or stopped host, or no majority at that time; nothing to do if that is known");
+          fmt::format("its lease expired {} times since it started, which released the virtual IP", lost),
+          "the host was overloaded or paused, or quorum was lost; no action needed if the cause is known");
   }
 
   void look_at_conflicts() {
@@ -86,19 +86,20 @@ private:
       return;
     const auto ago = whole(*conflicts, "AgoMs");
     add("address-conflict", ago >= 0 && ago < recent_conflict_ms ? severity::error : severity::note,
-        fmt::format("heard another host ({}) claim {} {} times, last {} s ago", text(*conflicts, "Mac"),
+        fmt::format("saw another host ({}) claim {} {} times, last {} s ago", text(*conflicts, "Mac"),
                     text(vip_, "VirtAddr"), number(*conflicts, "Count"), ago / 1000),
-        "find that host by its MAC (the switch knows the port) and take the address from it");
+        "find that host by its MAC address (see the switch's MAC table) and remove the address from it");
   }
 
   void look_at_errors() {
     const auto trouble = text(vip_, "Trouble");
     if (!trouble.empty() && !explained_)
-      add("address-unfit", severity::error, "cannot carry " + where_ + ": " + trouble,
-          "as the text says; the role goes to a member that can carry it");
+      add("address-unfit", severity::error, "cannot hold " + where_ + ": " + trouble,
+          "fix the cause named in the finding; the active role moves to a member that can hold the virtual "
+          "IP");
     if (const auto error = text(vip_, "LastError"); !error.empty() && error != trouble)
-      add("address-history", severity::note, "the last thing the kernel or the script refused: " + error,
-          "nothing to do if it was put right since");
+      add("address-history", severity::note, "last error from the kernel or the script: " + error,
+          "no action needed if it has been fixed since");
   }
 
   const examined_member& member_;
@@ -128,10 +129,11 @@ void examine_vip(const std::vector<examined_member>& members, std::vector<findin
   }
   if (holders.size() > 1) {
     // They were asked one after another, so a hand-over in between looks the same.
-    out.push_back({"address-on-two", severity::error, "",
-                   fmt::format("{} members said that they carry the virtual address: {}", holders.size(),
-                               fmt::join(holders, ", ")),
-                   "ask again; if it stays so, stop the daemon on all but the active one and report it"});
+    out.push_back(
+        {"address-on-two", severity::error, "",
+         fmt::format("{} members report holding the virtual IP (possible split brain): {}", holders.size(),
+                     fmt::join(holders, ", ")),
+         "check again; if this persists, stop the daemon on all but the active member and report it"});
   }
 }
 

@@ -151,7 +151,7 @@ void journal::work(const std::shared_ptr<state>& with) {
         msg::log_line("journal_not_written")
             .with("folder", with->folder.string())
             .with("advice",
-                  "look at room and rights there; until then the last entries are kept in memory alone")
+                  "check disk space and permissions; until then recent entries are kept only in memory")
             .warn();
       lock.lock();
       with->written = entries.back().number;

@@ -24,7 +24,7 @@ std::string why_unheard(const value& health, const value& member) {
   for_each_in(health, "Progress", [&](const value& row) {
     silent = silent || (text(row, "ConsensusID") == id && number(row, "SilentMs") > silent_for_too_long_ms);
   });
-  return why.empty() && silent ? own + " hears nothing of it" : why;
+  return why.empty() && silent ? own + " receives no messages from it" : why;
 }
 
 examined_member known_of(const value& row, const value& health) {

@@ -52,8 +52,8 @@ private:
   std::size_t wanted_ = prefix_bytes;
 };
 
-constexpr auto ends_early = "the snapshot ends early";
-constexpr auto bad_length = "the configuration's length makes no sense";
+constexpr auto ends_early = "the snapshot is truncated";
+constexpr auto bad_length = "the configuration length is invalid";
 
 } // namespace
 
@@ -108,7 +108,7 @@ std::variant<base_content, std::string> read_base(wal::base_reader& reader, cons
   content.state = std::make_shared<loaded_state>();
   content.state->state = state.take();
   if (content.state->state.applied_index != reader.info().index.value)
-    return "the state inside stands at another index than the file says";
+    return "the index of the state does not match the file header";
   return content;
 }
 
@@ -128,7 +128,7 @@ wal::status write_base(wal::base_writer& writer, const std::string& encoded_conf
   const auto written = write_snapshot(state, [&](msg::byte_view chunk) {
     failed = writer.write(chunk);
     if (failed.ok() && !after_piece(chunk.size()))
-      failed = wal::error{wal::error_kind::invalid, 0, "the snapshot was called off"};
+      failed = wal::error{wal::error_kind::invalid, 0, "the snapshot was cancelled"};
     return failed.ok();
   });
   if (!failed)

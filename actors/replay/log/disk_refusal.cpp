@@ -15,7 +15,7 @@ disk_refusal io_failed(const wal::error& error) {
     return lost(error.what);
   const bool full = error.kind == wal::error_kind::no_space;
   return {{full ? msg::exit_code::disk_full : msg::exit_code::log_io, error.what,
-           full ? "make room on the file system of the base root and start again"
+           full ? "free disk space on the file system of the base root and start again"
                 : "check the disk and the kernel log; what was acknowledged is on disk, start again"},
           false};
 }

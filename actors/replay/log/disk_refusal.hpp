@@ -15,8 +15,8 @@ struct disk_refusal : msg::fatal_report {
 
 /// Advice where the data of a node are gone or damaged.
 inline constexpr const char* restore_or_enroll =
-    "a node that stands alone: restore its base root from a backup; a member of a cluster: never from a "
-    "backup, which lacks what it acknowledged since, but remove it on another member and enroll it anew";
+    "on a standalone node, restore the base root from a backup; never restore a cluster member, because a "
+    "backup lacks later acknowledged writes: remove it on another member and enroll it again";
 
 /// What this node alone knows is damaged: votes, identity.
 [[nodiscard]] disk_refusal damaged(std::string what, std::string advice = restore_or_enroll);

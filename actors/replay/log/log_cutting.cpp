@@ -107,7 +107,7 @@ std::string cut_log(wal::file_system& fs, const disk_layout& where, const wal::l
     return "the log could not be copied to " + aside + ": " + copied.failure().what;
   const bool whole = rotten || log.base().index.value > index;
   const auto cut = whole ? empty_log(meta, log) : shorten_log(meta, log, {index});
-  return cut ? std::string() : "the log could not be cut: " + cut.failure().what;
+  return cut ? std::string() : "the log could not be truncated: " + cut.failure().what;
 }
 
 } // namespace holdfast::replay

@@ -90,10 +90,10 @@ std::optional<disk_refusal> log_disk::open_log(wal::file_system& fs, const disk_
   if (baseless != report_.damages.end())
     return lost(where.wal + ": " + baseless->what);
   if (report_.torn_bytes > 0)
-    out.notes.push_back("cut " + std::to_string(report_.torn_bytes) +
-                        " bytes of an unfinished write off the log");
+    out.notes.push_back("truncated " + std::to_string(report_.torn_bytes) +
+                        " bytes of an unfinished write from the log");
   if (report_.install_finished)
-    out.notes.emplace_back("put a received snapshot in place");
+    out.notes.emplace_back("installed a received snapshot");
   for (const auto& found : report_.damages)
     out.notes.push_back(found.file + ": " + found.what);
   return std::nullopt;
@@ -212,7 +212,7 @@ std::optional<disk_refusal> log_disk::judge_damage(const wal::recovery_report& r
     return std::nullopt;
   if (members.sole_voter(meta_.self()) || members.members.empty()) {
     const auto& first = report.damages.front();
-    return lost(first.file + " is damaged at byte " + std::to_string(first.offset) + " (" + first.what +
+    return lost(first.file + " is corrupt at byte " + std::to_string(first.offset) + " (" + first.what +
                     "): acknowledged entries from index " + std::to_string(first.first_lost.value) +
                     " on cannot be read, and there is no other member to get them from",
                 std::string("nothing was changed; ") + restore_or_enroll);

@@ -223,7 +223,7 @@ std::string log_writer_impl::short_of_space() {
   if (there >= wanted)
     return {};
   return "no space left for the log: " + std::to_string(there) + " bytes free, " + std::to_string(wanted) +
-         " wanted";
+         " needed";
 }
 
 void log_writer_impl::met_full_disk(const std::string& what) {
@@ -234,9 +234,9 @@ void log_writer_impl::met_full_disk(const std::string& what) {
     send(consensus_, msg::full_atom::value, true, what);
   }
   if (now - *full_since_ >= config_.full_limit)
-    return die(msg::exit_code::disk_full, what,
-               "make room on the file system of the base root and start again; "
-               "nothing acknowledged is lost");
+    return die(
+        msg::exit_code::disk_full, what,
+        "free disk space on the file system of the base root and start again; nothing acknowledged is lost");
   flush_pending_ = true;
   delayed_send(this, config_.full_retry, flush_atom::value);
 }
@@ -251,7 +251,7 @@ void log_writer_impl::read_log(const raft::log_read& wanted) {
   auto entries = disk_->read(wanted);
   if (!entries)
     return die(msg::exit_code::state_damaged, entries.failure().what,
-               "a restart judges the damage; see holdfast wal check");
+               "the corruption is assessed at the next start; see holdfast wal check");
   if (bulk)
     config_.pace->moved(clock().now(), bytes_of(*entries));
   send(consensus_, msg::entries_atom::value,

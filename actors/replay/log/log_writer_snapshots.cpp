@@ -77,8 +77,8 @@ void log_writer_impl::base_met_full_disk(const std::string& what) {
     msg::log_line("snapshot_failed")
         .with("index", next.index)
         .with("reason", what)
-        .with("advice", "make room on the file system of the base root; it is then tried "
-                        "again without a restart")
+        .with("advice",
+              "free disk space on the file system of the base root; it is then tried again without a restart")
         .error();
   try_base_later();
 }
@@ -118,7 +118,7 @@ void log_writer_impl::base_written(snapshot_job& job) {
     awaited_.front().room_wanted = info.payload_bytes + config_.free_floor;
     return base_met_full_disk(job.outcome.failure().what);
   }
-  if (!good(disk_->log().commit_base(std::move(job.writer)), "putting a snapshot in place"))
+  if (!good(disk_->log().commit_base(std::move(job.writer)), "installing a snapshot"))
     return;
   awaited_.pop_front();
   if (!good(disk_->log().drop_old_generations(), "dropping old generations"))
@@ -223,7 +223,7 @@ void log_writer_impl::install(const raft::snapshot_meta& meta, bool keep) {
     if (checked) {
       auto committed = disk_->log().commit_install(std::move(receiver_));
       receiver_.reset();
-      if (!good(committed, "putting a received snapshot in place"))
+      if (!good(committed, "installing a received snapshot"))
         return;
       auto reader = disk_->log().open_base({meta.id.value});
       if (!reader)
@@ -244,7 +244,7 @@ void log_writer_impl::install(const raft::snapshot_meta& meta, bool keep) {
                  "check the disk and the kernel log, then start again");
     refuse(checked.failure().what);
   }
-  (void)good(disk_->log().abandon_install(std::move(receiver_)), "throwing a received snapshot away");
+  (void)good(disk_->log().abandon_install(std::move(receiver_)), "discarding a received snapshot");
   receiver_.reset();
 }
 

@@ -99,7 +99,7 @@ std::string mark_copied(wal::file_system& fs, const std::string& raft_directory)
 std::string rename_node(wal::file_system& fs, const std::string& raft_directory, const std::string& node_id,
                         const std::string& cluster_id) {
   if (!raft::parse_node_id(node_id) || !raft::parse_cluster_id(cluster_id))
-    return "the new identity of the log is none: " + node_id + " in " + cluster_id;
+    return "the new identity of the log is invalid: " + node_id + " in " + cluster_id;
   wal::meta_pair pair(fs, raft_directory);
   const auto loaded = pair.load();
   if (!loaded)

@@ -212,7 +212,7 @@ msg::result<msg::transaction_ptr> secret_seal::seal(const msg::transaction_ptr& 
   const auto* stored = state.find(msg::cluster_secrets_prefix, seal_name);
   const bool secrets = changes_secrets(*wanted);
   if (stored != nullptr && secrets && !key_)
-    return msg::failure("this node holds none of the root keys that open the cluster's secrets");
+    return msg::failure("this node has none of the root keys that decrypt the cluster's secrets");
   auto out = std::make_shared<msg::transaction>(*wanted);
   out->preconditions.push_back(as_it_is(seal_name, stored));
   try {

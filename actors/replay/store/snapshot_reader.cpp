@@ -89,8 +89,8 @@ bool snapshot_reader::parser::head(wire_reader& r) {
   if (state.time.ms < 0)
     return fail("the log time is negative");
   if (state.format > msg::newest_format)
-    return fail("nothing is damaged, but the state has format " + std::to_string(state.format) +
-                ", and this program reads none above " + std::to_string(msg::newest_format) +
+    return fail("nothing is corrupt, but the state has format " + std::to_string(state.format) +
+                ", and this program supports formats up to " + std::to_string(msg::newest_format) +
                 ": install the version that the other members run");
   next_stage();
   return true;
@@ -151,13 +151,13 @@ bool snapshot_reader::parser::answer(wire_reader& r) {
   if (broken(r))
     return false;
   if (key.empty() || index == 0 || index > state.applied_index || time.ms < 0 || time > state.time)
-    return fail("an answer has no key, or is newer than the snapshot");
+    return fail("a response has no key, or is newer than the snapshot");
   const auto kept = std::make_shared<const remembered_answer>(
       remembered_answer{std::string{key}, time, {status, std::string{body}}});
   if (!answers.append(index, kept))
-    return fail("the answers are out of order");
+    return fail("the responses are out of order");
   if (!state.answers.by_key.insert_or_assign(pmap::shared_string{key}, kept))
-    return fail("two answers have one key");
+    return fail("two responses have the same key");
   state.answers.bytes += kept->cost();
   --answers_left;
   next_stage();
@@ -169,7 +169,7 @@ bool snapshot_reader::parser::trailer(wire_reader& r) {
   if (broken(r))
     return false;
   if (expected != hash.value())
-    return fail("the hash of the bytes does not match: the snapshot is damaged");
+    return fail("the hash of the bytes does not match: the snapshot is corrupt");
   state.prefixes = tables.finish();
   state.answers.by_index = answers.finish();
   if (state.objects != objects_declared)
@@ -265,7 +265,7 @@ const std::string& snapshot_reader::error() const {
 
 store_state snapshot_reader::take() {
   if (parser_->at != parser::stage::done)
-    throw std::logic_error("a snapshot was taken before it was whole");
+    throw std::logic_error("a snapshot was used before it was complete");
   return std::exchange(parser_->state, {});
 }
 

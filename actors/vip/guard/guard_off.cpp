@@ -127,7 +127,7 @@ bool guard_worker::take_off(const to_guard::configure& what) {
     const auto beside =
         ours ? std::nullopt : std::optional<link_snapshot>(std::in_place, *netlink_, found.index, *address);
     if (const int error = netlink_->remove_address(found.index, *address, found.address.prefix); error != 0) {
-      failure_ = fmt::format("{} cannot be taken off: {}", what.cidr, std::strerror(error));
+      failure_ = fmt::format("{} cannot be removed: {}", what.cidr, std::strerror(error));
       off = false;
     }
     if (beside)

@@ -193,7 +193,7 @@ void guard_worker::handle(const to_guard::configure& m) {
 void guard_worker::handle(const to_guard::hold& m) {
   order_ = m.order;
   if (m.deadline > mono_now() + guard_timing{}.longest_hold)
-    tell(guard_note::failed, "the daemon's lease ends later than any lease does, and is not believed");
+    tell(guard_note::failed, "the daemon's lease exceeds the maximum length and was rejected");
   // A hold that comes before this worker said `ready` was meant for an earlier one.
   if (address_ && ready_said_) {
     perform(rules_.hold(mono_now(), m.deadline, m.epoch));
@@ -292,8 +292,8 @@ bool guard_worker::add() {
 
 std::string guard_worker::detail_of(guard_note note) const {
   if (note == guard_note::link_lost && !link_.placed)
-    return fmt::format("the interface {} has no address of its own in the network of {}: nobody could be "
-                       "answered; put it on again",
+    return fmt::format("the interface {} has no address of its own in the network of {}, so it cannot reply "
+                       "to clients; restore that address",
                        config_.interface, config_.cidr);
   if (note == guard_note::link_lost)
     return fmt::format("the interface {} is missing, down or without a carrier", config_.interface);

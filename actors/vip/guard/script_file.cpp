@@ -44,13 +44,13 @@ std::string open_to_others(const net::unique_fd& file, const struct stat& info) 
   if (info.st_uid != 0)
     why = fmt::format("belongs to user {}", info.st_uid);
   else if ((info.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-    why = fmt::format("can be written by others than root (mode {:04o})", info.st_mode & 07777U);
+    why = fmt::format("is writable by non-root users (mode {:04o})", info.st_mode & 07777U);
   else if (::faccessat(file.get(), msg::plugin_list_file, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
     why = "holds the plugin providers that clients upload";
   else
     return {};
-  return fmt::format("may not be run: {} {}, so others than root could put their own program there; keep the "
-                     "script where root alone can write, such as /usr/local/sbin",
+  return fmt::format("may not be run: {} {}, so a non-root user could replace it; keep the script where only "
+                     "root can write, such as /usr/local/sbin",
                      target_of(descriptor_path(file)), why);
 }
 
@@ -117,7 +117,7 @@ std::string unusable(std::string_view head) {
   const auto begin = std::min(line.find_first_not_of(" \t", 2), line.size());
   const std::string interpreter{line.substr(begin, line.find_first_of(" \t", begin) - begin)};
   if (interpreter.ends_with('\r'))
-    return "cannot be run: its lines end as on Windows; convert it (sed -i 's/\\r$//')";
+    return "cannot be run: it has Windows line endings; convert it (sed -i 's/\\r$//')";
   if (::access(interpreter.c_str(), X_OK) != 0)
     return fmt::format("cannot be run: its first line names {}: {}", interpreter, reason());
   return {};
@@ -134,7 +134,7 @@ std::string script_defect(const std::string& path) {
     return why;
   struct stat info {};
   if (::fstat(found->get(), &info) != 0 || !S_ISREG(info.st_mode))
-    return "cannot be run: it is no file";
+    return "cannot be run: it is not a regular file";
   const auto file = descriptor_path(*found);
   if (::access(file.c_str(), X_OK) != 0) // also on a file system that is mounted without exec
     return fmt::format("cannot be run: {}; chmod 755 makes a script executable", reason());

@@ -165,7 +165,8 @@ script_result script_runner::collect() {
   pid_ = -1;
   const auto said = trimmed(text_);
   if (WIFSIGNALED(status))
-    return {script_end::killed, action_, fmt::format("died of signal {}: {}", WTERMSIG(status), said)};
+    return {script_end::killed, action_,
+            fmt::format("was terminated by signal {}: {}", WTERMSIG(status), said)};
   // What a shell answers for a program that it cannot run or find, and for one that died of a signal
   // (POSIX 2.8.2).
   constexpr int not_runnable = 126;
@@ -178,7 +179,7 @@ script_result script_runner::collect() {
   std::string advice;
   if (code != 0 && said.find("sudo:") != std::string::npos) {
     end = script_end::unusable;
-    advice = "; take sudo out of it: it may change addresses without";
+    advice = "; remove sudo from the script: it can already change addresses";
   } else if (code == not_runnable || code == not_found) {
     end = script_end::unusable;
   }
@@ -190,8 +191,8 @@ script_result script_runner::give_up(bool gone) {
   output_ = net::unique_fd{};
   return {timed_out_ ? script_end::timed_out : script_end::cancelled, action_,
           fmt::format("{}{}: {}",
-                      timed_out_ ? fmt::format("ended after {} s", time_limit / 1'000'000'000) : "ended",
-                      gone ? "" : ", though some of its processes do not end", trimmed(text_))};
+                      timed_out_ ? fmt::format("timed out after {} s", time_limit / 1'000'000'000) : "ended",
+                      gone ? "" : ", and some of its processes did not exit", trimmed(text_))};
 }
 
 void script_runner::read_output() {

@@ -276,7 +276,7 @@ TEST_CASE("a client that left is noticed: its work ends long before its budget")
   const auto began = std::chrono::steady_clock::now();
   w.run();
   REQUIRE(exchange->answer);
-  CHECK(exchange->answer->body.find("has left") != std::string::npos);
+  CHECK(exchange->answer->body.find("disconnected") != std::string::npos);
   holdfast::timing::figure("ending the work of a client that left", std::chrono::steady_clock::now() - began,
                            1s);
 }

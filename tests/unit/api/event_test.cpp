@@ -266,9 +266,9 @@ TEST_CASE("contract 3.7: a tag, a wait or a consistency that cannot be read is r
   world w;
   w.post("profiles", R"({"Name":"bob"})");
   check_error(w.get("profiles/bob", {{"prefer", "wait=soon"}}), "profiles", "", "GET",
-              {"Prefer: wait must be a time such as 30 or 5m"}, 400);
+              {"Prefer: wait must be a duration such as 30 or 5m"}, 400);
   check_error(w.get("profiles/bob", {{"if-none-match", "17"}, {"prefer", "wait=5"}}), "profiles", "", "GET",
-              {"If-None-Match must hold entity tags in quotes, as ETag gave them"}, 400);
+              {"If-None-Match must contain quoted entity tags, as returned in ETag"}, 400);
   check_error(w.get("profiles/bob?consistency=strong"), "", "", "GET",
               {"consistency must be linear or local, not 'strong'"}, 406);
   check_error(w.get("profiles?consistency="), "", "", "GET", {"consistency must be linear or local, not ''"},

@@ -141,7 +141,7 @@ TEST_CASE("an active lost between the head and the body of a large answer: a rea
     CHECK(answer.status == (read ? 200U : 504U));
     CHECK(world.local_bodies.size() == (read ? 1U : 0U));
     CHECK((answer.body == "mine") == read);
-    CHECK((answer.body.find("the answer broke off") != std::string::npos) == !read);
+    CHECK((answer.body.find("the response was interrupted") != std::string::npos) == !read);
   }
   forward_world world;
   const std::string body(300'000, 'b');
@@ -162,7 +162,7 @@ TEST_CASE("nothing is sent to an active that fell silent: it waits, so that its 
   CHECK(std::chrono::steady_clock::now() - began >= 200ms);
   CHECK(refused.status == 503);
   CHECK(says_not_done(refused.status, refused.headers));
-  CHECK(refused.body.find("nothing was heard of it") != std::string::npos);
+  CHECK(refused.body.find("its heartbeats have stopped") != std::string::npos);
 
   // Somebody else becomes active while the request waits.
   asio::steady_timer later(world.loop, 30ms);
@@ -215,7 +215,7 @@ TEST_CASE("what a node refuses because its role is just being lost is tried agai
   forward_world stuck;
   stuck.local = {refused_as_passive()};
   stuck.routing->set(standing_of(true, "me"));
-  CHECK(stuck.ask("POST", "/api/v3/profiles", "body").body.find("not the active one") != std::string::npos);
+  CHECK(stuck.ask("POST", "/api/v3/profiles", "body").body.find("not the active node") != std::string::npos);
 
   // A full disk will not be empty in a moment.
   forward_world full;

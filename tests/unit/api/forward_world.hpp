@@ -106,7 +106,7 @@ T run(asio::io_context& loop, asio::awaitable<T> work) {
 }
 
 inline net::http_response refused_as_passive() {
-  auto body = unavailable("POST", "Nothing was changed: this node is not the active one");
+  auto body = unavailable("POST", "Nothing was changed: this node is not the active node");
   body.not_done = true;
   return to_response(body);
 }

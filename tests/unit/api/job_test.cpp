@@ -240,7 +240,7 @@ TEST_CASE(
   check_error(
       w.log(job, "four"), "jobs", job, "PUT",
       {"The logs of all jobs take 134217725 of at most 134217728 bytes; these 4 do not fit and were not "
-       "appended. Delete ended jobs, or purge them (DELETE jobs), to make room"},
+       "appended. Delete finished jobs, or purge them (DELETE jobs), to free space"},
       507);
   CHECK(w.get("jobs/" + job + "/log").body == before);
   CHECK(w.log(job, "abc").status == 204);
@@ -363,7 +363,7 @@ TEST_CASE(
   CHECK(all.Size() == 3);
   w.put("templates/shared.sh", R"({"ID":"shared.sh","Contents":"echo {{.Machine.Name}}"})");
   check_error(w.get("jobs/" + job + "/actions?os=linux"), "jobs", job, "GET",
-              {"Template b must be rendered, and this server renders no templates"}, 501);
+              {"Template b must be rendered, and this server does not render templates"}, 501);
   CHECK(w.get("jobs/" + job + "/actions?os=darwin").status == 501); // `any` is darwin too
 }
 

@@ -147,7 +147,7 @@ const std::string everything = R"([{"scope":"*","action":"*","specific":"*"}])";
 void check_overreach(const net::http_response& answer) {
   INFO(answer.body);
   CHECK(answer.status == 403);
-  CHECK(answer.body.find("nobody gives a right that he does not have") != std::string::npos);
+  CHECK(answer.body.find("users cannot grant permissions they do not have") != std::string::npos);
 }
 
 } // namespace

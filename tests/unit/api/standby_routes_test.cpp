@@ -96,7 +96,7 @@ TEST_CASE("PRE-03 the log is for superusers and for the right system backup, whi
 
   world.login = for_backups;
   CHECK(world.call("POST", "profiles", R"({"Name":"x"})").status == 403);
-  CHECK(world.refused().body.find("in no cluster") != std::string::npos);
+  CHECK(world.refused().body.find("is standalone") != std::string::npos);
   world.set_format(1);
   const auto early = world.refused();
   CHECK(early.status == 409);

@@ -193,10 +193,8 @@ TEST_CASE(
   world w;
   const std::string pack = R"({"meta":{"Name":"big"},"sections":{"templates":{"tt":{"ID":"tt","Contents":")" +
                            std::string(5 << 20, 'x') + R"("}}}})"; // the pack and the object: twice that
-  check_error(
-      w.post("contents", pack), "", "", "POST",
-      {"The change is larger than 8126464 bytes, the most that one write may hold; nothing was changed"},
-      413);
+  check_error(w.post("contents", pack), "", "", "POST",
+              {"The change is larger than 8126464 bytes, the limit for one write; nothing was changed"}, 413);
   CHECK(w.get("contents/big").status == 404);
   check_error(w.post("templates", R"({"ID":"tt","Contents":")" + std::string(9 << 20, 'x') + "\"}"), "", "",
               "POST", {"Body is larger than 8126464 bytes"}, 413);
@@ -257,12 +255,12 @@ TEST_CASE("contract 4, 5.3: without a room of files there are none, and what wou
     check_error(w.get(prefix + "/foo"), prefix, "/foo", "GET", {"Not a regular file"}, 404);
     CHECK(w.head(prefix + "/foo").status == 404);
     check_error(w.post(prefix + "/foo/bar", "x"), prefix, "/foo/bar", "POST",
-                {"This server keeps no files: nothing was stored"}, 501);
+                {"This server does not store files: nothing was stored"}, 501);
     check_error(w.del(prefix + "/foo"), prefix, "/foo", "DELETE", {"Unable to delete"}, 404);
   }
   CHECK(w.get("plugin_providers").body == "[]");
   check_error(w.post("plugin_providers/incrementer", "x"), "plugin_providers", "incrementer", "POST",
-              {"This server keeps no files: nothing was stored"}, 501);
+              {"This server does not store files: nothing was stored"}, 501);
   check_error(w.del("plugin_providers/incrementer"), "plugin_providers", "incrementer", "DELETE",
               {"Not Found"}, 404);
 }

@@ -76,8 +76,8 @@ TEST_CASE("additions: lost, invented, refused and doubled ones are found, unknow
                                       added(3, op_outcome::unknown), added(4, op_outcome::refused)};
   CHECK(check_added(made, {1, 2}, "m").empty());
   CHECK(check_added(made, {2}, "m").front() == "m: 1 was acknowledged and is lost");
-  CHECK(check_added(made, {1, 4}, "m").front() == "m: 4 was refused and is there all the same");
-  CHECK(check_added(made, {1, 9}, "m").front() == "m: 9 is there and nobody added it");
+  CHECK(check_added(made, {1, 4}, "m").front() == "m: 4 was refused but is present");
+  CHECK(check_added(made, {1, 9}, "m").front() == "m: 9 is present but was never added");
   CHECK(check_added(made, {1, 1}, "m").front().find("was added 2 times") != std::string::npos);
   CHECK(check_added(made, {1, 3, 3}, "m").size() == 1);
 }

@@ -74,9 +74,9 @@ TEST_CASE("an error names file, line, column and what was expected") {
       "f.chaos:2:6: expected a member's number, active, passive, observer, any, all, down or minority, found "
       "'nobody'");
   CHECK(complaint(head + "\n  wait soon") ==
-        "f.chaos:3:8: expected a time such as 250ms, 2s or 5min, found 'soon'");
+        "f.chaos:3:8: expected a duration such as 250ms, 2s or 5min, found 'soon'");
   CHECK(complaint(head + "wait") ==
-        "f.chaos:2:5: expected a time such as 250ms, 2s or 5min, found the end of the line");
+        "f.chaos:2:5: expected a duration such as 250ms, 2s or 5min, found the end of the line");
   CHECK(complaint(head + "explode 1").starts_with("f.chaos:2:1: expected an action or a setting"));
   CHECK(complaint(head + "kill 1 2") == "f.chaos:2:8: expected the end of the line, found '2'");
   CHECK(complaint(head + "repeat 2\nwait 1s").find("expected 'end' of the repeat in line 2") !=
@@ -157,7 +157,8 @@ TEST_CASE("SYN-07 words about a synchronous pair") {
   for (const char* line : {"promote 2", "yield active", "wait for in-sync within 1s"})
     CHECK(complaint(head + line).find("cluster standby") != std::string::npos);
   CHECK(complaint(pair + "cut 1 from 2").find("place namespaces") != std::string::npos);
-  CHECK(complaint(pair + "swarm for 1s every 1s to 2s of kill").find("elect nobody") != std::string::npos);
+  CHECK(complaint(pair + "swarm for 1s every 1s to 2s of kill").find("has no elections") !=
+        std::string::npos);
 }
 
 TEST_CASE("every action word can be parsed from its own text") {

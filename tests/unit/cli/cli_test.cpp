@@ -185,7 +185,7 @@ TEST_CASE(
   };
   CHECK(tried(R"({"ConsensusEnabled":true})", {"HaID", "x"}).err.find("belongs to the whole cluster") !=
         std::string::npos);
-  CHECK(tried(R"({"ConsensusID":"a"})", {}).err.find("in no cluster yet") != std::string::npos);
+  CHECK(tried(R"({"ConsensusID":"a"})", {}).err.find("not in a cluster yet") != std::string::npos);
 }
 
 TEST_CASE("REM-08 remove finds the member by id or address and names the list when it is not there") {

@@ -79,7 +79,7 @@ TEST_CASE("C-23 status: 0 well, 1 a finding or a silent member, 2 nothing is wri
   CHECK(judge(seen).exit_code() == 1);
   CHECK(judge(seen).may_fail == 0);
   feed_lines(seen, gone("b")); // a has not noticed yet
-  CHECK(judge(seen).stands == "no majority");
+  CHECK(judge(seen).stands == "no quorum");
   CHECK(judge(seen).exit_code() == 2);
 }
 
@@ -96,7 +96,7 @@ TEST_CASE("C-23 a member that sends nothing any more does not answer, although n
   for (int second = 2; second < 7; ++second)
     feed_lines(seen, sample_of("a", second * 1000));
   CHECK(judge(seen).answering == 1);
-  CHECK(seen.silence(*seen.find("b")) == "it sends nothing");
+  CHECK(seen.silence(*seen.find("b")) == "no data received");
 }
 
 TEST_CASE("C-23 a member is away since the others miss it, also when the stream began later") {
@@ -107,16 +107,16 @@ TEST_CASE("C-23 a member is away since the others miss it, also when the stream 
   const auto says = [&seen](const char* words) {
     return plain_text(draw_status(seen, 120), true).find(words) != std::string::npos;
   };
-  CHECK(says("away for 0s"));
+  CHECK(says("unreachable for 0s"));
   auto sample = sample_of("a", 60'000);
   sample.insert(sample.end() - 1, told("link", "a", R"("Peer":"c","Up":false,"SilentMs":3000)", 60'000));
   feed_lines(seen, sample);
-  CHECK(says("away for 3s"));
+  CHECK(says("unreachable for 3s"));
   // A leader counts only from its election on.
   feed_lines(seen, {told("finding", "a",
                          R"("Rule":"member-away","Severity":"error","Member":"c","Since":20000,"Ended":0)",
                          60'000)});
-  CHECK(says("away for 40s"));
+  CHECK(says("unreachable for 40s"));
 }
 
 TEST_CASE("C-23 --until holds when it does on all members, and says where it does not") {
@@ -181,8 +181,8 @@ TEST_CASE("C-23 the steps that a write waited for add up to its time, and the sl
   };
   CHECK(text_of(40'000, 40'000).find(", 40.04 ms\n") != std::string::npos);
   CHECK(text_of(1000, 40'000)
-            .find("slowest step: sync on c, 40.04 ms; the answer did not wait for it\n"
-                  " slowest that it waited for: sync on b, 1.04 ms\n") != std::string::npos);
+            .find("slowest step: sync on c, 40.04 ms; the response did not wait for it\n"
+                  " slowest blocking step: sync on b, 1.04 ms\n") != std::string::npos);
 }
 
 TEST_CASE("C-23 a control asks first, says what will happen, and carries its reason") {

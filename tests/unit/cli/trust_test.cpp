@@ -154,7 +154,7 @@ TEST_CASE("a server is believed at first sight and remembered; another certifica
   w.got.clear();
   const auto refused = w.cli("https://a:1", read_prefs);
   CHECK(refused.code == 1);
-  CHECK(refused.err.find("shows another certificate") != std::string::npos);
+  CHECK(refused.err.find("presented a different certificate") != std::string::npos);
   CHECK(refused.err.find("--fingerprint " + print_of('e')) != std::string::npos);
   CHECK(w.reached("https://a:1") == 0); // neither token nor password
   CHECK(w.cli("https://a:1", {"--fingerprint", print_of('b'), "prefs", "list"}).code == 1);
@@ -266,7 +266,7 @@ TEST_CASE(
   const auto got = w.cli("https://a:1", read_prefs);
   CHECK(got.code == 0);
   CHECK(w.pauses == 0);
-  CHECK(got.err == "https://a:1 does not answer; https://b:1 does in its place\n");
+  CHECK(got.err == "https://a:1 does not respond; using https://b:1 instead\n");
   w.got.clear();
   CHECK(w.cli("https://a:1", {"ha", "state"}).code == 1);
   CHECK(w.cli("https://a:1", {"system", "passive"}).code == 1);
@@ -278,7 +278,7 @@ TEST_CASE(
   const auto lost = w.cli("https://a:1", read_prefs);
   CHECK(lost.err.find("cannot reach https://a:1: connection refused; nor https://b:1: connection refused") !=
         std::string::npos);
-  CHECK(lost.err.find("--endpoint names another member") != std::string::npos);
+  CHECK(lost.err.find("--endpoint to try another member") != std::string::npos);
 }
 
 TEST_CASE(
@@ -343,7 +343,7 @@ TEST_CASE("C-23 a command that looks goes on at the next member at once, and to 
   w.got.clear();
   const auto got = w.cli("https://a:1", {"actors"});
   CHECK(got.code == 0);
-  CHECK(got.err == "https://a:1 does not answer; https://b:1 does in its place\n");
+  CHECK(got.err == "https://a:1 does not respond; using https://b:1 instead\n");
   CHECK(w.saw("https://b:1 GET /api/v3/system/actors"));
   CHECK(w.reached("https://a:1") == 0);
   w.servers["https://a:1"].up = false;
@@ -361,7 +361,7 @@ TEST_CASE("the server that was named is back: nobody says that it does not answe
   const auto got = w.cli("https://a:1", {"ha", "state"}); // after a look at whether the token is still good
   CHECK(got.code == 0);
   CHECK(w.saw("https://a:1 GET /api/v3/system/consensus/state"));
-  CHECK(got.err == "https://a:1 does not answer; https://b:1 does in its place\n");
+  CHECK(got.err == "https://a:1 does not respond; using https://b:1 instead\n");
 }
 
 TEST_CASE("--ca: an authority's word instead of the memory; --insecure: anybody, and nothing is kept") {

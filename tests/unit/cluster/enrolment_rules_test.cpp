@@ -240,7 +240,7 @@ TEST_CASE("VER-05 an upgrade is finished when each member, also without a vote, 
   cluster.members[learner].version = "0.1.0";
   CHECK(only_reason().find("runs version 0.1.0") != std::string::npos);
   cluster.members.erase(learner);
-  CHECK(only_reason().find("has not told its version") != std::string::npos);
+  CHECK(only_reason().find("has not reported its version") != std::string::npos);
 }
 
 TEST_CASE("SEL-09 VirtAddr is never the address by which the server itself is reached") {

@@ -89,7 +89,7 @@ TEST_CASE("LIC-07 the soft date warns, the hard date refuses, each from its seco
       date_of(2030, 2, 1) + std::chrono::hours(12) + std::chrono::minutes(30) + std::chrono::seconds(15);
   const auto second = std::chrono::seconds(1);
   CHECK(refuse_growth(reading, of_two(), hard - second).empty());
-  CHECK(says(refuse_growth(reading, of_two(), hard), "ran out at 2030-02-01T12:30:15Z"));
+  CHECK(says(refuse_growth(reading, of_two(), hard), "expired at 2030-02-01T12:30:15Z"));
 
   auto facts = license_of(reading, of_two(), date_of(2030, 1, 1) - second);
   CHECK(facts.valid);
@@ -103,8 +103,8 @@ TEST_CASE("LIC-07 the soft date warns, the hard date refuses, each from its seco
   facts = license_of(reading, of_two(), hard);
   CHECK_FALSE(facts.valid);
   CHECK_FALSE(facts.active);
-  CHECK(facts.reason.find("ran out at 2030-02-01T12:30:15Z") != std::string::npos);
-  CHECK(facts.warning.find("ran out") != std::string::npos);
+  CHECK(facts.reason.find("expired at 2030-02-01T12:30:15Z") != std::string::npos);
+  CHECK(facts.warning.find("expired") != std::string::npos);
 }
 
 TEST_CASE("LIC-07 without dates it never runs out") {
@@ -141,9 +141,9 @@ TEST_CASE("LIC-01 a changed document, another issuer's or a cut signature is nob
         profile_with(named_all, text + "x"), profile_with(named_all, std::string(64, '\0'))}) {
     const auto reading = read_entitlement(profile, by.open);
     CHECK_FALSE(reading.document.has_value());
-    CHECK(reading.trouble.find("signature is not one by the key") != std::string::npos);
+    CHECK(reading.trouble.find("signature does not verify against") != std::string::npos);
     const auto reasons = refuse_growth(reading, of_two(), in_time);
-    CHECK(says(reasons, "installed on node a is of no use"));
+    CHECK(says(reasons, "installed on node a is invalid"));
     CHECK(license_of(reading, of_two(), in_time).endpoints.empty()); // nothing of it is believed
   }
 }

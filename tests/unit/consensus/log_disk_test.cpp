@@ -82,7 +82,7 @@ TEST_CASE("a member without its votes and identity does not begin beside the log
     REQUIRE(refused != nullptr);
     CHECK(refused->code == msg::exit_code::state_damaged);
     CHECK_FALSE(refused->others_can_help);
-    CHECK(refused->advice.find("enroll it anew") != std::string::npos);
+    CHECK(refused->advice.find("enroll it again") != std::string::npos);
   }
 }
 

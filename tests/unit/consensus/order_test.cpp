@@ -295,7 +295,7 @@ TEST_CASE("a node that is not active refuses writes as surely not done") {
   auto answer = group.write("a");
   REQUIRE(answer->has_value());
   CHECK((*answer)->status == msg::write_status::not_done);
-  CHECK((*answer)->reason == "this node is not the active one");
+  CHECK((*answer)->reason == "this node is not the active node");
   CHECK(group.fatal.empty());
 }
 

@@ -264,9 +264,9 @@ TEST_CASE("CFG-04, TOK-08 clashing ids are refused, and a token's value is never
   CHECK(parse({"--listen"}).exit_code == 64);
   CHECK(parse({"--listen"}).error == "--listen needs a value");
   CHECK(parse({"--nope"}).exit_code == 64);
-  CHECK(parse({"--nope=1"}).error.starts_with("--nope is no option"));
-  CHECK(parse({"--api", "1"}).error.starts_with("--api is no option")); // not even when one begins so
-  CHECK(parse({"--ha-enabled", "word"}).error.starts_with("'word' is no option"));
+  CHECK(parse({"--nope=1"}).error.starts_with("--nope is not an option"));
+  CHECK(parse({"--api", "1"}).error.starts_with("--api is not an option")); // not even when one begins so
+  CHECK(parse({"--ha-enabled", "word"}).error.starts_with("'word' is not an option"));
   CHECK(good({"--ha-id", "a", "--ha-id=b"}).ha_id == "b");
   CHECK(good({"--ha-token", "--x"}).ha_token == "--x");
   CHECK(parse({"--api-port", "65536"}).error == "--api-port: '65536' is not a port from 1 to 65535");

@@ -162,8 +162,8 @@ TEST_CASE("a user without a place is refused, and a websocket gives way when oth
     co_await other.write("GET / HTTP/1.1\r\nUser: jill\r\n\r\n");
     const auto served = co_await other.read_to("\r\n\r\n");
     CHECK(served.starts_with("HTTP/1.1 200"));
-    const auto farewell = co_await first.read_to("others need the room");
-    CHECK(farewell.ends_with("others need the room"));
+    const auto farewell = co_await first.read_to("evicted for a new client");
+    CHECK(farewell.ends_with("evicted for a new client"));
   });
 }
 

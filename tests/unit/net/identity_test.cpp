@@ -191,7 +191,7 @@ TEST_CASE("an API certificate that is damaged or does not fit is refused by name
     static_cast<void>(load_or_make_api_certificate(cert, other.path / "k"));
     FAIL("a foreign key was accepted");
   } catch (const tls_error& error) {
-    CHECK(std::string(error.what()).find("do not belong together") != std::string::npos);
+    CHECK(std::string(error.what()).find("do not match") != std::string::npos);
   }
 }
 
@@ -216,7 +216,7 @@ TEST_CASE("LIC-01 a public key is read from PEM, and says what a text is that ho
   };
   const std::shared_ptr<EVP_PKEY> other(EVP_PKEY_Q_keygen(nullptr, nullptr, "X25519"), EVP_PKEY_free);
   CHECK(trouble(pem_of(other.get())).find("not an Ed25519 key") != std::string::npos);
-  CHECK(trouble("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n").find("issuer alone") !=
+  CHECK(trouble("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n").find("only the issuer") !=
         std::string::npos);
   const auto whole = pem_of(key.handle());
   for (const auto& bad : {std::string(), std::string("a key"), whole.substr(0, whole.size() / 2)})

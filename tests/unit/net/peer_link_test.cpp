@@ -29,7 +29,7 @@ TEST_CASE("TLS-01 two members link up, mutually authenticated, and frames go bot
   link->close("enough");
   until(fixture.io, [&] { return !fixture.a.seen.down.empty() && !fixture.b.seen.down.empty(); });
   CHECK(fixture.b.seen.down[0] == "enough");
-  CHECK(fixture.a.seen.down[0] == "the other side closed the link");
+  CHECK(fixture.a.seen.down[0] == "the peer closed the link");
 }
 
 TEST_CASE("a refused connection is an event at once, and the redial after a loss is immediate") {

@@ -92,7 +92,7 @@ TEST_CASE(
   other.b.net->set_credentials(of_b);
   const auto dialler = other.b.net->dial("a", other.at, link_purpose::raft);
   until(other.io, [&] { return !other.b.seen.failed.empty(); });
-  CHECK(has(other.b.seen.failed[0].message, "has another key than that member"));
+  CHECK(has(other.b.seen.failed[0].message, "does not match that member's key"));
   CHECK(other.b.seen.up.empty());
 }
 

@@ -73,7 +73,7 @@ TEST_CASE("doctor has nothing to say about three members that are well") {
 }
 
 TEST_CASE("VER-05, B-11 doctor: a program that is installed and does not run yet, and a backup that is old") {
-  CHECK(severity_of(cluster(R"({"Installed":"2","Replaced":true})"), "2 installed, 1 runs") == "note");
+  CHECK(severity_of(cluster(R"({"Installed":"2","Replaced":true})"), "2 installed, 1 running") == "note");
   CHECK(severity_of(cluster(R"({"Replaced":true,"InstalledTrouble":"no such file"})"), "no such file") ==
         "warning");
   CHECK(examine(cluster(R"({"Installed":"1","Replaced":false,"BackupAgeS":100000})"), now_s).empty());
@@ -83,8 +83,8 @@ TEST_CASE("VER-05, B-11 doctor: a program that is installed and does not run yet
 TEST_CASE("WAL-06 doctor: a member that is out of service for its state is no member that does not answer") {
   auto members = cluster();
   members[2].error = "Not serving: the state of node c differs from the majority's at index 7";
-  CHECK(severity_of(members, "serves nothing: Not serving: the state of node c differs") == "error");
-  CHECK(severity_of(members, "does not answer") == "none");
+  CHECK(severity_of(members, "is not serving: Not serving: the state of node c differs") == "error");
+  CHECK(severity_of(members, "does not respond") == "none");
 }
 
 TEST_CASE("doctor: members whose timing options differ") {
@@ -103,13 +103,13 @@ TEST_CASE("VER-05 doctor: an upgrade that nobody finished is called to mind afte
 }
 
 TEST_CASE("TLS-08 doctor: a member that lost its key") {
-  CHECK(severity_of(cluster(R"({"KeyUnknown":true})"), "by another key") == "error");
+  CHECK(severity_of(cluster(R"({"KeyUnknown":true})"), "not match the registered key") == "error");
 }
 
 TEST_CASE("doctor: quorum, its loss, an even count, too few") {
   auto members = cluster();
   members[2].error = "refused";
-  CHECK(severity_of(members, "does not answer") == "error");
+  CHECK(severity_of(members, "does not respond") == "error");
   CHECK(severity_of(members, "no quorum") == "none");
   members[1].error = "refused";
   CHECK(severity_of(members, "no quorum") == "error");
@@ -142,7 +142,7 @@ TEST_CASE("doctor: without a majority nobody can be removed, and what is left ca
   CHECK(remedies(members).find("ha recover") != std::string::npos);
   members[0].error = "forbidden"; // nobody says that the majority is lost
   CHECK(remedies(members).find("ha recover") == std::string::npos);
-  CHECK(severity_of(members, "nothing is known of their majority") == "error");
+  CHECK(severity_of(members, "quorum unknown") == "error");
 }
 
 TEST_CASE("doctor: one dead member is one finding") {
@@ -156,20 +156,20 @@ TEST_CASE("doctor: one dead member is one finding") {
   const auto findings = examine(members, now_s);
   REQUIRE(findings.size() == 1);
   CHECK(findings.front().member == "c");
-  CHECK(findings.front().remedy.find("daemon runs") != std::string::npos);
+  CHECK(findings.front().remedy.find("daemon is running") != std::string::npos);
 }
 
 TEST_CASE("doctor: lag, disk, clocks, versions, actors, links") {
   const auto leader = R"({"LogBytes":900,"Progress":[{"ConsensusID":"c","Behind":20000,"SilentMs":5000}]})";
   CHECK(severity_of(cluster(R"({"LogBytes":100})", leader), "20000 entries (800 bytes, 5.0 s) behind") ==
         "error");
-  CHECK(severity_of(cluster(R"({"DiskFull":true})"), "no room for its log") == "error");
-  CHECK(severity_of(cluster(R"({"LogAnswers":false})"), "does not answer") == "error");
+  CHECK(severity_of(cluster(R"({"DiskFull":true})"), "no disk space for its log") == "error");
+  CHECK(severity_of(cluster(R"({"LogAnswers":false})"), "does not respond") == "error");
   CHECK(severity_of(cluster(R"({"LongestSyncUs":900000})"), "slowest sync took 900 ms") == "warning");
-  CHECK(severity_of(cluster(R"({"DefaultPassword":true})"), "ANYBODY CAN LOG IN AS SUPERUSER") == "warning");
+  CHECK(severity_of(cluster(R"({"DefaultPassword":true})"), "ANYONE CAN LOG IN AS SUPERUSER") == "warning");
   CHECK(severity_of(cluster(R"({"Version":"2"})"), "different versions: 1, 2") == "warning");
   CHECK(severity_of(cluster(R"({"Role":"recovering"})"), "is being repaired") == "warning");
-  CHECK(severity_of(cluster(R"({"Actors":[{"Name":"api","State":"failed"}]})"), "actor api is failed") ==
+  CHECK(severity_of(cluster(R"({"Actors":[{"Name":"api","State":"failed"}]})"), "actor api has failed") ==
         "error");
   CHECK(severity_of(cluster(R"({"Links":[{"ConsensusID":"b","Up":false,"Trouble":"refused"}]})"),
                     "no link to member b: refused") == "warning");
@@ -194,11 +194,11 @@ TEST_CASE("SYN-16 doctor: a pair whose writes rest on one disk, and a standby wi
   };
   const std::string good = R"({"Paired":true,"Role":"active","Alone":false,"Streams":[]})";
   CHECK(told(good, "fault tolerant") == "none");
-  CHECK(told(good, "on this disk alone") == "none");
+  CHECK(told(good, "only on this disk") == "none");
   const std::string alone = R"({"Paired":true,"Role":"active","Alone":true,"Streams":[
     {"Purpose":"standby","Id":"b","State":"Connecting","SilentMs":9000}]})";
-  CHECK(told(alone, "on this disk alone") == "error");
-  CHECK(told(alone, "no stream since 9 s") == "warning");
+  CHECK(told(alone, "only on this disk") == "error");
+  CHECK(told(alone, "disconnected for 9 s") == "warning");
   const std::string left =
       R"({"Paired":true,"Role":"passive","State":"Connecting","ActiveUrl":"https://a:8092","Streams":[]})";
   CHECK(told(left, "https://a:8092") == "error");
@@ -225,14 +225,14 @@ TEST_CASE("TLS-04 doctor: roots that are not replaced, and members that do not t
   };
   CHECK(examine(cluster(root(3, 0, 90), root(3, 0, 90)), now_s).empty());
   CHECK(examine(cluster(root(3, 39, 51)), now_s).empty());
-  CHECK(severity_of(cluster(root(3, 41, 49)), "rotation of roots is late: the newest one is 41 days old") ==
-        "warning");
-  CHECK(severity_of(cluster(root(3, 61, 29)), "newest root expires in 29 days") == "error");
-  CHECK(severity_of(cluster(root(3, 90, 0)), "newest root has expired") == "error");
-  CHECK(severity_of(cluster(root(2, 31, 59), root(3, 0, 90)), "has not taken") ==
+  CHECK(severity_of(cluster(root(3, 41, 49)),
+                    "root CA rotation is overdue: the newest root is 41 days old") == "warning");
+  CHECK(severity_of(cluster(root(3, 61, 29)), "newest root CA expires in 29 days") == "error");
+  CHECK(severity_of(cluster(root(3, 90, 0)), "newest root CA has expired") == "error");
+  CHECK(severity_of(cluster(root(2, 31, 59), root(3, 0, 90)), "has not adopted") ==
         "none"); // made a moment ago
   CHECK(severity_of(cluster(root(2, 32, 58), root(3, 1, 89)),
-                    "root for 24 hours: it knows root 2, others root 3") == "warning");
+                    "root CA for 24 hours: it has root 2, others have root 3") == "warning");
 }
 
 TEST_CASE("REM-07 doctor: certificates near their end, and names that are used without their key") {
@@ -241,10 +241,10 @@ TEST_CASE("REM-07 doctor: certificates near their end, and names that are used w
   CHECK(severity_of(cluster(R"({"CertificateMade":1799999926,"CertificateEnds":1800000026})"),
                     "node certificate") == "none");
   CHECK(severity_of(cluster(R"({"CertificateMade":1799999924,"CertificateEnds":1800000024})"),
-                    "node certificate is near its end") == "warning");
-  CHECK(severity_of(cluster(R"({"ApiCertificateEnds":1800864000})"), "its API expires in 10 days") ==
-        "warning");
-  CHECK(severity_of(cluster(R"({"KeyUnknown":true})"), "know it by another key") == "error");
+                    "node certificate expires soon") == "warning");
+  CHECK(severity_of(cluster(R"({"ApiCertificateEnds":1800864000})"),
+                    "its API certificate expires in 10 days") == "warning");
+  CHECK(severity_of(cluster(R"({"KeyUnknown":true})"), "not match the registered key") == "error");
   const std::string forged = R"({"Refused":[{"ConsensusID":"b","Why":"another key","AgoMs":5}]})";
   const auto found = examine(cluster(forged, forged), now_s); // two members refused it
   REQUIRE(found.size() == 1);
@@ -252,7 +252,7 @@ TEST_CASE("REM-07 doctor: certificates near their end, and names that are used w
   CHECK(to_string(found[0].how) == "error");
   const std::string lost =
       R"({"Refused":[{"ConsensusID":"c","Why":"another key"}]})"; // c says that it is itself
-  CHECK(severity_of(cluster(R"({"KeyUnknown":true})", lost), "uses the name") == "none");
+  CHECK(severity_of(cluster(R"({"KeyUnknown":true})", lost), "claims to be this member") == "none");
   CHECK(severity_of(cluster(R"({"Refused":[{"ConsensusID":"","Why":"an old root"}]})"), "an old root") ==
         "warning");
 }
@@ -272,30 +272,29 @@ TEST_CASE("doctor: the virtual address, its guard, link, lease and conflicts") {
   CHECK(examine(passive("{}"), now_s).empty());
   CHECK(examine(cluster(with(R"({"Mode":"none"})")), now_s).empty());
   CHECK(examine(cluster(with(R"({"Mode":"load-balanced","VirtAddr":"10.0.0.9"})")), now_s).empty());
-  CHECK(severity_of(passive(R"({"Mode":"unknown"})"), "does not answer") == "error");
-  CHECK(severity_of(passive(R"({"Guard":{"Ready":false}})"), "guard of the virtual address is dead") ==
-        "error");
+  CHECK(severity_of(passive(R"({"Mode":"unknown"})"), "does not respond") == "error");
+  CHECK(severity_of(passive(R"({"Guard":{"Ready":false}})"), "virtual IP guard is dead") == "error");
   CHECK(severity_of(passive(R"({"Guard":{"Missing":"CAP_NET_ADMIN: no"}})"), "CAP_NET_ADMIN") == "error");
   CHECK(severity_of(passive(R"({"Guard":{"Restarts":2}})"), "died 2 times") == "note");
   CHECK(severity_of(passive(R"({"LinkUp":false})"), "c0 is missing, down or without a carrier") == "error");
   CHECK(severity_of(passive(R"({"Trouble":"10.0.0.9/24 on c0: Operation not permitted"})"),
-                    "cannot carry 10.0.0.9/24 on c0: 10.0.0.9/24 on c0: Operation not permitted") == "error");
+                    "cannot hold 10.0.0.9/24 on c0: 10.0.0.9/24 on c0: Operation not permitted") == "error");
   CHECK(severity_of(passive(R"({"LastError":"add: exit 3"})"), "refused: add: exit 3") == "note");
   CHECK(severity_of(passive(R"({"Conflicts":{"Count":4,"Mac":"02:aa","AgoMs":9000}})"), "(02:aa) claim") ==
         "error");
   CHECK(severity_of(passive(R"({"Conflicts":{"Count":4,"Mac":"02:aa","AgoMs":9000000}})"), "(02:aa) claim") ==
         "note");
-  CHECK(severity_of(passive(R"({"Counters":{"Lapsed":1}})"), "not extended in time 1 times") == "note");
-  CHECK(severity_of(passive(R"({"Holding":true})"), "2 members said") == "error");
+  CHECK(severity_of(passive(R"({"Counters":{"Lapsed":1}})"), "lease expired 1 times") == "note");
+  CHECK(severity_of(passive(R"({"Holding":true})"), "2 members report") == "error");
   CHECK(severity_of(cluster("", with("{" + well + R"(,"Holding":true,"LeaseLeftMs":0})")),
-                    "its lease is not extended") == "error");
+                    "its lease is not being renewed") == "error");
   CHECK(severity_of(cluster("", with("{" + well + R"(,"Holding":false,"LeaseLeftMs":300})")),
-                    "does not carry 10.0.0.9/24") == "error");
+                    "does not hold 10.0.0.9/24") == "error");
 }
 
 TEST_CASE("doctor: room of job logs before it is full, and large backups") {
-  CHECK(severity_of(cluster(R"({"JobLogBytes":79,"JobLogLimitBytes":100})"), "logs of jobs") == "none");
-  CHECK(severity_of(cluster(R"({"JobLogBytes":80,"JobLogLimitBytes":100})"), "logs of jobs take 80 %") ==
+  CHECK(severity_of(cluster(R"({"JobLogBytes":79,"JobLogLimitBytes":100})"), "job logs") == "none");
+  CHECK(severity_of(cluster(R"({"JobLogBytes":80,"JobLogLimitBytes":100})"), "job logs use 80 %") ==
         "warning");
   CHECK(severity_of(cluster(R"({"BackupBytes":1000000000})"), "before its enrolment") == "none");
   CHECK(severity_of(cluster(R"({"BackupBytes":5368709120})"), "keeps 5120 MiB") == "note");
@@ -304,10 +303,10 @@ TEST_CASE("doctor: room of job logs before it is full, and large backups") {
 TEST_CASE("PRE-07 doctor: members that lack files or room, and files that nobody has") {
   const auto files = [](const std::string& what) { return R"({"Files":{)" + what + "}}"; };
   CHECK(severity_of(cluster(files(R"("Missing":0,"FreeBytes":9,"Full":false,"Lost":[])")), "") == "none");
-  CHECK(severity_of(cluster(files(R"("Missing":3,"MissingBytes":9)")), "lacks 3 files") == "note");
+  CHECK(severity_of(cluster(files(R"("Missing":3,"MissingBytes":9)")), "is missing 3 files") == "note");
   CHECK(severity_of(cluster(files(R"("Missing":3,"Trouble":"no member answers")")), "no member answers") ==
         "warning");
-  CHECK(severity_of(cluster(files(R"("Missing":3,"Full":true,"FreeBytes":5242880)")), "5 MiB are free") ==
+  CHECK(severity_of(cluster(files(R"("Missing":3,"Full":true,"FreeBytes":5242880)")), "5 MiB free") ==
         "error");
   const auto lost = files(R"("Lost":["files/a"])");
   const auto members = cluster(lost, lost);
@@ -325,21 +324,22 @@ TEST_CASE("PRE-07 doctor: a node that stands alone has no other member to copy f
     return out;
   };
   const auto told = found(R"("Missing":1,"MissingBytes":9,"Bad":1,"Lost":["files/a"])");
-  CHECK(told.find("content of files/a is damaged or missing") != std::string::npos);
+  CHECK(told.find("content of files/a is corrupt or missing") != std::string::npos);
   CHECK(told.find("upload it again") != std::string::npos);
   CHECK(told.find("other members") == std::string::npos);
-  CHECK(told.find("copies them") == std::string::npos);
+  CHECK(told.find("copying them") == std::string::npos);
 }
 
 TEST_CASE("doctor: what was set aside, and how to delete it") {
   const auto members = cluster(R"({"Files":{"Aside":2,"AsideDirectory":"/srv/.holdfast/aside"}})");
   REQUIRE(examine(members, now_s).size() == 1);
   CHECK(examine(members, now_s)[0].remedy.find("rm -r '/srv/.holdfast/aside'") != std::string::npos);
-  CHECK(severity_of(members, "set 2 files aside") == "note");
+  CHECK(severity_of(members, "quarantined 2 files") == "note");
 }
 
 TEST_CASE("PRE-18 doctor: two members on one directory are one copy") {
-  CHECK(severity_of(cluster(R"({"Files":{"SharesTreeWith":"b"}})"), "same directory as b") == "warning");
+  CHECK(severity_of(cluster(R"({"Files":{"SharesTreeWith":"b"}})"), "shares its file root with b") ==
+        "warning");
 }
 
 TEST_CASE("a member judges the whole by its own health: one dead member is one finding, two are no quorum") {
@@ -408,7 +408,7 @@ TEST_CASE("C-11 doctor: writes that were put aside are written back only where t
     one[0].standby =
         parse_json(R"({"Paired":true,"Diverged":1,"Role":")" + role + R"(","ActiveUrl":")" + url + "\"}");
     for (const auto& found : examine(one, now_s)) {
-      if (found.what.find("put writes aside") != std::string::npos)
+      if (found.what.find("of diverged writes") != std::string::npos)
         return found.remedy;
     }
     return std::string{};
@@ -416,5 +416,5 @@ TEST_CASE("C-11 doctor: writes that were put aside are written back only where t
   CHECK(remedy("active", "https://a").find("--apply)") != std::string::npos);
   CHECK(remedy("passive", "https://b").find("--apply -E https://b)") != std::string::npos);
   CHECK(remedy("diverged", "").find("--apply") == std::string::npos);
-  CHECK(remedy("diverged", "").find("once this node knows the active one") != std::string::npos);
+  CHECK(remedy("diverged", "").find("once this node finds the active node") != std::string::npos);
 }

@@ -138,7 +138,7 @@ TEST_CASE("a critical group that keeps failing is given up: failed in the tree, 
   nodes.world.advance(60s);
   CHECK(nodes.row("a").state == "failed");
   CHECK(nodes.row("c").state == "failed");
-  CHECK(nodes.verdict == "trio failed for good");
+  CHECK(nodes.verdict == "trio failed permanently");
   CHECK(nodes.row("d").state == "running");
   CHECK_FALSE(nodes.control("kill", "a").empty());
 }
@@ -164,12 +164,12 @@ TEST_CASE("a group that starts after another failed for good hears the verdict t
     nodes.world.advance(2500ms);
   }
   nodes.world.advance(60s);
-  REQUIRE(nodes.verdict == "trio failed for good");
+  REQUIRE(nodes.verdict == "trio failed permanently");
   nodes.verdict = "none";
   CHECK(nodes.control("kill", "d").empty());
   nodes.world.advance(1s);
   CHECK(nodes.row("d").state == "running");
-  CHECK(nodes.verdict == "trio failed for good");
+  CHECK(nodes.verdict == "trio failed permanently");
 }
 
 TEST_CASE("a child that cannot be started counts as one that ended, and comes back") {
@@ -218,7 +218,7 @@ TEST_CASE("a critical child that leaves its messages alone makes the verdict bad
   nodes.world.advance(8s);
   CHECK(nodes.verdict == "none");
   nodes.world.advance(4s);
-  CHECK(nodes.verdict == "b handles none of its messages"); // d is not critical
+  CHECK(nodes.verdict == "b is not processing messages"); // d is not critical
   CHECK(nodes.control("resume", "b").empty());
   nodes.world.advance(2s);
   CHECK(nodes.verdict.empty());
@@ -251,7 +251,7 @@ TEST_CASE(
     CHECK(nodes.row("d").state == "running");
   }
   kill_six_times("a");
-  CHECK(nodes.verdict == "trio failed for good");
+  CHECK(nodes.verdict == "trio failed permanently");
   CHECK(nodes.given_up == 0);
   nodes.world.advance(1100ms);
   CHECK(nodes.given_up == 1);
@@ -265,7 +265,7 @@ TEST_CASE("R2: an actor that writes depend on is stuck after two seconds") {
   nodes.world.advance(1750ms);
   CHECK(nodes.verdict == "none");
   nodes.world.advance(500ms);
-  CHECK(nodes.verdict == "c handles none of its messages");
+  CHECK(nodes.verdict == "c is not processing messages");
 }
 
 TEST_CASE("R3: a suspended root is silent, and goes on when it is told or after a minute") {

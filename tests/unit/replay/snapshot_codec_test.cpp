@@ -236,13 +236,13 @@ TEST_CASE("a snapshot that breaks a rule is refused with the reason, although it
     forged f{10, 0, 0, 0, 2};
     f.answer(3, 5, "k");
     f.answer(4, 5, "k");
-    CHECK(says(f.verdict(), "one key"));
+    CHECK(says(f.verdict(), "the same key"));
   }
   {
     forged f{10, 0, 0, 0, 2};
     f.answer(4, 5, "a");
     f.answer(3, 5, "b");
-    CHECK(says(f.verdict(), "answers are out of order"));
+    CHECK(says(f.verdict(), "responses are out of order"));
   }
   {
     forged f{10, 0, 0, 0, 1};

@@ -42,8 +42,8 @@ TEST_CASE("a script that others than root can change is refused, and so is one b
     INFO(path, ": ", why);
     CHECK(why.find(word) != std::string::npos);
   };
-  refused(folder.write("everybodys", text, 0777), "can be written by others");
-  refused(folder.write("groups", text, 0775), "can be written by others");
+  refused(folder.write("everybodys", text, 0777), "is writable by non-root users");
+  refused(folder.write("groups", text, 0775), "is writable by non-root users");
   const auto foreign = folder.write("foreign", text);
   REQUIRE(::chown(foreign.c_str(), nobody, 0) == 0);
   refused(foreign, "belongs to user 65534");
@@ -53,7 +53,7 @@ TEST_CASE("a script that others than root can change is refused, and so is one b
   refused(plugins.write("provider", text, 0555), "that clients upload");
 
   const own_folder open("/tmp/guard-script-XXXXXX"); // others could put a folder of that name there first
-  refused(open.write("run", text), "/tmp can be written by others");
+  refused(open.write("run", text), "/tmp is writable by non-root users");
   const own_folder theirs;
   REQUIRE(::chown(theirs.file("").c_str(), nobody, 0) == 0);
   std::filesystem::create_symlink(good, theirs.file("link"));
@@ -67,11 +67,11 @@ TEST_CASE("a script that cannot run is refused with the reason before anything d
   const std::vector<std::pair<std::string, std::string>> rows{
       {"relative", "full path"},
       {folder.file("missing"), "No such file"},
-      {folder.file(""), "it is no file"},
+      {folder.file(""), "it is not a regular file"},
       {folder.write("plain", "#!/bin/sh\n", 0644), "chmod 755"},
       {folder.write("empty", ""), "it is empty"},
       {folder.write("interpreter", "#!/no/such/shell -e\n"), "/no/such/shell: No such file"},
-      {folder.write("windows", "#!/bin/sh\r\n"), "as on Windows"},
+      {folder.write("windows", "#!/bin/sh\r\n"), "Windows line endings"},
       {folder.write("binary", std::string("\1\2\0\3", 4)), "neither a script nor a program"},
       {folder.write("chapter", chapters_example), ""},
   };

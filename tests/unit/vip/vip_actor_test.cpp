@@ -117,7 +117,7 @@ TEST_CASE("whoever asks about a script gets the answer to his own question") {
   CHECK_FALSE(*first);
   world.advance(800ms); // it does not answer: whoever waits is told
   REQUIRE(*first);
-  CHECK((*first)->find("does not run") != std::string::npos);
+  CHECK((*first)->find("is not running") != std::string::npos);
 
   const auto second = ask("/second");
   const auto of_second = guard.question();

@@ -311,9 +311,9 @@ TEST_CASE("VIP-10 a script that fails, is missing or is silent is told apart, wi
   CHECK(finish(runner).end == script_end::failed);
   const auto long_ago = mono_now() - script_runner::time_limit;
   REQUIRE(runner.start(long_ago, "/usr/bin/tail", "-f", "/dev/null", "/dev/null", why));
-  CHECK(finish(runner).text.find("ended after 10 s") != std::string::npos);
+  CHECK(finish(runner).text.find("timed out after 10 s") != std::string::npos);
   REQUIRE(runner.start(long_ago, "/usr/bin/yes", "a", "b", "c", why));
-  CHECK(finish(runner).text.find("ended after 10 s") != std::string::npos);
+  CHECK(finish(runner).text.find("timed out after 10 s") != std::string::npos);
   REQUIRE(runner.start(mono_now(), "/usr/bin/tail", "-f", "/dev/null", "/dev/null", why));
   runner.stop(mono_now());
   CHECK(finish(runner).end == script_end::cancelled);

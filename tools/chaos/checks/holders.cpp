@@ -57,7 +57,7 @@ std::vector<std::string> check_one_holder(const holder_record& of) {
   for (const auto& spell : spells_of(samples_but(of, left_behind))) {
     if (spell.holders.size() < 2 || out.size() == most_violations)
       continue;
-    auto text = at_ms(spell.from) + "the virtual address is on members";
+    auto text = at_ms(spell.from) + "the virtual IP is on members";
     for (const auto member : spell.holders)
       text += " " + std::to_string(member);
     out.push_back(text + ", for " + std::to_string((spell.until - spell.from) / one_ms) + " ms");
@@ -85,9 +85,8 @@ std::vector<std::string> check_address_gaps(const holder_record& of, std::int64_
   std::vector<std::string> out;
   for (const auto& one : address_gaps(of)) {
     if (one.length > longest && out.size() < most_violations)
-      out.push_back("from " + std::to_string(one.at / one_ms) +
-                    " ms on no member carried the virtual address for " +
-                    std::to_string(one.length / one_ms) + " ms although a majority was well");
+      out.push_back("from " + std::to_string(one.at / one_ms) + " ms on no member held the virtual IP for " +
+                    std::to_string(one.length / one_ms) + " ms although a majority was healthy");
   }
   return out;
 }
@@ -98,7 +97,7 @@ std::vector<std::string> check_watched(const std::vector<holder_sample>& samples
   auto last = from;
   const auto look = [&](std::int64_t at) {
     if (at - last > longest_gap && out.size() < most_violations)
-      out.push_back(at_ms(last) + "nobody looked for the virtual address for " +
+      out.push_back(at_ms(last) + "the virtual IP was not monitored for " +
                     std::to_string((at - last) / one_ms) + " ms");
     last = std::max(last, at);
   };

@@ -90,7 +90,8 @@ check_result judge_files(const std::vector<member_state>& members) {
   std::set<std::string> chains;
   for (const auto& one : members) {
     if (!one.reached) {
-      details.push_back("member " + std::to_string(one.number) + " does not answer although all is healed");
+      details.push_back("member " + std::to_string(one.number) +
+                        " does not respond although all faults are healed");
       continue;
     }
     folders.push_back(one.wal);
@@ -110,7 +111,7 @@ check_result judge_states(const std::vector<member_state>& members) {
     if (!one.reached)
       continue;
     if (one.state.empty())
-      details.push_back("member " + std::to_string(one.number) + " does not tell its state's hash");
+      details.push_back("member " + std::to_string(one.number) + " does not report its state hash");
     else if (first && one.state != first->state)
       details.push_back("member " + std::to_string(one.number) + " holds " + one.state + ", member " +
                         std::to_string(first->number) + " holds " + first->state);
@@ -126,12 +127,12 @@ check_result judge_writers(const run_record& run) {
   auto details = check_writers(run.acknowledged, run.terms, slack);
   if (const auto overlap = longest_overlap(run.roles); overlap.length > 0)
     details.push_back("members " + std::to_string(overlap.first) + " and " + std::to_string(overlap.second) +
-                      " both called themselves active for " + std::to_string(overlap.length / 1'000'000) +
+                      " both reported being active for " + std::to_string(overlap.length / 1'000'000) +
                       " ms");
   return finish("one-writer",
                 std::to_string(run.acknowledged.size()) + " acknowledged writes under " +
                     std::to_string(run.terms.size()) + " leaders, " + std::to_string(run.roles.size()) +
-                    " looks",
+                    " samples",
                 std::move(details));
 }
 
@@ -172,8 +173,7 @@ void judge_uploads(const run_record& run, const std::vector<member_state>& membe
   const auto on = " on " + std::to_string(held.size()) + " members";
   out.push_back(finish("no-lost-file", std::to_string(run.files.size()) + " operations, read back" + on,
                        check_lost_files(run.files, held)));
-  out.push_back(finish("right-bytes", "what was downloaded has the digest that was told",
-                       check_right_bytes(run.files)));
+  out.push_back(finish("right-bytes", "downloads match their reported digest", check_right_bytes(run.files)));
   out.push_back(finish("equal-trees", std::to_string(names) + " files" + on, check_equal_trees(held)));
   out.push_back(finish("no-leftovers", "of uploads and links" + on, check_leftovers(held)));
   out.push_back(finish("whole-files", "on the disks as power cuts left them", check_whole_files(held)));
@@ -191,11 +191,11 @@ std::int64_t longest_address_gap(const run_record& run) {
 void judge_address(const run_record& run, milliseconds allowed_gap, std::vector<check_result>& out) {
   const auto longest = longest_address_gap(run);
   out.push_back(finish("one-holder",
-                       std::to_string(spells_of(run.address.samples).size()) + " times it came or went",
+                       std::to_string(spells_of(run.address.samples).size()) + " acquisitions and releases",
                        check_one_holder(run.address)));
   out.push_back(finish("no-holder",
-                       "on nobody for " + std::to_string(longest / 1'000'000) +
-                           " ms at the longest while a majority was well",
+                       "unassigned for " + std::to_string(longest / 1'000'000) +
+                           " ms at most while a majority was healthy",
                        check_address_gaps(run.address, allowed_gap.count() * 1'000'000)));
 }
 
@@ -215,7 +215,7 @@ check_result judge_moves(const expectation& one, const run_record& run,
     return content(member.log).find("event=role_moved rule=" + one.word + " ") != std::string::npos;
   };
   if (std::none_of(members.begin(), members.end(), says_so))
-    details.push_back("no member says that it gave the role away by " + one.word);
+    details.push_back("no member logged a switchover by rule " + one.word);
   if (one.number != 0 && (run.terms.size() != 2 || run.terms.back().member != one.number))
     details.push_back("expected one move, to member " + std::to_string(one.number));
   return finish("moved", leaders, std::move(details));
@@ -235,8 +235,7 @@ check_result judge_expectation(const expectation& one, const run_record& run,
         std::count_if(run.ticks.begin(), run.ticks.end(), [](const tick& each) { return each.failed; });
     std::vector<std::string> details;
     if (failed > 0)
-      details.push_back(std::to_string(failed) +
-                        " requests got 5xx, or no answer from a member that was there");
+      details.push_back(std::to_string(failed) + " requests got 5xx, or no response from a running member");
     if (failed > 0)
       append(details, run.failures);
     return finish("no-failed-request", std::to_string(run.ticks.size()) + " requests", std::move(details));
@@ -266,9 +265,8 @@ check_result judge_watch(const run_record& run, time_bounds times) {
   if (times == time_bounds::enforced)
     details = check_watched(samples, run.load_from, run.load_until);
   else if (samples.empty() || samples.front().at > run.load_from || samples.back().at < run.load_until)
-    details.emplace_back("the virtual address was not watched from the start of the load to its end");
-  return finish("watched", std::to_string(samples.size()) + " looks for the virtual address",
-                std::move(details));
+    details.emplace_back("the virtual IP was not watched from the start of the load to its end");
+  return finish("watched", std::to_string(samples.size()) + " samples of the virtual IP", std::move(details));
 }
 
 /// A failover without a write lasted at least until the next fault or the end of the load.

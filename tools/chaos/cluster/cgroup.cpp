@@ -77,7 +77,7 @@ void cgroups::freeze(unsigned member, pid_t daemon) {
       moved.insert(one.pid);
     }
     if (moved.empty())
-      throw std::runtime_error("it does not run");
+      throw std::runtime_error("it is not running");
   }
   write(at / "freezer.state", "FROZEN");
 }

@@ -266,7 +266,7 @@ asio::awaitable<void> cluster::found(member& one) {
   const auto body = with_members(state.body, settings);
   const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, limit(60s));
   if (!got.ok())
-    throw std::runtime_error("the first member does not enrol itself: " + got.text());
+    throw std::runtime_error("the first member does not enroll itself: " + got.text());
   one.id = co_await id_of(one);
   one.enrolled = true;
 }
@@ -290,7 +290,7 @@ asio::awaitable<std::string> cluster::enrol(member& one) {
   const auto body = with_members(state.body, settings);
   const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, limit(90s));
   if (!got.ok())
-    co_return "its enrolment was answered " + got.text();
+    co_return "its enrolment returned " + got.text();
   one.id = co_await id_of(one);
   one.enrolled = true;
   const bool serves = co_await wait_serving(one, 20s);
@@ -320,7 +320,7 @@ asio::awaitable<void> cluster::form() {
       co_await sleep_for(1s);
     }
     if (!why.empty())
-      throw std::runtime_error("member " + std::to_string(i + 1) + " does not enrol: " + why);
+      throw std::runtime_error("member " + std::to_string(i + 1) + " does not enroll: " + why);
   }
 }
 
@@ -340,7 +340,7 @@ asio::awaitable<std::string> cluster::remove(member& one) {
     co_return active ? "it is the active one" : "no active member";
   const auto got = co_await ask(*active, "DELETE", "/api/v3/system/consensus/node/" + one.id, "", limit(20s));
   if (!got.ok())
-    co_return "its removal was answered " + got.text();
+    co_return "its removal returned " + got.text();
   one.enrolled = false;
   one.retired = true;
   one.process.kill_and_wait();

@@ -171,7 +171,7 @@ holder_watch::holder_watch(const std::string& address) {
   void* memory = ::mmap(nullptr, sizeof(watch_page), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED)
-    fail("cannot share memory with the watch over the virtual address");
+    fail("cannot share memory with the virtual IP monitor");
   page_.reset(new (memory) watch_page);
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
@@ -180,7 +180,7 @@ holder_watch::holder_watch(const std::string& address) {
   net::unique_fd from(ends[1]);
   pid_ = ::fork();
   if (pid_ < 0)
-    fail("cannot fork the watch over the virtual address");
+    fail("cannot fork the virtual IP monitor");
   if (pid_ > 0)
     return;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -204,7 +204,7 @@ void holder_watch::unmap::operator()(watch_page* page) const {
 void holder_watch::add(unsigned number, int space) const {
   const auto name = static_cast<std::uint8_t>(number);
   if (net::send_descriptor(to_.get(), std::as_bytes(std::span(&name, 1)), space, MSG_NOSIGNAL) < 0)
-    fail("the watch over the virtual address does not run");
+    fail("the virtual IP monitor does not run");
 }
 
 std::vector<holder_sample> holder_watch::samples() const {

@@ -108,7 +108,7 @@ std::string network::add(unsigned number) {
 int network::stranger() {
   if (stranger_.get() < 0) {
     if (switch_) // its ports are the members' numbers
-      throw std::runtime_error("a stranger cannot be plugged into the switch that delays frames");
+      throw std::runtime_error("an outside host cannot be attached to the switch that delays frames");
     constexpr unsigned last = 99;
     stranger_ = plug_in(last, "x0");
   }

@@ -30,7 +30,7 @@ std::string flip_bit(const fs::path& folder, const std::string& prefix) {
   file.seekg(early);
   char byte = 0;
   if (!file.get(byte))
-    return newest.filename().string() + " is too short to rot";
+    return newest.filename().string() + " is too short to corrupt";
   byte = static_cast<char>(byte ^ 0x10);
   file.seekp(early);
   file.put(byte);
@@ -57,7 +57,7 @@ bool is_traced(pid_t pid) {
 /// Meddles with every fsync of a running member; comes back once strace holds the process.
 asio::awaitable<std::string> meddle(member& one, std::string how) {
   if (!one.process.running())
-    co_return "it does not run";
+    co_return "it is not running";
   launch what;
   what.command = {"strace", "-f",
                   "-p",     std::to_string(one.process.pid()),
@@ -89,7 +89,7 @@ asio::awaitable<std::string> act_on_disk(const action& what, member& one) {
     fs::remove(ballast);
     break;
   case action_kind::rot:
-    why = one.process.running() ? "it runs; rot wants a stopped member"
+    why = one.process.running() ? "it is running; rot needs a stopped member"
                                 : flip_bit(one.root / "wal", what.word == "log" ? "log." : "base.");
     break;
   case action_kind::mend_disk:

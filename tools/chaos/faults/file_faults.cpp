@@ -29,7 +29,7 @@ std::string rot_file(const fs::path& blobs) {
     }
   }
   if (largest.empty())
-    return "it has no file that could rot";
+    return "it has no file to corrupt";
   const auto written = fs::last_write_time(largest);
   const auto rights = fs::status(largest).permissions();
   fs::permissions(largest, fs::perms::owner_write, fs::perm_options::add);
@@ -82,7 +82,7 @@ std::string act_on_files(const action& what, member& one) {
   if (what.what == action_kind::fill_files)
     return fill_for_files(one.root);
   if (one.process.running())
-    return "it runs; its files are harmed when it is stopped";
+    return "it is running; file faults need a stopped member";
   const auto root = one.root / "tftpboot";
   if (what.what == action_kind::rot) {
     one.file_rotted = true;

@@ -34,7 +34,7 @@ asio::awaitable<std::string> act_on_guard(action_kind what, member& one, millise
   const std::string name = keeper ? "holdfast-keeper" : "holdfast-guard";
   const auto end = now_ns() + patience.count() * 1'000'000;
   if (!one.process.running())
-    co_return "it does not run";
+    co_return "it is not running";
   pid_t pid = find_helper(one, name);
   while (pid < 0 && now_ns() < end) { // it is being replaced
     co_await sleep_for(5ms);

@@ -144,7 +144,7 @@ std::vector<member*> nemesis::removed_ones(target who) {
 /// Stops the process and waits until it stands still: on a busy machine the kernel takes its time.
 asio::awaitable<std::string> nemesis::halt(member& one) {
   if (!one.process.running())
-    co_return "it does not run";
+    co_return "it is not running";
   one.process.signal(SIGSTOP);
   one.paused = true;
   const auto end = cluster_.deadline(5s);
@@ -165,7 +165,7 @@ asio::awaitable<std::string> nemesis::stop(member& one) {
   while (one.process.running()) {
     if (now_ns() > end) {
       one.process.kill_and_wait();
-      co_return "it did not end within " + std::to_string(cluster_.limit(20s) / 1s) +
+      co_return "it did not exit within " + std::to_string(cluster_.limit(20s) / 1s) +
           " s of SIGTERM and was killed";
     }
     co_await sleep_for(10ms);
@@ -371,7 +371,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
   case forge: {
     const auto named = co_await resolve(what.other, patience_of(what, cluster_));
     if (named.empty())
-      co_return "there is no such member in whose name to speak";
+      co_return "there is no such member to impersonate";
     for (const auto* one : whom)
       why += co_await forge_certificates(cluster_, *one, *named.front());
     break;

@@ -179,7 +179,7 @@ asio::awaitable<std::string> forge_certificates(cluster& on, const member& remov
     const std::string request = "GET /api/v3/system/consensus/id HTTP/1.1\r\nHost: x\r\n\r\n";
     const auto asked = co_await call(on.place(*one), forger, net::cluster_server_name, request);
     if (!asked.answer.empty())
-      out += "member " + number + " answers a forged certificate on the API's port; ";
+      out += "member " + number + " accepts a forged certificate on the API port; ";
   }
   co_return out;
 }

@@ -35,7 +35,7 @@ asio::awaitable<std::string> delete_address(cluster& on) {
         co_return "";
     }
     if (now_ns() > end)
-      co_return "no member holds the virtual address";
+      co_return "no member holds the virtual IP";
     co_await sleep_for(10ms);
   }
 }

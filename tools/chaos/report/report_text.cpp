@@ -29,7 +29,7 @@ std::string summary_text(const run_outcome& run, const std::string& repeat) {
   std::string out = line("%s  %s (%s, seed %llu)", run.passed() ? "PASSED" : "FAILED", run.what.story.c_str(),
                          run.what.file.c_str(), static_cast<unsigned long long>(run.seed));
   if (!run.error.empty())
-    out += line("  the run did not get to its end: %s", run.error.c_str());
+    out += line("  the run did not finish: %s", run.error.c_str());
   const auto& record = run.record;
   const auto seconds = static_cast<double>(record.load_until - record.load_from) / 1e9;
   if (record.load_until > 0) {

@@ -184,7 +184,7 @@ milliseconds shortest_time(const std::vector<step>& plan) {
 std::string missing_for(const scenario& what, const abilities& have) {
   const auto& steps = what.steps;
   if (!what.cluster.unsafe.empty() && !have.unsafe_daemon)
-    return "needs the daemon with planted faults (meson option unsafe_faults; --unsafe-daemon)";
+    return "needs the daemon with injected bugs (meson option unsafe_faults; --unsafe-daemon)";
   if (!have.root) {
     if (what.cluster.place == place_kind::namespaces)
       return "network namespaces need root";

@@ -121,8 +121,8 @@ unsigned line_reader::take_number(unsigned least, unsigned most, std::string_vie
 }
 
 milliseconds line_reader::take_time(bool may_be_signed) {
-  const std::string expected =
-      may_be_signed ? "a time with its sign, such as +90s, -30s or +31d" : "a time such as 250ms, 2s or 5min";
+  const std::string expected = may_be_signed ? "a time with its sign, such as +90s, -30s or +31d"
+                                             : "a duration such as 250ms, 2s or 5min";
   if (done())
     fail(expected);
   std::string_view text = words_[at_].text;

@@ -89,7 +89,7 @@ private:
     if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
       refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
     if (c.standby && one.kind == step_kind::swarm)
-      refuse(one.line, "no swarm: the members of 'cluster standby' elect nobody");
+      refuse(one.line, "no swarm: 'cluster standby' has no elections");
     if (c.standby && c.place == place_kind::loopback && one.kind == step_kind::act &&
         is_network_fault(one.act.what))
       refuse(one.line, "'cluster standby … place namespaces' for faults of the network");

@@ -21,14 +21,14 @@ std::vector<std::string> check_added(const std::vector<addition>& made,
     if (times == 0 && one.outcome == op_outcome::ok)
       say(one.id, "was acknowledged and is lost", one.note);
     if (times > 0 && one.outcome == op_outcome::refused)
-      say(one.id, "was refused and is there all the same", one.note);
+      say(one.id, "was refused but is present", one.note);
     if (times > 1)
       say(one.id,
           "was added " + std::to_string(times) + " times in " + std::to_string(one.attempts) + " attempts",
           one.note);
   }
   for (const auto& [id, times] : count)
-    say(id, "is there and nobody added it");
+    say(id, "is present but was never added");
   return out;
 }
 

@@ -49,7 +49,7 @@ value from_yaml(const YAML::Node& node, document::AllocatorType& alloc, int dept
   if (depth > deepest_yaml)
     throw failure{"the YAML is nested more than 64 levels deep"};
   if (++values > most_yaml_values)
-    throw failure{"the YAML stands for more than 1,000,000 values"};
+    throw failure{"the YAML expands to more than 1,000,000 values"};
   switch (node.Type()) {
   case YAML::NodeType::Scalar:
     return scalar_value(node, alloc);

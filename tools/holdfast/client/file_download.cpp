@@ -53,8 +53,8 @@ public:
       }
     }
     if (!expected_.empty() && digest_.hex() != expected_)
-      throw failure{"what came of " + path_ + " has the SHA-256 " + digest_.hex() + " and not " + expected_ +
-                    " as the server says; download it again"};
+      throw failure{"the download of " + path_ + " has the SHA-256 " + digest_.hex() + " and not " +
+                    expected_ + " as the server says; download it again"};
   }
 
 private:

@@ -71,7 +71,7 @@ public:
     in_.read(piece.data(), static_cast<std::streamsize>(piece.size()));
     piece.resize(static_cast<std::size_t>(in_.gcount()));
     if (in_.bad() || (size_ && piece.empty() && at_ < *size_))
-      throw failure{"cannot read " + name_ + " behind byte " + std::to_string(at_)};
+      throw failure{"cannot read " + name_ + " beyond byte " + std::to_string(at_)};
     if (at_ + piece.size() > digested_) {
       const auto known = digested_ - at_;
       digest_.add(std::string_view{piece}.substr(known));
@@ -145,7 +145,7 @@ public:
           others = to_.other_members();
         if (others->empty())
           throw;
-        to_.config().person.tell(to_.endpoint() + " has no room: " + full.what() + "; trying " +
+        to_.config().person.tell(to_.endpoint() + " has no disk space: " + full.what() + "; trying " +
                                  others->front());
         to_.turn_to(others->front());
         others->erase(others->begin());
@@ -205,9 +205,9 @@ private:
       throw_refusal(answer);
     const auto stored = digest_in(answer);
     if (!stored.empty() && stored != from_.digest())
-      throw failure{"the server stored other bytes than " + what_.file + " has (SHA-256 " + stored +
+      throw failure{"the content stored by the server differs from " + what_.file + " (SHA-256 " + stored +
                     " and not " + from_.digest() +
-                    "); did somebody write into it meanwhile? Upload it again"};
+                    "); was the file modified during the upload? Upload it again"};
     return answer.body.empty() ? document{} : parse_json(answer.body, "the answer");
   }
 
@@ -274,7 +274,7 @@ private:
         furthest = from_.at();
         moved = now;
       } else if (now - moved > upload_patience) {
-        throw failure{"the upload got stuck at byte " + std::to_string(furthest) + ": " + why};
+        throw failure{"the upload stalled at byte " + std::to_string(furthest) + ": " + why};
       } else {
         to_.pause(between_upload_tries);
       }

@@ -172,7 +172,7 @@ public:
                               }};
     auto got = wait(read_stream(url, to_client(what, url), watched));
     if (got.failure && begun)
-      throw broken_off{"the transfer from " + endpoint + " broke off: " + got.failure.message};
+      throw broken_off{"the transfer from " + endpoint + " was interrupted: " + got.failure.message};
     return from_client(std::move(got));
   }
 
@@ -224,7 +224,7 @@ private:
     if (error)
       std::rethrow_exception(error);
     if (!out)
-      throw failure{"the connection ended without an answer"};
+      throw failure{"the connection ended without a response"};
     return std::move(*out);
   }
 
@@ -272,7 +272,7 @@ private:
     for (;;) {
       const auto count = co_await opened.stream->read_some(chunk, step_time);
       if (!count) {
-        head.failure = {net::client_error::closed, "the transfer broke off", true};
+        head.failure = {net::client_error::closed, "the transfer was interrupted", true};
         co_return head;
       }
       if (*count == 0)
@@ -325,7 +325,7 @@ private:
       for (auto& answer : answers) {
         const bool sent = co_await stream->send(std::move(answer));
         if (!sent)
-          co_return "the server takes nothing any more";
+          co_return "the server stopped accepting data";
       }
       answers.clear();
       const auto frame = co_await stream->receive();

@@ -100,8 +100,8 @@ std::string plain_fingerprint(const std::string& given) {
   }
   if (out.size() != sha256_digits || out.find_first_not_of("0123456789abcdef") != std::string::npos)
     throw failure{"'" + given +
-                  "' is no SHA-256 fingerprint: expected 64 hexadecimal digits, as `openssl x509 "
-                  "-noout -fingerprint -sha256 -in server.crt` prints them on the node"};
+                  "' is not a SHA-256 fingerprint: expected 64 hexadecimal digits, as `openssl x509 -noout "
+                  "-fingerprint -sha256 -in server.crt` prints them on the node"};
   return out;
 }
 
@@ -113,13 +113,11 @@ std::string place_of(const std::string& endpoint) {
 
 std::string changed_certificate(const std::string& endpoint, const std::string& shown) {
   return "the server at " + endpoint +
-         " shows another certificate than it did before; nothing was sent to it. "
-         "Somebody may have put a machine in its place. If the node was installed anew or was given a new "
-         "certificate, compare on the node: openssl x509 -noout -fingerprint -sha256 -in server.crt (in its "
-         "base "
-         "root); of a cluster's certificate `holdfast system ha peers` tells it as ClusterFingerprint. When "
-         "it "
-         "is this one, repeat the command once with --fingerprint " +
+         " presented a different certificate than before; nothing was sent to it. Another host may be "
+         "impersonating it. If the node was reinstalled or has a new certificate, compare on the node: "
+         "openssl x509 -noout -fingerprint -sha256 -in server.crt (in its base root); for a cluster "
+         "certificate, see ClusterFingerprint in `holdfast system ha peers`. If it matches, repeat the "
+         "command once with --fingerprint " +
          shown;
 }
 

@@ -135,12 +135,12 @@ void session::fetch_token() {
   }
   if (answer.status == http_status::unauthorized || answer.status == http_status::forbidden)
     throw failure{error_text(answer) + "\n" + endpoint_ + " refused the user name or password of " +
-                  settings_.username + ": give the right ones with RS_KEY=USER:PASSWORD, or -U and -P"};
+                  settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P"};
   if (http_status::is_error(answer.status))
     throw failure{error_text(answer)};
-  const document body = parse_json(answer.body, "the answer to the log-in");
+  const document body = parse_json(answer.body, "the login response");
   if (!body.IsObject() || !body.HasMember("Token") || !body["Token"].IsString())
-    throw failure{endpoint_ + " answered the log-in without a token; is it a Digital Rebar API?"};
+    throw failure{endpoint_ + " returned no token at login; is it a Digital Rebar API?"};
   token_ = body["Token"].GetString();
   known_.tokens[settings_.username] = token_;
   memory_.save(home_, known_);
@@ -236,8 +236,8 @@ reply session::reach_once(const request& what, const sender& send) {
             throw failure{lost.what()};
           again = true;
         } else if (lost.sent && !repeatable) {
-          throw failure{"no answer from " + address + ": " + lost.what() +
-                        "; whether the request took effect is unknown: look before you repeat it"};
+          throw failure{"no response from " + address + ": " + lost.what() +
+                        "; whether the request took effect is unknown: check before you repeat it"};
         } else {
           tell(address, lost.what());
           if (settings_.looks && !refused_)
@@ -260,8 +260,9 @@ reply session::reach(const request& what, const sender& send) {
           settings_.time_limit.count() != 0) // a part of what somebody else words
         throw failure{lost.what()};
       if (late || round == waits.size())
-        throw failure{std::string{lost.what()} + ". `systemctl status holdfastd` on that host tells whether "
-                                                 "it runs; --endpoint names another member"};
+        throw failure{
+            std::string{lost.what()} +
+            ". Check `systemctl status holdfastd` on that host, or use --endpoint to try another member"};
       how_->pause(waits[round]);
     }
   }

@@ -26,11 +26,11 @@ std::string refusal_of(const settings& config, const known_node& known, bool nam
   if (named && config.fingerprints.count(shown) != 0)
     return {};
   if (named && !config.fingerprints.empty() && !(config.two_servers && known.met()))
-    return "the server at " + asked + " shows a certificate with the SHA-256 " + shown +
+    return "the server at " + asked + " presented a certificate with the SHA-256 " + shown +
            ", which is not the one expected there; nothing was sent to it";
   if (named && !config.ca_file.empty())
     return authority.empty() ? std::string{}
-                             : "the authorities in " + config.ca_file + " do not vouch for " + asked + " (" +
+                             : "the CA certificates in " + config.ca_file + " do not verify " + asked + " (" +
                                    authority + "); nothing was sent to it";
   if (known.believes(shown) || (named && !known.met()))
     return {};
@@ -65,7 +65,7 @@ void session::after_answer(const std::string& address, const reply& answer) {
   answered_ = true;
   honours_keys_ = answer.header("server").rfind("holdfast", 0) == 0;
   if (std::exchange(endpoint_, address) != address && address != home_)
-    settings_.person.tell(home_ + " does not answer; " + address + " does in its place");
+    settings_.person.tell(home_ + " does not respond; using " + address + " instead");
   const std::string shown = std::exchange(shown_, {});
   if (address != home_ || shown.empty() || settings_.insecure)
     return;
@@ -80,7 +80,7 @@ void session::after_answer(const std::string& address, const reply& answer) {
 void session::meet(const std::string& shown) {
   if (settings_.fingerprints.empty() && settings_.ca_file.empty() && settings_.person.ask)
     settings_.person.tell("first contact with " + home_ + ": its certificate (SHA-256 " + shown +
-                          ") is remembered, and another one will be refused");
+                          ") is now pinned, and any other will be refused");
   known_ = {};
   known_.own = shown;
   memory_.save(home_, known_);

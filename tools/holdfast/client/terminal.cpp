@@ -20,8 +20,9 @@ std::string ask_for(const std::string& prompt, bool twice) {
   const std::string out{typed.data()};
   OPENSSL_cleanse(typed.data(), typed.size());
   if (failed != 0)
-    throw failure{twice ? "no password: nothing was typed, more than 1,024 bytes were, or the two differ"
-                        : "no password: nothing was typed, or more than 1,024 bytes were"};
+    throw failure{
+        twice ? "no password: the input was empty or longer than 1,024 bytes, or the two entries differ"
+              : "no password: the input was empty or longer than 1,024 bytes"};
   return out;
 }
 
@@ -45,15 +46,14 @@ std::string password_from(const std::string& argument, const person& who, const 
   if (argument == "-") {
     std::string line;
     if (!std::getline(std::cin, line))
-      throw failure{"standard input ended before a password came"};
+      throw failure{"standard input ended before a password was read"};
     return line;
   }
   if (!argument.empty())
     return argument;
   if (!who.ask)
     throw failure{
-        "no password given: write - in its place and send it by standard input; it is asked for at a "
-        "terminal alone"};
+        "no password given and no terminal to prompt at: pass - and send the password on standard input"};
   return who.ask(prompt, is_new);
 }
 

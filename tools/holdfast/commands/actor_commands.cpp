@@ -20,34 +20,34 @@ void list_actors(context& c) {
   request what;
   what.path = "system/actors";
   what.one_node = false; // the session tells who answers in the place of a silent member
-  c.print(parse_json(c.server().call(std::move(what)).body, "the answer"));
+  c.print(parse_json(c.server().call(std::move(what)).body, "the response"));
 }
 
 void add_actor_verb(CLI::App& actors, const std::string& verb, const std::string& meaning, context& c) {
   auto w = std::make_shared<actor_words>();
   auto* command = actors.add_subcommand(verb, meaning);
   command->add_option("name", w->actor, "the actor, as `holdfast actors` lists it")->required();
-  command->add_option("--on", w->member, "the member, by name or ConsensusID; default: the one spoken to");
+  command->add_option("--on", w->member, "member name or ConsensusID; default: the connected node");
   command->add_option("--why", w->why, "the reason, for the journal");
   command->callback([w, verb, &c] {
     const reply answer = c.server().call(actor_control(w->actor, verb, w->member, w->why));
     if (!answer.body.empty()) // a member of 0.1.0 says nothing
-      c.print(parse_json(answer.body, "the answer"));
+      c.print(parse_json(answer.body, "the response"));
   });
 }
 
 } // namespace
 
 void add_actor_commands(CLI::App& app, context& c) {
-  auto* actors = app.add_subcommand("actors", "the actors of a member; kill, suspend, resume or revive one");
+  auto* actors = app.add_subcommand("actors", "list a member's actors; kill, suspend, resume or revive one");
   actors->callback([actors, &c] {
     if (actors->get_subcommands().empty())
       list_actors(c);
   });
-  add_actor_verb(*actors, "kill", "end an actor, which its supervisor starts again", c);
-  add_actor_verb(*actors, "suspend", "let an actor handle nothing, for a minute at most", c);
-  add_actor_verb(*actors, "resume", "let a suspended actor go on", c);
-  add_actor_verb(*actors, "revive", "start an actor again that failed for good, with its group", c);
+  add_actor_verb(*actors, "kill", "terminate an actor; its supervisor restarts it", c);
+  add_actor_verb(*actors, "suspend", "pause an actor for at most a minute", c);
+  add_actor_verb(*actors, "resume", "resume a suspended actor", c);
+  add_actor_verb(*actors, "revive", "restart a permanently failed actor and its group", c);
 }
 
 } // namespace holdfast::cli

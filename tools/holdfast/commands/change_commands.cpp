@@ -26,15 +26,17 @@ void post_change(context& c, const std::string& member, const std::string& verb,
 
 void add_change_commands(CLI::App& ha, context& c) {
   auto word = std::make_shared<std::string>();
-  auto* address = ha.add_subcommand("address", "give the running cluster another virtual address");
-  address->add_option("address", *word, "with its prefix, such as 10.0.0.9/24; bare behind a load balancer")
+  auto* address = ha.add_subcommand("address", "change the virtual IP of the running cluster");
+  address
+      ->add_option("address", *word,
+                   "in CIDR notation, such as 10.0.0.9/24; without a prefix behind a load balancer")
       ->required();
   address->callback(
       [word, &c] { post_change(c, "", "address", msg::json_object().text("VirtAddr", *word).take()); });
-  auto* leave = ha.add_subcommand("leave", "have a member hand the active role over and remove itself");
-  leave->add_option("member", *word, "its name or ConsensusID; default: the node spoken to");
+  auto* leave = ha.add_subcommand("leave", "make a member transfer the active role and leave the cluster");
+  leave->add_option("member", *word, "member name or ConsensusID; default: the connected node");
   leave->callback([word, &c] { post_change(c, *word, "leave", "{}"); });
-  ha.add_subcommand("dissolve", "make the last member a node that stands alone and keeps its data")
+  ha.add_subcommand("dissolve", "turn the last member into a standalone node that keeps its data")
       ->callback([&c] { post_change(c, "", "dissolve", "{}"); });
 }
 

@@ -50,7 +50,7 @@ void add_content_write(CLI::App& group, const std::string& name, context& c) {
 } // namespace
 
 void add_content_commands(CLI::App& app, context& c) {
-  auto* group = app.add_subcommand("contents", "content packs: on the server, and as files and folders");
+  auto* group = app.add_subcommand("contents", "manage content packs, on the server and as local files");
   group->require_subcommand(1);
   group->add_subcommand("list", "list the content packs")->callback([&c] {
     c.print(c.server().get("contents"));
@@ -60,7 +60,7 @@ void add_content_commands(CLI::App& app, context& c) {
   show->add_option("name", s->id)->required();
   show->callback([s, &c] { c.print(c.server().get(join("contents", s->id))); });
   auto e = std::make_shared<content_words>();
-  auto* exists = group->add_subcommand("exists", "exit 0 when the pack is there, 1 if not");
+  auto* exists = group->add_subcommand("exists", "exit 0 if the pack exists, 1 if not");
   exists->add_option("name", e->id)->required();
   exists->callback([e, &c] {
     request what;

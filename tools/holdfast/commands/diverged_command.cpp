@@ -29,7 +29,7 @@ struct lost_object {
 standby::diverged_text read_diverged(const std::string& path) {
   auto read = standby::parse_diverged(read_bytes(path));
   if (!read)
-    throw failure{path + " is no whole file of diverged writes"};
+    throw failure{path + " is not a complete file of diverged writes"};
   return std::move(*read);
 }
 
@@ -130,7 +130,7 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
     return "deleted again";
   }
   const document patch =
-      make_patch(parse_json(there.body, "the server's answer"), parse_json(lost.object, "the file"));
+      make_patch(parse_json(there.body, "the server's response"), parse_json(lost.object, "the file"));
   if (patch.Empty())
     return "the same there";
   if (!untouched)
@@ -168,14 +168,15 @@ void apply_changes(const standby::diverged_text& text, context& c) {
 
 void add_diverged_command(CLI::App& ha, context& c) {
   auto words = std::make_shared<diverged_words>();
-  auto* verb = ha.add_subcommand(
-      "diverged", "what this node wrote alone before another one was found to be the active of its pair");
-  auto* file = verb->add_option("file", words->file, "one of the files that the command lists without it");
+  auto* verb =
+      ha.add_subcommand("diverged", "list or reapply writes that diverged from the active node of a pair");
+  auto* file = verb->add_option("file", words->file, "a file of diverged writes; omit it to list the files");
   verb->add_option("--base-root", words->root, "the node's base root")
       ->envname("RS_BASE_ROOT")
       ->capture_default_str();
-  auto* apply = verb->add_flag("--apply", words->apply,
-                               "write again on the active what nobody has changed there since the fork");
+  auto* apply =
+      verb->add_flag("--apply", words->apply,
+                     "reapply the writes on the active node, except to objects changed there since");
   apply->needs(file);
   verb->callback([words, &c] {
     if (words->file.empty())

@@ -47,7 +47,7 @@ examined_member visit(context& c, const value& peer) {
     out.health = member.get("system/consensus/health");
     const auto answered = msg::wall_ms();
     if (!out.health.IsObject())
-      throw failure{"its answer is no health"};
+      throw failure{"its response is not a health report"};
     out.answer_ms = answered - asked;
     out.skew_ms = whole(out.health, "TimeMs") - (asked + answered) / 2;
     if (number(out.health, "Voters") <= 1) // a pair has no voters but the active node
@@ -128,8 +128,8 @@ document waiting_standby(context& c) {
 }
 
 void add_doctor_command(CLI::App& ha, context& c) {
-  auto* doctor = ha.add_subcommand("doctor", "ask every member how it is; each finding comes with a remedy, "
-                                             "and an error among them ends with exit code 1");
+  auto* doctor = ha.add_subcommand(
+      "doctor", "check every member and list findings with remedies; exit 1 if any is an error");
   doctor->callback([&c] {
     c.config.looks = true;
     const auto members = visit_all(c);
@@ -140,7 +140,7 @@ void add_doctor_command(CLI::App& ha, context& c) {
       return found.how == findings::severity::error;
     });
     if (errors > 0)
-      throw failure{std::to_string(errors) + " finding(s) need somebody's attention"};
+      throw failure{std::to_string(errors) + " finding(s) need attention"};
   });
 }
 

@@ -85,8 +85,8 @@ void apply_pairs(document& state, const std::vector<std::string>& pairs, bool cl
   for (std::size_t i = 0; i < pairs.size(); i += 2) {
     const auto& key = pairs[i];
     if (key == "Force" && clustered)
-      throw failure{"Force takes a VirtAddr that another host answers for, when the first node is enrolled: "
-                    "leave it out"};
+      throw failure{
+          "Force applies only to the first node, to take a VirtAddr that is already in use: omit it"};
     if (is_global(key) && clustered)
       throw failure{key + " belongs to the whole cluster and was set when its first node was enrolled"};
     if (is_switch(key))
@@ -156,13 +156,11 @@ settings settings_there(context& c, const enrol_words& w, const std::string& pas
 void add_enroll(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto* verb =
-      ha.add_subcommand("enroll", "add a node to this cluster, or make the node spoken to the first one");
-  verb->add_option("url", w->url, "the API of the node to add")->required();
-  verb->add_option("user", w->user, "a superuser there")->required();
-  verb->add_option(
-      "words", w->pairs,
-      "[PASSWORD] (- takes it from standard input; asked for when absent), then pairs: ConsensusAddr "
-      "ip:port, Observer true|false, VirtInterface NAME, …");
+      ha.add_subcommand("enroll", "add a node to this cluster, or create a cluster from the connected node");
+  verb->add_option("url", w->url, "API URL of the node to add")->required();
+  verb->add_option("user", w->user, "a superuser on that node")->required();
+  verb->add_option("words", w->pairs,
+                   "[PASSWORD] (- reads standard input; prompts if omitted), then KEY VALUE pairs");
   verb->callback([w, &c] {
     const auto password =
         take_password(w->pairs, c.config.person, "Password of " + w->user + " at " + w->url + ": ");
@@ -173,8 +171,9 @@ void add_enroll(CLI::App& ha, context& c) {
     const bool clustered = flag(here, "ConsensusEnabled");
     // A node that is in no cluster can only enroll itself, which founds one.
     if (!clustered && text(here, "ConsensusID") != text(state, "ConsensusID"))
-      throw failure{"the node spoken to (" + c.server().endpoint() +
-                    ") is in no cluster yet: enroll it first, with its own address as the URL"};
+      throw failure{
+          "the connected node (" + c.server().endpoint() +
+          ") is not in a cluster yet: to create one, enroll it first, with its own address as the URL"};
     apply_pairs(state, w->pairs, clustered);
     if (clustered)
       introduce(state, c);
@@ -197,7 +196,8 @@ void write_secret(const std::string& path, const std::string& text) {
 
 void add_two_steps(CLI::App& ha, context& c) {
   auto i = std::make_shared<enrol_words>();
-  auto* introduction = ha.add_subcommand("introduction", "save what a new node must know; holds secrets");
+  auto* introduction =
+      ha.add_subcommand("introduction", "save the settings that a new node needs to join; contains secrets");
   introduction->add_option("file", i->url)->required();
   introduction->callback([i, &c] {
     const auto text = render(c.server().get(introduction_path), {});
@@ -205,7 +205,7 @@ void add_two_steps(CLI::App& ha, context& c) {
   });
   auto j = std::make_shared<enrol_words>();
   auto* join_verb =
-      ha.add_subcommand("join", "have the node spoken to join the cluster of a saved introduction");
+      ha.add_subcommand("join", "join the connected node to the cluster of a saved introduction");
   join_verb->add_option("file", j->url)->required();
   join_verb->add_option("pairs", j->pairs, "ConsensusAddr ip:port, Observer true|false, …");
   join_verb->callback([j, &c] {
@@ -232,8 +232,9 @@ void end_all_tokens(context& c, const std::string& order = R"({"Tokens":true})")
   try {
     (void)c.server().send("POST", "system/consensus/rotate", order);
   } catch (const failure& error) {
-    throw failure{std::string("the member is removed, but the API tokens that it may know live on: ") +
-                  error.what() + "; run `holdfast system ha rotate --tokens`"};
+    throw failure{
+        std::string("the member is removed, but the API tokens that it may know are still valid: ") +
+        error.what() + "; run `holdfast system ha rotate --tokens`"};
   }
 }
 
@@ -252,11 +253,10 @@ void add_remove(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto hostile = std::make_shared<bool>(false);
   auto* verb = ha.add_subcommand(
-      "remove", "take a member out, by its consensus id or address; or a standby, by its consensus id");
+      "remove", "remove a member by ConsensusID or ConsensusAddr, or a standby by ConsensusID");
   verb->add_option("member", w->url, "as `ha peers` shows it")->required();
-  verb->add_flag(
-      "--hostile", *hostile,
-      "somebody else may have its disk: end every API token too, and tell whose passwords to change");
+  verb->add_flag("--hostile", *hostile,
+                 "the member is compromised: also revoke all API tokens and list the passwords to change");
   verb->callback([w, hostile, &c] {
     const document users = *hostile ? users_to_warn(c) : document{};
     const document peers = c.server().members();
@@ -298,8 +298,9 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   add_two_steps(ha, c);
   add_remove(ha, c);
   auto w = std::make_shared<enrol_words>();
-  auto* verb = ha.add_subcommand("transfer", "hand the active role over, to a member or to the best one");
-  verb->add_option("member", w->url, "its name or ConsensusID");
+  auto* verb = ha.add_subcommand(
+      "transfer", "switchover: transfer the active role to the given member or the best candidate");
+  verb->add_option("member", w->url, "member name or ConsensusID");
   verb->callback([w, &c] {
     const std::string path = "system/consensus/transfer";
     c.print(c.server().send("POST", w->url.empty() ? path : join(path, member_id(c, w->url)), "{}"));

@@ -44,12 +44,14 @@ void add_event_commands(CLI::App& app, context& c) {
   watching->add_option("filter", w->first, "type.action.key, * for any")->capture_default_str();
   watching->callback([w, &c] { watch(c, w->first); });
 
-  auto* logs = app.add_subcommand("logs", "the server's log");
+  auto* logs = app.add_subcommand("logs", "read the server's log");
   logs->require_subcommand(1);
-  logs->add_subcommand("get", "the lines it still has")->callback([&c] { c.print(c.server().get("logs")); });
+  logs->add_subcommand("get", "print the buffered log lines")->callback([&c] {
+    c.print(c.server().get("logs"));
+  });
   logs->add_subcommand("watch", "print lines as they are written")->callback([&c] { watch(c, "log.*.*"); });
 
-  auto* objects = app.add_subcommand("objects", "the object types");
+  auto* objects = app.add_subcommand("objects", "list the object types");
   objects->require_subcommand(1);
   objects->add_subcommand("list", "list them")->callback([&c] { c.print(c.server().get("objects")); });
 
@@ -57,7 +59,7 @@ void add_event_commands(CLI::App& app, context& c) {
   prefs->require_subcommand(1);
   prefs->add_subcommand("list", "list them")->callback([&c] { c.print(c.server().get("prefs")); });
   auto s = std::make_shared<event_words>();
-  auto* set = prefs->add_subcommand("set", "set some: NAME VALUE [NAME VALUE …], or one JSON map");
+  auto* set = prefs->add_subcommand("set", "set preferences: NAME VALUE [NAME VALUE …], or one JSON map");
   set->add_option("words", s->rest)->required();
   set->callback([s, &c] {
     if (s->rest.size() == 1) {
@@ -75,19 +77,19 @@ void add_event_commands(CLI::App& app, context& c) {
 }
 
 void add_info_commands(CLI::App& app, context& c) {
-  auto* info = app.add_subcommand("info", "what the server is");
+  auto* info = app.add_subcommand("info", "show server information");
   info->require_subcommand(1);
-  info->add_subcommand("get", "everything it says of itself")->callback([&c] {
+  info->add_subcommand("get", "print all server information")->callback([&c] {
     c.print(c.server().get("info"));
   });
-  info->add_subcommand("check", "can it be reached and logged in to?")->callback([&c] {
+  info->add_subcommand("check", "check connectivity and authentication")->callback([&c] {
     document out{rapidjson::kObjectType};
     const std::string endpoint = c.server().endpoint();
     out.AddMember("Endpoint", value{endpoint.c_str(), out.GetAllocator()}, out.GetAllocator());
     out.AddMember("Ok", true, out.GetAllocator());
     c.print(out);
   });
-  info->add_subcommand("status", "its ports and services")->callback([&c] {
+  info->add_subcommand("status", "show ports and services")->callback([&c] {
     const document all = c.server().get("info");
     document out{rapidjson::kObjectType};
     for (const auto& member : all.GetObject()) {

@@ -35,9 +35,9 @@ std::string base_name(const std::string& path) {
 
 void add_file_list(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
-  auto* verb = group.add_subcommand("list", "list names; folders end in /");
-  verb->add_option("path", w->item, "a folder");
-  verb->add_flag("--recurse", w->flag, "with everything below");
+  auto* verb = group.add_subcommand("list", "list names; directories end in /");
+  verb->add_option("path", w->item, "a directory");
+  verb->add_flag("--recurse", w->flag, "include subdirectories");
   verb->callback([w, prefix, &c] {
     query q;
     if (!w->item.empty())
@@ -52,7 +52,7 @@ void add_file_list(CLI::App& group, const std::string& prefix, context& c) {
 void add_file_download(CLI::App& group, const std::string& prefix, const std::string& ending, context& c) {
   auto w = std::make_shared<file_words>();
   auto* verb =
-      group.add_subcommand("download", "download: ITEM [to DEST]; goes on at another member if one dies");
+      group.add_subcommand("download", "download: ITEM [to DEST]; resumes on another member if one fails");
   verb->add_option("item", w->item)->required();
   verb->add_option("words", w->rest, "to DEST");
   verb->callback([w, prefix, ending, &c] {
@@ -69,7 +69,7 @@ void add_file_download(CLI::App& group, const std::string& prefix, const std::st
 
 void add_file_exists(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
-  auto* verb = group.add_subcommand("exists", "print the SHA-256, or exit 1 when it is not there");
+  auto* verb = group.add_subcommand("exists", "print the SHA-256, or exit 1 if the file does not exist");
   verb->add_option("item", w->item)->required();
   verb->callback([w, prefix, &c] {
     request what;
@@ -87,7 +87,7 @@ void add_file_exists(CLI::App& group, const std::string& prefix, context& c) {
 void add_file_upload(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
   auto* verb =
-      group.add_subcommand("upload", "upload: FILE [as DEST]; goes on at another member if one dies");
+      group.add_subcommand("upload", "upload: FILE [as DEST]; resumes on another member if one fails");
   verb->add_option("file", w->item)->required();
   verb->add_option("words", w->rest, "as DEST");
   const bool is_provider = prefix == "plugin_providers";
@@ -108,7 +108,7 @@ void add_file_upload(CLI::App& group, const std::string& prefix, context& c) {
 
 void add_file_destroy(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
-  auto* verb = group.add_subcommand("destroy", "delete a file or an empty folder");
+  auto* verb = group.add_subcommand("destroy", "delete a file or an empty directory");
   verb->alias("delete");
   verb->add_option("item", w->item)->required();
   verb->callback([w, prefix, &c] {
@@ -135,7 +135,7 @@ void show_files_status(context& c) {
   auto& alloc = told.GetAllocator();
   const auto rows = told.FindMember("Members");
   if (rows == told.MemberEnd() || !rows->value.IsArray())
-    throw failure{"the server does not tell how its members are with their files"};
+    throw failure{"the server does not report file replication status"};
   for (auto& row : rows->value.GetArray()) {
     if (const auto left = seconds_left(row))
       row.AddMember("SecondsLeft", *left, alloc);
@@ -192,8 +192,8 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
     bar.expect(most);
     bar.at(most - now.bytes);
     if (clock::now() > end)
-      throw failure{now.names == 0 ? "nothing is heard of member " + now.unheard
-                                   : std::to_string(now.names) + " files are missing yet, " +
+      throw failure{now.names == 0 ? "no status from member " + now.unheard
+                                   : std::to_string(now.names) + " files are still missing, " +
                                          std::to_string(now.bytes) + " bytes"};
     c.server().pause(between_looks);
   }
@@ -240,32 +240,31 @@ void adopt_file(context& c, const std::string& path) {
     send_file_order(c, peer, "adopt", path);
     return;
   }
-  throw failure{"no member is active now; try it again"};
+  throw failure{"no member is active now; try again"};
 }
 
 void add_file_upkeep(CLI::App& group, const std::string& prefix, context& c) {
-  group.add_subcommand("status", "what each member has, lacks, and has room for")->callback([&c] {
-    show_files_status(c);
-  });
+  group.add_subcommand("status", "show each member's stored files, missing files and free space")
+      ->callback([&c] { show_files_status(c); });
   auto w = std::make_shared<file_words>();
-  auto* wait = group.add_subcommand("wait", "wait until the member asked has every file");
-  wait->add_flag("--all", w->flag, "until all members have");
-  wait->add_option("time", w->item, "the longest wait, as 30s or 10m; a bare number is seconds");
+  auto* wait = group.add_subcommand("wait", "wait until the connected member has every file");
+  wait->add_flag("--all", w->flag, "wait for all members");
+  wait->add_option("time", w->item, "timeout, such as 30s or 10m; a bare number is seconds");
   wait->callback([w, &c] { wait_for_files(c, w->flag, w->item); });
   auto v = std::make_shared<file_words>();
   auto* check =
-      group.add_subcommand("verify", "let all members read their copies now and mend what is wrong");
-  check->add_option("item", v->item, "one file alone");
+      group.add_subcommand("verify", "verify the checksums on all members and repair corrupt copies");
+  check->add_option("item", v->item, "verify only this file");
   check->callback([v, prefix, &c] { verify_files(c, v->item.empty() ? "" : join(prefix, v->item)); });
   auto a = std::make_shared<file_words>();
   auto* take =
-      group.add_subcommand("adopt", "take in a file that somebody put into the active member's folder");
+      group.add_subcommand("adopt", "replicate an untracked file from the active member's file root");
   take->add_option("item", a->item)->required();
   take->callback([a, prefix, &c] { adopt_file(c, join(prefix, a->item)); });
 }
 
 void add_file_group(CLI::App& app, const std::string& prefix, context& c) {
-  auto* group = app.add_subcommand(prefix, prefix + " that every member keeps: upload, download, list");
+  auto* group = app.add_subcommand(prefix, prefix + " replicated to every member: upload, download, list");
   group->require_subcommand(1);
   add_file_list(*group, prefix, c);
   add_file_download(*group, prefix, "", c);

@@ -15,17 +15,17 @@ void add_global_flags(CLI::App& app, context& c) {
         s.password = password_from(word, s.person, "Password: ");
         s.password_given = true;
       },
-      "password; - takes it from standard input, which no other user can read");
-  app.add_option("-T,--token", s.token, "token; no log-in is made");
+      "password; - reads it from standard input, hidden from other users");
+  app.add_option("-T,--token", s.token, "authenticate with this token instead of a password");
   app.add_flag("-x,--no-token", s.no_token, "send user and password with every request");
   app.add_option_function<std::string>(
       "--fingerprint", [&s](const std::string& list) { set_fingerprints(s, list); },
-      "SHA-256 of the certificate the server must show; it is remembered from then on");
-  app.add_option("--ca", s.ca_file, "file of authorities (PEM) that must vouch for the server");
-  app.add_flag("--insecure", s.insecure, "believe any server; nothing is remembered");
+      "expected SHA-256 of the server's certificate; pinned from then on");
+  app.add_option("--ca", s.ca_file, "verify the server against the CA certificates in this PEM file");
+  app.add_flag("--insecure", s.insecure, "skip TLS certificate verification and pinning");
   app.add_option_function<std::string>(
          "--consistency", [&s](const std::string& word) { s.read_locally = word == "local"; },
-         "local: read what the server named has itself, also without a majority; it may be old")
+         "local: read from the connected node, even without quorum; may be stale")
       ->check(CLI::IsMember({"linear", "local"}));
   app.add_option("-F,--format", s.output.format, "json, yaml, text or table")->capture_default_str();
   app.add_option_function<std::string>(
@@ -33,21 +33,22 @@ void add_global_flags(CLI::App& app, context& c) {
       [&s](const std::string& names) { s.output.print_fields = split_words(names, ","); },
       "columns for text and table");
   app.add_flag("-H,--no-header", s.output.no_header, "no header line in text and table");
-  app.add_option("-j,--truncate-length", s.output.truncate_length, "longest cell in text and table")
+  app.add_option("-j,--truncate-length", s.output.truncate_length, "maximum cell width in text and table")
       ->capture_default_str();
-  app.add_flag("-N,--no-color", s.output.no_color, "no colours");
+  app.add_flag("-N,--no-color", s.output.no_color, "disable colors");
   app.add_option_function<std::string>(
-      "-C,--colors", [](const std::string&) {}, "colour set (accepted)");
-  app.add_flag("-d,--debug", s.debug, "show what is sent");
+      "-C,--colors", [](const std::string&) {}, "ignored; for drpcli compatibility");
+  app.add_flag("-d,--debug", s.debug, "print the requests that are sent");
   app.add_flag("-f,--force", s.force, "add ?force=true to changes");
-  app.add_option("-r,--ref", s.reference, "change only if the object still is as in this JSON, YAML or file");
-  app.add_option("-t,--trace", s.trace, "have the server log this request at a level");
-  app.add_option("-Z,--trace-token", s.trace_token, "a word to find those lines by");
+  app.add_option("-r,--ref", s.reference,
+                 "change the object only if it still matches this JSON, YAML or file");
+  app.add_option("-t,--trace", s.trace, "server log level for this request");
+  app.add_option("-Z,--trace-token", s.trace_token, "marker for this request's lines in the server log");
   app.add_option("-u,--url-proxy", s.url_proxy, "path of a managed endpoint");
   app.add_option_function<std::string>(
-      "-c,--catalog", [](const std::string&) {}, "catalog (accepted)");
+      "-c,--catalog", [](const std::string&) {}, "ignored; for drpcli compatibility");
   app.add_option_function<std::string>(
-      "-D,--download-proxy", [](const std::string&) {}, "proxy (accepted)");
+      "-D,--download-proxy", [](const std::string&) {}, "ignored; for drpcli compatibility");
   app.add_flag("-X,--exit-early", s.object_errors_fatal, "fail when a returned object has errors");
 }
 

@@ -23,12 +23,13 @@ void add_reads(CLI::App& ha, context& c) {
     const char* help;
   };
   static constexpr row rows[] = {
-      {"id", "system/consensus/id", "the consensus id of the node spoken to"},
-      {"leader", "system/consensus/leader", "the consensus id of the leader"},
-      {"active", "system/consensus/active", "the consensus id of the node that serves; empty: none"},
-      {"peers", "system/consensus/peers", "all members"},
-      {"state", "system/consensus/state", "the HA state of the node spoken to"},
-      {"dump", "system/consensus/fullstate", "the visible part of the replicated cluster state"},
+      {"id", "system/consensus/id", "print the ConsensusID of the connected node"},
+      {"leader", "system/consensus/leader", "print the ConsensusID of the leader"},
+      {"active", "system/consensus/active",
+       "print the ConsensusID of the active node; empty if there is none"},
+      {"peers", "system/consensus/peers", "list all members"},
+      {"state", "system/consensus/state", "show the HA state of the connected node"},
+      {"dump", "system/consensus/fullstate", "show the visible part of the replicated cluster state"},
   };
   for (const auto& r : rows) {
     const std::string path = r.path;
@@ -38,7 +39,8 @@ void add_reads(CLI::App& ha, context& c) {
 
 void add_fail_over_safe(CLI::App& ha, context& c) {
   auto w = std::make_shared<ha_words>();
-  auto* safe = ha.add_subcommand("failOverSafe", "would a failover now lose nothing? waits up to 5s if told");
+  auto* safe = ha.add_subcommand("failOverSafe",
+                                 "check that a failover now would lose no data, optionally waiting up to 5s");
   safe->add_option("wait", w->first, "50ms to 5s; a bare number is seconds");
   safe->callback([w, &c] {
     query q;
@@ -96,9 +98,9 @@ void verify_members(context& c) {
   c.print(rows);
   if (!equal)
     throw failure{"the logs differ at index " + std::to_string(common) +
-                  ": stop the member that differs from the majority, remove it and enrol it anew"};
+                  ": stop the member that differs from the majority, remove it and enroll it again"};
   if (!complete)
-    throw failure{"not every member could be asked; see Error in its row"};
+    throw failure{"not every member could be queried; see Error in its row"};
 }
 
 } // namespace
@@ -138,7 +140,7 @@ void add_ha_commands(CLI::App& ha, context& c) {
   add_trust_commands(ha, c);
   add_upgrade_commands(ha, c);
   add_change_commands(ha, c);
-  ha.add_subcommand("verify", "compare the log of every member at one index, while they run")->callback([&c] {
+  ha.add_subcommand("verify", "compare the logs of all running members at the same index")->callback([&c] {
     verify_members(c);
   });
 }

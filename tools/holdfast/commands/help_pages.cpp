@@ -18,9 +18,9 @@ struct help_section {
 };
 
 constexpr help_section help_sections[] = {
-    {"The cluster", "status console ha journal vip trace actors support"},
-    {"What it keeps", "files isos contents backup restore prefs"},
-    {"One server", "info logs events system objects wal completion"},
+    {"Cluster", "status console ha journal vip trace actors support"},
+    {"Data", "files isos contents backup restore prefs"},
+    {"Server", "info logs events system objects wal completion"},
 };
 
 /// A page shows those that begin with its words, in this order.

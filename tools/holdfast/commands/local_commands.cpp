@@ -84,8 +84,7 @@ void check_log(const check_words& words, context& c) {
   if (!known)
     report->problems.push_back(
         known.failure().what +
-        ": whether the log has all that was synced is not known; name the node's folder "
-        "raft/ with --raft");
+        ": cannot check that the log has all synced entries; give the node's raft/ directory with --raft");
   c.print(report_to_json(*report, words.directory));
   if (!report->sound())
     throw failure{words.directory + ": " + report->problems.front()};
@@ -95,14 +94,14 @@ void check_log(const check_words& words, context& c) {
 
 void add_local_commands(CLI::App& app, context& c) {
   auto w = std::make_shared<check_words>();
-  auto* group = app.add_subcommand("wal", "look at log files on this machine");
+  auto* group = app.add_subcommand("wal", "inspect the write-ahead log on this host");
   group->require_subcommand(1);
-  auto* check = group->add_subcommand("check", "check every byte of a wal/ folder; changes nothing");
-  check->add_option("dir", w->directory, "the folder, for example /var/lib/dr-provision/wal")->required();
+  auto* check = group->add_subcommand("check", "check a wal/ directory for corruption; changes nothing");
+  check->add_option("dir", w->directory, "the directory, for example /var/lib/dr-provision/wal")->required();
   check->add_option("--raft", w->raft,
-                    "the node's folder raft/, which tells what was synced; needed where the log is elsewhere "
-                    "(--wal-root); default: the one beside dir");
-  check->add_option("--every", w->every, "print the chain value at every so many entries");
+                    "the node's raft/ directory, which records what was synced; needed with --wal-root; "
+                    "default: next to dir");
+  check->add_option("--every", w->every, "print the hash chain value every N entries");
   check->callback([w, &c] { check_log(*w, c); });
 }
 

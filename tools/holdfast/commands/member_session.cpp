@@ -17,7 +17,7 @@ const value& member_among(context& c, const value& peers, const std::string& wor
       return peer;
   }
   throw failure{(word.empty() ? c.server().endpoint() : word) +
-                " is no member of the cluster: holdfast ha peers lists them"};
+                " is not a member of the cluster: holdfast ha peers lists them"};
 }
 
 std::string name_of_member(const value& peer) {

@@ -125,8 +125,8 @@ void add_list(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<words>();
   auto* verb = group.add_subcommand("list", "list all " + prefix + ", or those that match the filters");
   verb->add_option("filters", w->rest, "Field=value, Field=Ne(value), sort=Field, reverse=true …");
-  verb->add_option("--limit", w->limit, "at most so many");
-  verb->add_option("--offset", w->offset, "leave out so many at the start");
+  verb->add_option("--limit", w->limit, "maximum number of results");
+  verb->add_option("--offset", w->offset, "number of results to skip");
   add_shape_flags(*verb, w);
   verb->callback([w, prefix, &c] {
     query q = filters(w->rest);
@@ -173,7 +173,7 @@ void add_show(CLI::App& group, const object_kind& kind, context& c) {
 void add_exists(CLI::App& group, const object_kind& kind, context& c) {
   auto w = std::make_shared<words>();
   auto* verb =
-      group.add_subcommand("exists", std::string{"exit 0 when the "} + kind.singular + " is there, 1 if not");
+      group.add_subcommand("exists", std::string{"exit 0 if the "} + kind.singular + " exists, 1 if not");
   verb->add_option("id", w->id, "its key")->required();
   const std::string prefix = kind.prefix;
   verb->callback([w, prefix, &c] {
@@ -259,9 +259,8 @@ void add_update(CLI::App& group, const object_kind& kind, context& c) {
 
 void add_patch(CLI::App& group, const object_kind& kind, context& c) {
   auto w = std::make_shared<words>();
-  auto* verb =
-      group.add_subcommand("patch", "send the changes, valid only while the object still is as given");
-  verb->add_option("object", w->first, "the object as you know it: JSON, YAML, a file")->required();
+  auto* verb = group.add_subcommand("patch", "apply changes only if the object still matches the given one");
+  verb->add_option("object", w->first, "the expected object: JSON, YAML or a file")->required();
   verb->add_option("changes", w->second, "JSON, YAML, a file or -")->required();
   const std::string prefix = kind.prefix;
   const std::string key = kind.key                ? kind.key
@@ -324,7 +323,7 @@ std::string wait_for_field(context& c, const std::string& path, const words& w) 
     const reply answer = c.server().call(std::move(what));
     if (answer.status != http_status::not_modified) {
       etag = answer.header("etag");
-      const document object = parse_json(answer.body, "the answer");
+      const document object = parse_json(answer.body, "the response");
       const value* now = object.IsObject() ? field_of(object, w.first) : nullptr;
       if (now != nullptr && (*now == wanted || (now->IsString() && w.second == now->GetString())))
         return "complete";
@@ -339,7 +338,7 @@ void add_wait(CLI::App& group, const object_kind& kind, context& c) {
   auto* verb = group.add_subcommand("wait", "wait until a field has a value; prints complete or timeout");
   verb->add_option("id", w->id, "its key")->required();
   verb->add_option("field", w->first, "the field")->required();
-  verb->add_option("value", w->second, "the value it should get")->required();
+  verb->add_option("value", w->second, "the value to wait for")->required();
   verb->add_option("timeout", w->third, "seconds, or a duration such as 5m (default: a day)");
   const std::string prefix = kind.prefix;
   verb->callback([w, prefix, &c] { *c.out << wait_for_field(c, join(prefix, w->id), *w) << "\n"; });
@@ -418,7 +417,7 @@ void add_actions(CLI::App& group, const object_kind& kind, context& c) {
 
 void add_object_commands(CLI::App& app, context& c) {
   for (const auto& kind : object_kinds()) {
-    auto* group = app.add_subcommand(kind.prefix, std::string{"work with "} + kind.prefix);
+    auto* group = app.add_subcommand(kind.prefix, std::string{"manage "} + kind.prefix);
     group->require_subcommand(1);
     const std::string features = kind.features;
     const auto has = [&features](char letter) { return features.find(letter) != std::string::npos; };

@@ -43,7 +43,7 @@ std::vector<std::string> ranked_sections(const value& pack) {
 std::pair<std::string, std::string> meta_word(const std::string& word) {
   const auto equals = word.find('=');
   if (equals == std::string::npos || equals == 0)
-    throw failure{"a piece of metadata has the form Key=value, not '" + word + "'"};
+    throw failure{"metadata must have the form Key=value, not '" + word + "'"};
   return {word.substr(0, equals), word.substr(equals + 1)};
 }
 
@@ -59,7 +59,7 @@ document read_pack(const std::string& file) {
 void write_pack(const std::string& file, const value& pack) {
   const std::string name = file.substr(file.find_last_of('/') + 1);
   if (name == "meta.yaml" || name == "meta.yml" || name == "meta.json")
-    throw failure{"a pack in " + file + " would be taken for its metadata: use another name"};
+    throw failure{"a pack in " + file + " would be mistaken for its metadata: use another name"};
   output_options options;
   options.format = format_of(file);
   const std::string text = render(pack, options);
@@ -70,10 +70,10 @@ void write_pack(const std::string& file, const value& pack) {
 
 void add_bundle(CLI::App& group) {
   auto w = std::make_shared<pack_words>();
-  auto* verb = group.add_subcommand("bundle", "make a pack of the folders here: FILE [Key=value ...]");
+  auto* verb = group.add_subcommand("bundle", "build a pack from a directory tree: FILE [Key=value ...]");
   verb->add_option("file", w->file, "the pack to write: .json, .yaml or .yml")->required();
-  verb->add_option("meta", w->rest, "metadata Key=value; wins over ._Key.meta files and meta.yaml");
-  verb->add_option("--src", w->folder, "the folder to read, by default the current one");
+  verb->add_option("meta", w->rest, "metadata Key=value; overrides ._Key.meta files and meta.yaml");
+  verb->add_option("--src", w->folder, "the directory to read, by default the current one");
   verb->callback([w] {
     meta_words words;
     for (const auto& word : w->rest)
@@ -85,9 +85,9 @@ void add_bundle(CLI::App& group) {
 
 void add_unbundle(CLI::App& group) {
   auto w = std::make_shared<pack_words>();
-  auto* verb = group.add_subcommand("unbundle", "write a pack as a folder for each kind of object: FILE");
+  auto* verb = group.add_subcommand("unbundle", "extract a pack into one directory per object type: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
-  verb->add_option("--dst", w->folder, "the folder to write to, by default the current one");
+  verb->add_option("--dst", w->folder, "the directory to write to, by default the current one");
   verb->callback([w] { write_pack_folder(w->folder, explode(read_pack(w->file), format_of(w->file))); });
 }
 
@@ -101,7 +101,7 @@ void add_document(CLI::App& group, context& c) {
 void add_convert(CLI::App& group, context& c) {
   auto w = std::make_shared<pack_words>();
   auto* verb =
-      group.add_subcommand("convert", "create the objects of a pack on the server, changeable: FILE");
+      group.add_subcommand("convert", "create a pack's objects on the server as writable objects: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
   verb->callback([w, &c] {
     const document pack = read_pack(w->file);
@@ -155,7 +155,7 @@ void fetch_into(document& pack, const std::string& word, context& c) {
   }
   const document all = c.server().get(prefix, filters({which}));
   if (!all.IsArray())
-    throw failure{"the server answered " + prefix + " with no list"};
+    throw failure{"the server's response for " + prefix + " is not a list"};
   for (const auto& object : all.GetArray())
     put_in_pack(pack, prefix, object);
 }

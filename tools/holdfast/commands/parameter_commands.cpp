@@ -44,7 +44,7 @@ void add_params_verb(CLI::App& group, const std::string& prefix, context& c) {
   auto* verb = group.add_subcommand("params", "show all params, or replace them all");
   verb->add_option("id", w->id, "its key")->required();
   verb->add_option("json", w->json, "the new map: JSON, YAML, a file or -");
-  verb->add_flag("--aggregate", w->aggregate, "merge profiles, stage and defaults in");
+  verb->add_flag("--aggregate", w->aggregate, "include values from profiles, stage and defaults");
   verb->add_flag("--decode", w->decode, "decrypt secure params");
   verb->callback([w, prefix, &c] {
     const std::string path = join(prefix, join(w->id, "params"));
@@ -60,7 +60,7 @@ void add_get_verb(CLI::App& group, const std::string& prefix, context& c) {
   auto* verb = group.add_subcommand("get", "one param: ID param NAME");
   verb->add_option("id", w->id)->required();
   verb->add_option("words", w->rest, "param NAME")->required();
-  verb->add_flag("--aggregate", w->aggregate, "merge profiles, stage and defaults in");
+  verb->add_flag("--aggregate", w->aggregate, "include values from profiles, stage and defaults");
   verb->add_flag("--decode", w->decode, "decrypt secure params");
   verb->add_flag("--compose", w->compose, "merge maps and lists through the profiles");
   verb->callback([w, prefix, &c] {
@@ -77,7 +77,7 @@ document value_to_send(context& c, const std::string& prefix, const param_words&
   const reply param = c.server().call_any(std::move(look));
   if (param.status != http_status::ok)
     return plain;
-  const document known = parse_json(param.body, "the answer");
+  const document known = parse_json(param.body, "the response");
   if (!known.IsObject() || !known.HasMember("Secure") || !known["Secure"].IsTrue())
     return plain;
   const document key = c.server().get(join(prefix, join(w.id, "pubkey")));
@@ -117,7 +117,7 @@ void add_set_verbs(CLI::App& group, const std::string& prefix, context& c) {
 
 void add_remove_verb(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<param_words>();
-  auto* verb = group.add_subcommand("remove", "remove a param: ID param NAME; prints what it was");
+  auto* verb = group.add_subcommand("remove", "remove a param: ID param NAME; prints its old value");
   verb->add_option("id", w->id)->required();
   verb->add_option("words", w->rest, "param NAME")->required();
   verb->callback([w, prefix, &c] {
@@ -140,7 +140,7 @@ void add_list_verbs(CLI::App& group, const std::string& prefix, const std::strin
   for (const bool adding : {true, false}) {
     auto w = std::make_shared<param_words>();
     auto* verb = group.add_subcommand((adding ? "add" : "remove") + word,
-                                      (adding ? "append to " : "take out of ") + std::string{field});
+                                      (adding ? "append to " : "remove from ") + std::string{field});
     verb->add_option("id", w->id)->required();
     verb->add_option("names", w->rest)->required();
     verb->callback([w, prefix, adding, field, &c] {

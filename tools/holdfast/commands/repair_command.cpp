@@ -22,9 +22,8 @@ cluster::known_identity identity_in(const std::string& root) {
   const auto loaded = pair.load();
   if (!loaded || (!loaded->value && loaded->damaged_copies > 0))
     throw failure{(loaded ? root + "/raft: no copy of the metadata can be read" : loaded.failure().what) +
-                  "; a node that stands alone: restore its base root from a backup; a member of a cluster: "
-                  "remove it on "
-                  "another member and enroll it anew"};
+                  "; on a standalone node, restore the base root from a backup; for a cluster member, remove "
+                  "it on another member and enroll it again"};
   cluster::known_identity known;
   if (loaded->value)
     known.consensus_id = loaded->value->node_id;
@@ -40,7 +39,7 @@ cluster::known_identity identity_in(const std::string& root) {
 void repair(const std::string& base_root, std::ostream& out) {
   const auto root = std::filesystem::absolute(base_root).lexically_normal().string();
   if (!std::filesystem::is_directory(root + "/raft"))
-    throw failure{root + " is not the base root of a node: it has no folder raft/"};
+    throw failure{root + " is not the base root of a node: it has no directory raft/"};
   std::string locked;
   const auto lock = cluster::instance_lock::take(root, locked);
   if (!lock.held())
@@ -56,8 +55,8 @@ void repair(const std::string& base_root, std::ostream& out) {
 
 void add_repair_command(CLI::App& ha, context& c) {
   const auto root = std::make_shared<std::string>("/var/lib/dr-provision");
-  auto* verb = ha.add_subcommand("repair-state", "rebuild a damaged ha-state.json on this machine; changes "
-                                                 "nothing when it is whole");
+  auto* verb = ha.add_subcommand(
+      "repair-state", "rebuild a corrupt ha-state.json on this host; changes nothing if it is intact");
   verb->add_option("--base-root", *root, "the stopped node's base root")
       ->envname("RS_BASE_ROOT")
       ->capture_default_str();

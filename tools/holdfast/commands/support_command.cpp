@@ -56,7 +56,7 @@ support_parts support_of_base_root(context& c, const std::string& base_root) {
   out.insert(out.begin(),
              {"SUMMARY.txt", "holdfast " HOLDFAST_VERSION ": the base root " + base_root +
                                  ", without its daemon\n" +
-                                 (code == 0 ? "Its log is sound." : "Its log is damaged or cannot be read.") +
+                                 (code == 0 ? "Its log is sound." : "Its log is corrupt or cannot be read.") +
                                  " See wal-check.txt, and the last lines of log.txt.\n"});
   out.push_back({"wal-check.txt", told.str()});
   return out;
@@ -67,12 +67,11 @@ support_parts support_of_base_root(context& c, const std::string& base_root) {
 void add_support_command(CLI::App& app, context& c) {
   auto file = std::make_shared<std::string>();
   auto base_root = std::make_shared<std::string>("/var/lib/dr-provision");
-  auto* support = app.add_subcommand(
-      "support", "write one archive for whoever helps; it holds no secrets and no objects");
-  support->add_option("file", *file, "the archive to make; default: holdfast-support-TIME.tar.gz");
-  auto* local =
-      support->add_flag("--local")->description("of a node on this host that does not start; asks no server");
-  support->add_option("--base-root", *base_root, "of that node")->needs(local);
+  auto* support = app.add_subcommand("support", "write a support bundle, without secrets or objects");
+  support->add_option("file", *file, "the archive to create; default: holdfast-support-TIME.tar.gz");
+  auto* local = support->add_flag("--local")->description(
+      "collect from a node on this host that does not start; needs no server");
+  support->add_option("--base-root", *base_root, "the base root of that node")->needs(local);
   support->callback([file, base_root, local, &c] {
     const auto path =
         file->empty() ? "holdfast-support-" + std::to_string(msg::wall_ms() / 1000) + ".tar.gz" : *file;

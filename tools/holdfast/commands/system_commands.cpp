@@ -19,12 +19,10 @@ struct system_words {
 
 void add_signurl_command(CLI::App& system, context& c) {
   auto w = std::make_shared<system_words>();
-  auto* verb =
-      system.add_subcommand("signurl", "print a link that gives one file to whoever has it, for a time");
+  auto* verb = system.add_subcommand("signurl", "print a signed, time-limited download URL for one file");
   verb->add_option("file", w->first, "files/PATH or isos/NAME; a URL of another server is printed as it is")
       ->required();
-  verb->add_option("--ttl", w->second,
-                   "how long it is good, such as 30m; 7 days at most (default: as a token)");
+  verb->add_option("--ttl", w->second, "validity, such as 30m; at most 7 days (default: the token lifetime)");
   verb->callback([w, &c] {
     const std::string root = c.server().endpoint() + "/api/v3/";
     const std::string file = w->first.starts_with(root) ? w->first.substr(root.size()) : w->first;
@@ -45,10 +43,12 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
                               context& c) {
   auto* certs = group.add_subcommand("certs", meaning);
   certs->require_subcommand(1);
-  certs->add_subcommand("get", "show it")->callback([path, &c] { c.print(c.server().get(path)); });
+  certs->add_subcommand("get", "show the certificate")->callback([path, &c] {
+    c.print(c.server().get(path));
+  });
   auto w = std::make_shared<system_words>();
-  auto* set =
-      certs->add_subcommand("set", "replace it, in a cluster on all members at once: CERTFILE KEYFILE (PEM)");
+  auto* set = certs->add_subcommand(
+      "set", "replace the certificate, on all members of a cluster: CERTFILE KEYFILE (PEM)");
   set->add_option("cert", w->first)->required();
   set->add_option("key", w->second)->required();
   set->callback([w, path, &c] {
@@ -65,8 +65,7 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
 }
 
 void add_system_commands(CLI::App& app, context& c) {
-  auto* system =
-      app.add_subcommand("system", "the server itself: its certificate, actions, its role in a pair");
+  auto* system = app.add_subcommand("system", "manage the server's certificate, actions and role in a pair");
   system->require_subcommand(1);
   for (const char* role : {"active", "passive"}) {
     const std::string path = std::string{"system/"} + role;
@@ -74,7 +73,7 @@ void add_system_commands(CLI::App& app, context& c) {
       c.print(c.server().send("POST", path, ""));
     });
   }
-  system->add_subcommand("standby", "a synchronous pair as this node sees it: roles, epochs, who follows")
+  system->add_subcommand("standby", "show this node's view of its synchronous pair: roles, epochs, standbys")
       ->callback([&c] {
         try {
           c.print(c.server().get("system/standby"));
@@ -102,7 +101,7 @@ void add_system_commands(CLI::App& app, context& c) {
   });
   add_signurl_command(*system, c);
   auto u = std::make_shared<system_words>();
-  auto* upgrade = system->add_subcommand("upgrade", "upload a new release, to a server that takes one");
+  auto* upgrade = system->add_subcommand("upgrade", "upload a new release to a server that supports it");
   upgrade->add_option("zip", u->first);
   add_upgrade_steps(*upgrade, c);
   upgrade->callback([u, upgrade, &c] {
@@ -117,8 +116,7 @@ void add_system_commands(CLI::App& app, context& c) {
     c.print(upload_file(c.server(), order));
   });
   add_certificate_commands(*system, "system/cert",
-                           "the API's TLS certificate: the cluster's, or that of a node that stands alone",
-                           c);
+                           "the API's TLS certificate, for the cluster or a standalone node", c);
   auto* ha = system->add_subcommand("ha", "the same as: holdfast ha");
   ha->require_subcommand(1);
   add_ha_commands(*ha, c);
@@ -130,10 +128,10 @@ void add_system_commands(CLI::App& app, context& c) {
   add_ha_commands(*shortcut, c);
   add_repair_command(*shortcut, c);
   add_recover_command(*shortcut, c);
-  auto* vip = app.add_subcommand("vip", "the virtual address: who holds it, its lease, conflicts");
+  auto* vip = app.add_subcommand("vip", "show the virtual IP: holder, lease, conflicts");
   vip->require_subcommand(1);
   vip->add_subcommand("status",
-                      "who holds it, the lease, the guard, announcements, conflicts; as this node sees it")
+                      "show this node's view of the holder, lease, guard, announcements and conflicts")
       ->callback([&c] { c.print(c.server().get("system/vip")); });
 }
 

@@ -20,7 +20,7 @@ struct rotate_words {
 
 void rotate(context& c, const rotate_words& words) {
   if (words.tokens && !words.yes) {
-    std::cerr << "Every login and every machine's token ends; passwords stay. Type yes to go on: ";
+    std::cerr << "This revokes every user and machine token; passwords do not change. Type yes to continue: ";
     std::string typed;
     std::getline(std::cin, typed);
     if (typed != "yes")
@@ -30,16 +30,15 @@ void rotate(context& c, const rotate_words& words) {
   const document answer = c.server().send("POST", "system/consensus/rotate", order);
   c.print(answer);
   if (const auto done = answer.FindMember("Done"); done == answer.MemberEnd() || !done->value.IsTrue())
-    throw failure{
-        "the rotation goes on: members that are Behind have not taken the new root yet. Look again with "
-        "`holdfast system ha roots`"};
+    throw failure{"the rotation is still in progress: members listed as Behind do not have the new root yet. "
+                  "Check with `holdfast system ha roots`"};
 }
 
 /// The roots in a saved ha-state.json.
 void show_state(context& c, const std::string& file) {
   const auto parsed = msg::parse_ha_state(read_bytes(file));
   if (const auto* wrong = std::get_if<std::string>(&parsed))
-    throw failure{file + " is no ha-state.json: " + *wrong};
+    throw failure{file + " is not a valid ha-state.json: " + *wrong};
   const auto& state = std::get<msg::parsed_ha_state>(parsed).state;
   try {
     c.print(parse_json(to_json(net::describe(net::to_certificates(state.roots))), file));
@@ -51,15 +50,17 @@ void show_state(context& c, const std::string& file) {
 } // namespace
 
 void add_trust_commands(CLI::App& ha, context& c) {
-  ha.add_subcommand("roots", "the trust roots of the cluster: dates, which one signs, who believes them")
+  ha.add_subcommand(
+        "roots", "list the cluster's trust roots (CAs): validity, which one signs, which members trust them")
       ->callback([&c] { c.print(c.server().get("system/consensus/roots")); });
 
   auto words = std::make_shared<rotate_words>();
-  auto* rotation =
-      ha.add_subcommand("rotate", "replace the trust root now; earlier ones are believed until they end");
-  rotation->add_flag("--now", words->now, "believe earlier roots no more: after a break-in");
-  rotation->add_flag("--tokens", words->tokens, "end all API tokens, those of users and machines too");
-  rotation->add_flag("--yes", words->yes, "do not ask");
+  auto* rotation = ha.add_subcommand(
+      "rotate", "rotate the trust root (CA) now; earlier roots stay trusted until they expire");
+  rotation->add_flag("--now", words->now, "revoke earlier roots immediately, as after a compromise");
+  rotation->add_flag("--tokens", words->tokens,
+                     "revoke all API tokens, including those of users and machines");
+  rotation->add_flag("--yes", words->yes, "do not ask for confirmation");
   rotation->callback([words, &c] { rotate(c, *words); });
 
   auto file = std::make_shared<std::string>();

@@ -45,7 +45,7 @@ public:
     for (const auto& more : {plan_.waits, errors_found()})
       reasons.insert(reasons.end(), more.begin(), more.end());
     if (!reasons.empty())
-      throw failure{"the upgrade could not begin now:" + as_list(reasons)};
+      throw failure{"the upgrade cannot start now:" + as_list(reasons)};
   }
 
   void roll() {
@@ -53,14 +53,12 @@ public:
     const bool any = !plan_.order.empty();
     while (!plan_.order.empty())
       restart(plan_.order.front());
-    say(any ? "every member runs what is installed on it"
-            : "every member runs what is installed on it already");
+    say(any ? "every member runs its installed version" : "every member runs its installed version already");
     const auto is_open = [](const upgrade_member& one) {
       return number(one.health, "Format") < number(one.health, "InstalledFormat");
     };
     if (members_.size() > 1 && !plan_.goes_back && std::ranges::any_of(members_, is_open))
-      say("each may still go back to the earlier version; when none is to, run: holdfast ha upgrade "
-          "--finish");
+      say("members can still be downgraded; to make the upgrade final, run: holdfast ha upgrade --finish");
   }
 
 private:
@@ -78,7 +76,7 @@ private:
       try {
         member.health = session_with(context_, peer, upgrade_look_limit)->get("system/consensus/health");
         if (text(member.health, "ConsensusID") != member.id)
-          throw failure{"another node answers at its address"};
+          throw failure{"another node responds at its address"};
       } catch (const failure& error) {
         member.error = error.what();
         member.health.SetObject();
@@ -118,17 +116,17 @@ private:
     for (bool told = false;; context_.server().pause(between_upgrade_looks)) {
       look();
       if (!plan_.defects.empty())
-        throw failure{"the upgrade stops:" + as_list(plan_.defects) + "\n" + advice};
+        throw failure{"the upgrade stopped:" + as_list(plan_.defects) + "\n" + advice};
       auto waits = plan_.waits;
       if (waits.empty() && !may_fail_over())
-        waits.emplace_back("no passive member holds everything yet (failOverSafe)");
+        waits.emplace_back("no passive member has caught up yet (failOverSafe)");
       if (waits.empty())
         waits = more();
       if (waits.empty())
         return;
       const auto left = deadline - std::chrono::steady_clock::now();
       if (left.count() < 0)
-        throw failure{fmt::format("the upgrade stops after {} s:{}\n{}", patience_.count() / 1000,
+        throw failure{fmt::format("the upgrade stopped after {} s:{}\n{}", patience_.count() / 1000,
                                   as_list(waits), advice)};
       if (patience_ - left > std::chrono::seconds(5) && !std::exchange(told, true))
         say("waiting: " + waits.front());
@@ -159,10 +157,10 @@ private:
     const auto name = members_[at].name;
     const auto before = members_[at].running();
     if (members_[at].is_first_release())
-      throw failure{
-          name + " is next, and runs release 0.1.0, which does not restart when it is asked. Install the new "
-                 "package there, run `systemctl restart holdfastd`, then start this command again"};
-    say(fmt::format("{}: restarts from {} into {}", name, before, members_[at].installed()));
+      throw failure{name +
+                    " is next, and runs release 0.1.0, which cannot be restarted remotely. Install the new "
+                    "package there, run `systemctl restart holdfastd`, then run this command again"};
+    say(fmt::format("{}: restarting from {} into {}", name, before, members_[at].installed()));
     const auto began = std::chrono::steady_clock::now();
     auto refusal = ask_to_restart(at);
     const auto restarted = [&]() -> std::vector<std::string> {
@@ -170,14 +168,13 @@ private:
         return {};
       if (!refusal.empty())
         refusal = ask_to_restart(at);
-      return refusal.empty() ? std::vector{name + " still runs the program from before"} : refusal;
+      return refusal.empty() ? std::vector{name + " still runs the previous version"} : refusal;
     };
     await_cluster(
         restarted,
-        fmt::format(
-            "No other member was restarted since. `journalctl -u holdfastd` on {0} tells how it is. To go "
-            "back, install version {1} on {0} and start it. This command goes on when it is started again.",
-            name, before));
+        fmt::format("No other member was restarted since. Check `journalctl -u holdfastd` on {0}. To roll "
+                    "back, install version {1} on {0} and start it. Run this command again to resume.",
+                    name, before));
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
     say(fmt::format("{}: runs {} and has caught up, after {:.1f} s", name, members_[at].running(),
                     took.count()));
@@ -192,16 +189,16 @@ private:
 
 void add_rolling_upgrade(CLI::App& ha, context& c) {
   auto wait = std::make_shared<std::string>(usual_upgrade_wait);
-  auto* upgrade = ha.add_subcommand("upgrade", "restart the members one after the other into the version "
-                                               "that is installed on them; may be started again");
-  auto* check = upgrade->add_flag("--check")->description(
-      "say what would be done, and what stands in its way; changes nothing");
+  auto* upgrade = ha.add_subcommand(
+      "upgrade",
+      "rolling upgrade: restart the members one at a time into their installed version; resumable");
+  auto* check =
+      upgrade->add_flag("--check")->description("show the plan and what blocks it; changes nothing");
   auto* finish =
       upgrade->add_flag("--finish")
-          ->description(
-              "let the cluster use what only the new version understands: no member can go back afterwards");
+          ->description("enable the new version's formats; members cannot be downgraded afterwards");
   finish->excludes(check);
-  upgrade->add_option("--wait", *wait, "how long one member may take to come back; default: 2m");
+  upgrade->add_option("--wait", *wait, "timeout for each member to rejoin; default: 2m");
   upgrade->callback([check, finish, wait, &c] {
     if (*finish)
       c.print(c.server().send("POST", "system/consensus/finishUpgrade", "{}"));
@@ -218,7 +215,8 @@ void add_upgrade_steps(CLI::App& upgrade, context& c) {
   upgrade.add_subcommand("start", "the same as: holdfast ha upgrade")->callback([&c] {
     rolling_upgrade(c, usual_upgrade_wait).roll();
   });
-  upgrade.add_subcommand("status", "what runs and what is installed on each member, and who restarts next")
+  upgrade
+      .add_subcommand("status", "show each member's running and installed version, and which restarts next")
       ->callback([&c] { rolling_upgrade(c, usual_upgrade_wait).show(); });
 }
 
@@ -229,15 +227,14 @@ void add_upgrade_commands(CLI::App& ha, context& c) {
     const document peers = c.server().members();
     c.print(session_with(c, member_among(c, peers, *member), restart_call_limit)->send("POST", path, body));
   };
-  auto* restart = ha.add_subcommand(
-      "restart", "have one member end in order and be started again, unless writes would stop");
-  restart->add_option("member", *member, "its name or ConsensusID")->required();
+  auto* restart = ha.add_subcommand("restart", "restart one member gracefully, unless writes would stop");
+  restart->add_option("member", *member, "member name or ConsensusID")->required();
   restart->callback([post] { post("system/restart", "{}"); });
   auto span = std::make_shared<std::string>("1h");
   auto* drain = ha.add_subcommand(
-      "drain", "move the active role off a member and keep it away for a while, as before a reboot");
-  drain->add_option("member", *member, "its name or ConsensusID")->required();
-  drain->add_option("--for", *span, "how long; 0 ends it; default: 1h");
+      "drain", "move the active role off a member and keep it off for a time, as before a reboot");
+  drain->add_option("member", *member, "member name or ConsensusID")->required();
+  drain->add_option("--for", *span, "duration; 0 ends the drain; default: 1h");
   drain->callback([post, span] {
     post("system/drain", fmt::format(R"({{"Seconds":{}}})", (duration_ms(*span) + 999) / 1000));
   });

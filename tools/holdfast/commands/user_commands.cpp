@@ -36,10 +36,10 @@ void add_user_commands(CLI::App& group, context& c) {
     std::vector<std::string> rest;
   };
   auto p = std::make_shared<user_words>();
-  auto* password = group.add_subcommand("password", "set a user's password; tokens given out before die");
+  auto* password = group.add_subcommand("password", "set a user's password and revoke the user's tokens");
   password->add_option("id", p->id, "the user's name")->required();
   password->add_option("password", p->password,
-                       "the new password; - takes it from standard input; asked for when absent");
+                       "the new password; - reads standard input; prompts if omitted");
   password->callback([p, &c] {
     p->password = password_from(p->password, c.config.person, "New password of " + p->id + ": ", true);
     document body{rapidjson::kObjectType};
@@ -49,7 +49,7 @@ void add_user_commands(CLI::App& group, context& c) {
 
   auto h = std::make_shared<user_words>();
   auto* hash = group.add_subcommand("passwordhash", "print the hash of a password, for content packs");
-  hash->add_option("password", h->password, "- takes it from standard input; asked for when absent");
+  hash->add_option("password", h->password, "- reads standard input; prompts if omitted");
   hash->callback([h, &c] {
     *c.out << password_hash(password_from(h->password, c.config.person, "Password: ", true)) << "\n";
   });
@@ -112,7 +112,7 @@ void add_job_commands(CLI::App& group, context& c) {
     c.print(c.server().get(join("jobs", join(a->id, "actions")), std::move(q)));
   });
 
-  group.add_subcommand("purge", "delete old jobs as the preferences say")->callback([&c] {
+  group.add_subcommand("purge", "delete old jobs according to the preferences")->callback([&c] {
     c.print(c.server().send("DELETE", "jobs", ""));
   });
 }

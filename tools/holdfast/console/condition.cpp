@@ -137,7 +137,7 @@ private:
         continue;
       const auto end = rest_.find(quote);
       if (end == std::string_view::npos)
-        refuse("a text that ends with its quote");
+        refuse("a closing quote");
       const std::string quoted{rest_.substr(0, end)};
       rest_.remove_prefix(end + 1);
       return leaf("", quoted);
@@ -171,7 +171,7 @@ private:
         return;
       known += ", " + of_cluster;
     }
-    refuse("a number, a text in quotes, or one of " + known);
+    refuse("a number, a quoted string, or one of " + known);
   }
 
   std::string_view rest_;
@@ -223,11 +223,11 @@ std::string condition::unmet(const model& seen) const {
   if (!seen.lost().empty())
     return "there is no stream: " + seen.lost();
   if (!seen.watching() || !seen.complete())
-    return "not all members have answered";
+    return "not all members have responded";
   auto facts = cluster_facts(seen);
   std::string out;
   for (const auto& one : seen.members()) {
-    std::string told = seen.answers(one) ? "" : ", it does not answer";
+    std::string told = seen.answers(one) ? "" : ", it does not respond";
     for (const auto& name : names_) {
       if (!name.starts_with("cluster."))
         facts[name] = member_fact(seen, one, name);

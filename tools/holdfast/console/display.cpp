@@ -58,7 +58,7 @@ std::optional<std::pair<int, int>> terminal_size() {
 display::display(bool colours) : colours_{colours}, ascii_{!locale_has_utf8()} {
   terminal_ = ::newterm(nullptr, stdout, stdin);
   if (terminal_ == nullptr)
-    throw failure{"this kind of terminal is not known: set TERM, for example to xterm, or use --once"};
+    throw failure{"unknown terminal type: set TERM, for example to xterm, or use --once"};
   ::cbreak();
   ::noecho();
   ::keypad(stdscr, true);

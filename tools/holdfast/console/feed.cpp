@@ -78,14 +78,14 @@ std::optional<received> feed::next(std::chrono::milliseconds limit) {
 
 void feed::keep_time() {
   if (relay_.socket != 0 && now() >= relay_.due)
-    lose_relay("it sends nothing", false);
+    lose_relay("no data received", false);
   if (relay_.socket == 0 && now() >= relay_.due) {
     relay_.to = options_.addresses[turn_++ % options_.addresses.size()];
     dial(relay_, false);
   }
   for (auto& [id, one] : direct_) {
     if (now() >= one.due && one.socket != 0)
-      lose_direct(one, "it sends nothing");
+      lose_direct(one, "no data received");
     else if (now() >= one.due && !one.to.url.empty())
       dial(one, true);
   }
@@ -144,8 +144,8 @@ void feed::take_direct(connection& from, const received& one) {
   const line& told = *one.told;
   if (told.text("Node") != from.to.id) {
     if (told.kind() == "hello")
-      lose_direct(from, "another node answers at " + from.to.url +
-                            "; a member of 0.1.0, which has no console, passes the request on");
+      lose_direct(from, "another node responds at " + from.to.url +
+                            "; a member of 0.1.0, which has no console, forwards the request");
     return;
   }
   if (told.kind() == "hello" && !std::exchange(from.greeted, true))
@@ -217,7 +217,7 @@ void feed::lose_relay(const std::string& why, bool refuses_user) {
   if (failures_.size() < options_.addresses.size())
     return;
   const auto all =
-      fmt::format("no member gives the stream: {}", fmt::join(std::exchange(failures_, {}), "; "));
+      fmt::format("no member provides the stream: {}", fmt::join(std::exchange(failures_, {}), "; "));
   if (std::exchange(user_refused_, false)) {
     if (std::exchange(logged_in_again_, true) || !options_.log_in_again())
       throw failure{all};

@@ -183,11 +183,11 @@ private:
 
   /// Says why not, when it may not.
   bool may_trace() {
-    state_.notice = state_.replays              ? "This is a recording: no key reaches a cluster."
-                    : state_.paused             ? "This is the past: p goes to the present."
-                    : !now_.seen.lost().empty() ? "No member is reached."
+    state_.notice = state_.replays              ? "This is a recording: cluster controls are disabled."
+                    : state_.paused             ? "The view is paused: press p to resume."
+                    : !now_.seen.lost().empty() ? "No member is reachable."
                     : !now_.seen.hello().flag("MayControl")
-                        ? "This console is read-only: its user is no superuser."
+                        ? "This console is read-only: its user is not a superuser."
                         : "";
     return state_.notice.empty();
   }
@@ -204,7 +204,7 @@ private:
     const bool has = state_.shown == at_actors && !state_.help && chosen_ != nullptr && chosen_->facts &&
                      (!state_.inside || chosen_->key == looks_.chosen);
     if (!has)
-      state_.notice = "Choose an actor first: view 2 has them.";
+      state_.notice = "Select an actor in view 2 first.";
     return has;
   }
 
@@ -249,7 +249,7 @@ private:
     const member* to = lists_members && chosen_ != nullptr ? now_.seen.find(chosen_->member) : nullptr;
     const bool named = std::find(fit.begin(), fit.end(), to) != fit.end();
     ask({"transfer", "", named ? to->id : "", "", false},
-        fmt::format("Hand over? {} gives up the active role; {}. Writes wait for a moment.", active->name,
+        fmt::format("Switch over? {} gives up the active role; {}. Writes pause briefly.", active->name,
                     named ? to->name + " takes it" : who_can_take_over()));
   }
 
@@ -262,13 +262,14 @@ private:
     const char* verb = key == 'k' ? "kill" : key == 'z' ? "suspend" : failed ? "revive" : "resume";
     std::string question =
         key == 'k'
-            ? fmt::format("Kill {} on {}? Its supervisor starts it again, and those that depend on it.",
+            ? fmt::format("Kill {} on {}? Its supervisor restarts it and the actors that depend on it.",
                           actor, name)
         : key == 'z'
-            ? fmt::format("Suspend {} on {}? It handles nothing until it is resumed, for a minute at most.",
-                          actor, name)
-        : failed ? fmt::format("Revive {} on {}? It is started again, with its group.", actor, name)
-                 : fmt::format("Resume {} on {}? It handles the messages that have waited.", actor, name);
+            ? fmt::format(
+                  "Suspend {} on {}? It handles no messages until it is resumed, for a minute at most.",
+                  actor, name)
+        : failed ? fmt::format("Revive {} on {}? It is restarted with its group.", actor, name)
+                 : fmt::format("Resume {} on {}? It handles its queued messages.", actor, name);
     if (key != 'r' && now_.judged.active != nullptr && now_.judged.active->id == chosen_->member)
       question += fmt::format(" If {} cannot serve without it, it gives up the active role; {}.", name,
                               who_can_take_over());

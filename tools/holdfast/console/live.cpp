@@ -156,7 +156,7 @@ private:
   }
 
   void say_waiting() {
-    state_.notice = "Asking the cluster…";
+    state_.notice = "Waiting for the cluster…";
     terminal_.show(drawn());
   }
 
@@ -185,7 +185,7 @@ private:
     if (answer.status == http_status::conflict && !wanted.force && wanted.verb != "transfer") {
       state_.notice.clear();
       state_.pending.force = true;
-      state_.question = printable(error_text(answer)) + " Do it by force?";
+      state_.question = printable(error_text(answer)) + " Force it?";
       state_.asks = asking::consent;
     } else if (http_status::is_error(answer.status)) {
       throw failure{error_text(answer)};

@@ -210,7 +210,7 @@ void model::stop_waiting() {
   for (auto& one : members_) {
     if (!one.sampled && one.unreachable.empty())
       one.unreachable =
-          one.away && !one.away->text("Why").empty() ? one.away->text("Why") : "no answer in time";
+          one.away && !one.away->text("Why").empty() ? one.away->text("Why") : "no response in time";
   }
 }
 
@@ -242,7 +242,7 @@ std::string model::silence(const member& one) const {
     return one.unreachable;
   if (!overdue(one))
     return {};
-  return one.away && !one.away->text("Why").empty() ? one.away->text("Why") : "it sends nothing";
+  return one.away && !one.away->text("Why").empty() ? one.away->text("Why") : "no data received";
 }
 
 bool model::complete() const {

@@ -76,7 +76,7 @@ void read_recording(const std::string& path, const std::function<bool(const rece
       return;
   }
   if (!greeted)
-    throw failure{path + " is no recording: `holdfast console --record FILE` makes one"};
+    throw failure{path + " is not a recording: `holdfast console --record FILE` creates one"};
 }
 
 } // namespace holdfast::cli::console

@@ -182,7 +182,7 @@ int run_status(const surroundings& around) {
         std::vector{watch_of({"node", "link", "vip", "finding"}, usual_pace), history_of(false, entries)},
         usual_pace);
   } catch (const unreachable& error) {
-    around.out << "NO MEMBER ANSWERS: " << printable(error.what()) << "\n";
+    around.out << "NO MEMBER RESPONDS: " << printable(error.what()) << "\n";
     return 2;
   }
   model seen;

@@ -55,7 +55,7 @@ public:
         around_.config.person.tell("the entries of " + one.name + " are missing: " + seen.silence(one));
       else if (known_[one.id].size() >= most_entries)
         around_.config.person.tell(
-            fmt::format("of {} these are the last {} entries alone", one.name, most_entries));
+            fmt::format("{}: only the last {} entries are shown", one.name, most_entries));
     }
   }
 

@@ -27,8 +27,8 @@ public:
                                   trace_pace} {
     gather();
     if (!seen_.hello().flag("MayControl"))
-      throw failure{"single writes are shown to superusers alone, and " + seen_.hello().text("You") +
-                    " is none"};
+      throw failure{"only superusers can see individual writes, and " + seen_.hello().text("You") +
+                    " is not one"};
   }
 
   void probe() {
@@ -44,8 +44,8 @@ public:
     const auto steps_us = static_cast<double>(join_marks(seen_.marks_of(done.index)).took_us);
     const auto client_us = static_cast<double>(done.took_us);
     around_.out << fmt::format(
-        " this client measured {:.2f} ms: the steps, and {:.2f} ms for the way there and back\n",
-        client_us / 1000, (client_us - steps_us) / 1000);
+        " this client measured {:.2f} ms: the steps, and {:.2f} ms for the round trip\n", client_us / 1000,
+        (client_us - steps_us) / 1000);
   }
 
   void slow() {
@@ -94,10 +94,9 @@ private:
 
   void show(std::int64_t index) const {
     if (seen_.marks_of(index).empty())
-      throw failure{
-          fmt::format("no member has the steps of write {}: each keeps those of its last writes, and of the "
-                      "slowest of an hour, which `holdfast trace slow` lists",
-                      index)};
+      throw failure{fmt::format("no member has the steps of write {}: members keep only recent writes and "
+                                "the slowest of the last hour, which `holdfast trace slow` lists",
+                                index)};
     print(write_steps(seen_, index, around_.width()));
   }
 

@@ -72,9 +72,9 @@ verdict judge(const model& seen) {
   const line* only = out.members == 1 ? seen.members().front().node.get() : nullptr;
   const bool standby = only != nullptr && only->text("Role") == "follower" && only->whole("Voters") == 0;
   if (out.answering == 0)
-    out.stands = "no member answers";
+    out.stands = "no member responds";
   else if (spare < 0)
-    out.stands = "no majority";
+    out.stands = "no quorum";
   else if (out.active == nullptr && !standby)
     out.stands = "no member is active";
   out.findings = standing_findings(seen);

@@ -51,15 +51,15 @@ void check_section(const std::string& prefix, const value& section) {
   if (!is_pack_section(prefix))
     throw failure{"the pack has a section '" + prefix + "', and there are no objects of that kind"};
   if (!section.IsObject())
-    throw failure{"the section " + prefix + " is no map of objects"};
+    throw failure{"the section " + prefix + " is not a map of objects"};
   for (const auto& entry : section.GetObject()) {
     const std::string key = text_of(entry.name);
     const std::string where = prefix + "/" + key;
     if (!entry.value.IsObject())
-      throw failure{where + " is no object"};
+      throw failure{where + " is not an object"};
     const std::string own = key_in_pack(prefix, entry.value, where);
     if (own != key)
-      throw failure{where + " has the key " + own + " inside: give both the same"};
+      throw failure{where + " has the key " + own + " inside: the two must match"};
   }
 }
 
@@ -92,7 +92,7 @@ std::string key_in_pack(std::string_view prefix, const value& object, const std:
   const auto* section = find_section(prefix);
   const char* member = section ? section->member : "Name";
   if (!object.IsObject())
-    throw failure{where + " is no object"};
+    throw failure{where + " is not an object"};
   const std::string key = text_member(object, member);
   if (key.empty())
     throw failure{where + " has no " + member};

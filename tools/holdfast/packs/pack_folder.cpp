@@ -37,10 +37,10 @@ void write_all(int fd, const std::string& bytes, const std::string& path) {
 /// Opens a folder below another, making it when it is missing.
 int open_folder(int above, const std::string& name, const std::string& path) {
   if (::mkdirat(above, name.c_str(), 0750) != 0 && errno != EEXIST)
-    refuse("make the folder", path, errno);
+    refuse("create the directory", path, errno);
   const int fd = ::openat(above, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0)
-    refuse("open the folder", path, errno);
+    refuse("open the directory", path, errno);
   return fd;
 }
 
@@ -65,7 +65,7 @@ std::vector<fs::directory_entry> entries_of(const fs::path& folder) {
        at.increment(error))
     out.push_back(*at);
   if (error)
-    throw failure{"cannot read the folder " + folder.string() + ": " + error.message()};
+    throw failure{"cannot read the directory " + folder.string() + ": " + error.message()};
   std::sort(out.begin(), out.end());
   return out;
 }
@@ -113,7 +113,7 @@ void write_pack_folder(const std::string& folder, const std::vector<pack_file>& 
   fs::create_directories(folder, error);
   const net::unique_fd root{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (root.get() < 0)
-    refuse("open the folder", folder, errno);
+    refuse("open the directory", folder, errno);
   for (const auto& file : files) {
     const std::string path = folder + "/" + file.path;
     const auto slash = file.path.find('/');
@@ -143,7 +143,7 @@ void write_whole_file(const std::string& path, const std::string& bytes) {
   }
   const net::unique_fd above{::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (above.get() < 0 || ::fsync(above.get()) != 0)
-    refuse("sync the folder of", path, errno);
+    refuse("sync the directory of", path, errno);
 }
 
 } // namespace holdfast::cli

@@ -47,7 +47,7 @@ void check_meta_key(std::string_view key) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
   });
   if (!plain)
-    throw failure{"'" + std::string{key} + "' is no name for a piece of metadata"};
+    throw failure{"'" + std::string{key} + "' is not a valid metadata key"};
 }
 
 /// Refuses a key whose file would lie outside its folder, or would not be found again.
@@ -55,9 +55,11 @@ void check_key(std::string_view key, const std::string& where) {
   const std::string framed = "/" + std::string{key} + "/";
   if (key.empty() || key.front() == '/' || framed.find("/../") != std::string::npos ||
       framed.find("/./") != std::string::npos || framed.find("//") != std::string::npos)
-    throw failure{where + ": the key is no name for a file (absolute, or with an empty, '.' or '..' part)"};
+    throw failure{where +
+                  ": the key is not a valid file name (absolute, or with an empty, '.' or '..' part)"};
   if (key.front() == '.' || has_control(key) || key.size() > longest_name)
-    throw failure{where + ": the key is no name for a file (hidden, too long, or with control characters)"};
+    throw failure{where +
+                  ": the key is not a valid file name (hidden, too long, or with control characters)"};
 }
 
 bool ends_with_format(std::string_view name) {
@@ -141,13 +143,13 @@ void set_meta_text(document& pack, std::string_view key, const std::string& text
 void take_meta_map(document& pack, const pack_file& file) {
   const document map = parse_document(file.bytes, file.path);
   if (!map.IsObject())
-    throw failure{file.path + " is no map of metadata"};
+    throw failure{file.path + " is not a map of metadata"};
   for (const auto& member : map.GetObject()) {
     const std::string key{member.name.GetString(), member.name.GetStringLength()};
     check_meta_key(key);
     if (is_flag(key) ? !member.value.IsBool() : !member.value.IsString())
       throw failure{file.path + ": " + key +
-                    (is_flag(key) ? " must be true or false" : " must be a text (quote it)")};
+                    (is_flag(key) ? " must be true or false" : " must be a string (quote it)")};
     set_meta(pack, key, value{member.value, pack.GetAllocator()});
   }
 }
@@ -181,7 +183,7 @@ document object_of(const pack_file& file, const std::string& prefix, const std::
   if (ends_with_format(name))
     return parse_document(file.bytes, file.path);
   if (prefix != "templates")
-    throw failure{"no idea how to read " + file.path + ": objects are .yaml, .yml or .json files"};
+    throw failure{"unsupported file type of " + file.path + ": objects are .yaml, .yml or .json files"};
   if (!is_utf8(file.bytes))
     throw failure{file.path + " is not UTF-8 text"};
   document object{rapidjson::kObjectType};
@@ -245,7 +247,7 @@ std::vector<pack_file> explode(const value& pack, const std::string& format) {
     else if (!is_flag(key) && member.value.IsString())
       out.push_back({path, {member.value.GetString(), member.value.GetStringLength()}});
     else
-      throw failure{"meta." + key + (is_flag(key) ? " must be true or false" : " must be a text")};
+      throw failure{"meta." + key + (is_flag(key) ? " must be true or false" : " must be a string")};
   }
   if (pack.HasMember("sections")) {
     for (const auto& section : pack["sections"].GetObject())

@@ -69,7 +69,7 @@ void fit_support_parts(support_parts& parts, std::size_t most) {
 void write_support_archive(const std::string& path, const support_parts& parts) {
   const net::unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
   if (!file.valid())
-    throw failure{path + " cannot be made (" + std::generic_category().message(errno) +
+    throw failure{path + " cannot be created (" + std::generic_category().message(errno) +
                   "): name another file"};
   if (const auto trouble = pack_support_parts(file.get(), parts); !trouble.empty()) {
     ::unlink(path.c_str());

@@ -140,7 +140,7 @@ support_parts facts_of_member(session& member, const std::string& id,
   support_collector out;
   const auto add = [&](const std::string& name, const std::function<std::string()>& make) {
     return out.add(name, [&] {
-      return std::chrono::steady_clock::now() < deadline ? make() : throw failure{"the time was up"};
+      return std::chrono::steady_clock::now() < deadline ? make() : throw failure{"timed out"};
     });
   };
   for (const auto& route : routes) {

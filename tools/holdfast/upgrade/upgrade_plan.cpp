@@ -29,7 +29,7 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
       continue;
     }
     if (installed.empty()) {
-      out.waits.push_back(member.name + " still asks the installed program for its version");
+      out.waits.push_back(member.name + " is still checking its installed version");
       continue;
     }
     first = first != nullptr ? first : &member;
@@ -42,8 +42,8 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
     out.goes_back = out.goes_back || number(health, "InstalledFormat") == 1;
     if (!flag(health, "Supervised"))
       out.defects.push_back(
-          "nobody would start " + member.name +
-          " again: run it as a service of systemd or with --supervised, or restart it by hand");
+          "nothing would start " + member.name +
+          " again: run it as a systemd service or with --supervised, or restart it manually");
     if (number(health, "InstalledFormat") < number(health, "Format"))
       out.defects.push_back(
           fmt::format("version {} on {} cannot read the cluster's log any more: install {} or a later one",
@@ -53,9 +53,9 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
                                std::max<std::uint64_t>(number(other.health, "Protocol"), 1) &&
                            number(other.health, "OldestProtocol") <= number(health, "InstalledProtocol");
       if (other.error.empty() && &other != &member && !overlap)
-        out.defects.push_back(
-            fmt::format("version {} on {} cannot speak with version {} on {}: install one in between first",
-                        installed, member.name, other.running(), other.name));
+        out.defects.push_back(fmt::format(
+            "version {} on {} is incompatible with version {} on {}: install an intermediate version first",
+            installed, member.name, other.running(), other.name));
     }
   }
 }
@@ -64,7 +64,7 @@ void look_at_readiness(const std::vector<upgrade_member>& members, upgrade_plan&
   for (const auto& member : members) {
     const auto role = text(member.health, "Role");
     if (!member.error.empty())
-      out.waits.push_back(member.name + " does not answer (" + member.error + ")");
+      out.waits.push_back(member.name + " does not respond (" + member.error + ")");
     else if (role != "leader" && role != "follower")
       out.waits.push_back(member.name + " has no vote yet: it is " + role);
     else if (text(member.health, "Active").empty())
@@ -114,9 +114,8 @@ upgrade_plan plan_upgrade(const std::vector<upgrade_member>& members, bool goes_
   });
   constexpr std::size_t fewest_that_spare_one = 3;
   if (!out.order.empty() && !force && members.size() < fewest_that_spare_one)
-    out.defects.emplace_back(
-        "no member may fail in a cluster of fewer than three, so writes stop for a moment: to accept "
-        "that, repeat with --force");
+    out.defects.emplace_back("a cluster of fewer than three has failure tolerance 0, so writes stop for a "
+                             "moment: to accept that, repeat with --force");
   return out;
 }
 
@@ -126,7 +125,7 @@ document upgrade_rows(const std::vector<upgrade_member>& members, const upgrade_
   for (std::size_t at = 0; at < members.size(); ++at) {
     const auto& member = members[at];
     const auto place = std::ranges::find(plan.order, at);
-    std::string step = member.error.empty() ? "done" : "does not answer";
+    std::string step = member.error.empty() ? "done" : "does not respond";
     if (place != plan.order.end())
       step = fmt::format("restart {} of {}{}", place - plan.order.begin() + 1, plan.order.size(),
                          member.is_first_release() ? ", by hand" : "");

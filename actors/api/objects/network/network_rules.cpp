@@ -53,14 +53,14 @@ void check_active_range(const json::value& subnet, ipv4_range network, std::vect
     const auto text = json::text_at(subnet, name);
     const auto address = ipv4_number(text);
     if (!address || !network.holds(*address))
-      why.push_back(std::string(name) + " `" + std::string(text) + "` is no address of " +
+      why.push_back(std::string(name) + " `" + std::string(text) + "` is not an address of " +
                     std::string(json::text_at(subnet, "Subnet")));
     return address;
   };
   const auto start = end_named("ActiveStart");
   const auto end = end_named("ActiveEnd");
   if (start && end && *start > *end)
-    why.emplace_back("ActiveStart lies behind ActiveEnd");
+    why.emplace_back("ActiveStart is after ActiveEnd");
 }
 
 void check_lease_time(const json::value& subnet, std::string_view name, int least,

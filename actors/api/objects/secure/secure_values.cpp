@@ -100,8 +100,8 @@ void value_opener::open(std::string_view prefix, std::string_view key, std::stri
                      std::string(key),
                      "GET",
                      {"The value of " + std::string(param) +
-                      " was sealed for another key: set it again, or bring the secret of that time back "
-                      "(PUT system/param-secret)"},
+                      " was sealed for another key: set it again, or restore the previous secret (PUT "
+                      "system/param-secret)"},
                      http_status::conflict});
 }
 

@@ -17,9 +17,9 @@ function allActors(state) {
     {title: 'Actor', cell: one => link(one.Actor, 'actors', one.Node, one.Actor), sort: one => one.Actor},
     {title: 'Member', cell: one => one.Name, sort: one => `${one.Name} ${one.Actor}`},
     {title: 'State', cell: stateBadge, sort: one => one.State},
-    figure('Mailbox', 'Mailbox', count), figure('Messages/s', 'PerSecond', count), figure('Busy', 'BusyPercent', percent),
-    figure('Mean', 'MeanUs', latency), figure('p99', 'P99Us', latency), figure('Waits', 'WaitUs', latency), figure('Restarts', 'Restarts', count),
-  ], rows, {order: state.order ??= {by: 'Member'}, none: state.filter ? 'No actor fits the filter.' : 'Asking the members…'}));
+    figure('Queue', 'Queue', count), figure('Messages/s', 'PerSecond', count), figure('Busy', 'BusyPercent', percent),
+    figure('Mean', 'MeanUs', latency), figure('p99', 'P99Us', latency), figure('Wait', 'WaitUs', latency), figure('Restarts', 'Restarts', count),
+  ], rows, {order: state.order ??= {by: 'Member'}, none: state.filter ? 'No actor matches the filter.' : 'Loading…'}));
 }
 
 function trace(state, member, actor) {
@@ -37,10 +37,10 @@ const stopTrace = state => state.tracing && command({Do: 'stop', Of: state.traci
 const messages = (state, member, name) => section('Messages',
   h('button', {onclick: () => (state.tracing ? stopTrace(state) : trace(state, member, name))}, state.tracing ? 'Stop' : 'Trace'),
   problem(state.error),
-  state.ended?.LeftOut > 0 && empty(`The trace has ended; ${plural(state.ended.LeftOut, 'message')} left out.`),
+  state.ended?.LeftOut > 0 && empty(`The trace has ended; ${plural(state.ended.LeftOut, 'message')} omitted.`),
   table('Messages', [
     {title: 'Time', cell: one => `${clock(one.AtUs / 1000)}.${String(Math.floor(one.AtUs / 1000) % 1000).padStart(3, '0')}`},
-    {title: 'Word', cell: one => one.Word},
+    {title: 'Type', cell: one => one.Word},
     {title: 'From', cell: one => one.From || NONE},
     {title: 'Waited', number: true, cell: one => (one.WaitedUs >= 0 ? micros(one.WaitedUs) : NONE)},
     {title: 'Took', number: true, cell: one => micros(one.TookUs)},
@@ -48,16 +48,16 @@ const messages = (state, member, name) => section('Messages',
 
 function oneActor(state, member, name) {
   const actor = member && answers(member) && member.actors.find(one => one.Actor === name);
-  if (!actor) return section(name, link('All actors', 'actors'), empty(member?.away ? `${member.name} does not answer.` : 'No member has told of this actor yet.'));
+  if (!actor) return section(name, link('All actors', 'actors'), empty(member?.away ? `${member.name} does not respond.` : 'No member has reported this actor yet.'));
   const verbs = actor.State === 'failed' ? ['Revive'] : [actor.State === 'suspended' ? 'Resume' : 'Suspend', 'Kill'];
   const list = names => names?.join(', ') || NONE;
   return [
     section([name, ' ', stateBadge(actor)], verbs.map(verb => taskButton(verb, () => controlActor(member, name, verb.toLowerCase()))), facts([
       ['Member', memberLink(member)], ['Parent', actor.Parent ? link(actor.Parent, 'actors', member.id, actor.Parent) : NONE],
-      ['Mailbox', `${count(actor.Mailbox)}, at most ${count(actor.High)}`],
-      ['Handles', actor.Now ? `${actor.Now}, for ${micros(actor.NowUs)}` : 'nothing just now'],
-      ['Messages a second', list(Object.entries(actor.Words ?? {}).map(([word, rate]) => `${word} ${count(rate)}`))],
-      ['This life', `${span(now() - actor.StartedMs)}, after ${plural(actor.Restarts, 'restart')}`],
+      ['Queue', `${count(actor.Mailbox)}, peak ${count(actor.High)}`],
+      ['Processing', actor.Now ? `${actor.Now}, for ${micros(actor.NowUs)}` : 'idle'],
+      ['Messages per second', list(Object.entries(actor.Words ?? {}).map(([word, rate]) => `${word} ${count(rate)}`))],
+      ['Uptime', `${span(now() - actor.StartedMs)}, after ${plural(actor.Restarts, 'restart')}`],
       ['Watches', list(actor.Watches)], ['Watched by', list(actor.WatchedBy)],
       ['Last error', actor.LastError || 'none']])),
     model.hello.MayControl && messages(state, member, name),

@@ -33,9 +33,9 @@ export async function request(method, path, {body, query, authorization = `Beare
     const text = await answer.text();
     value = text ? JSON.parse(text) : null;
   } catch {
-    throw new Refusal(0, `${location.host} does not answer.`);
+    throw new Refusal(0, `${location.host} does not respond.`);
   }
-  if (!answer.ok) throw new Refusal(answer.status, value?.Messages?.join('. ') ?? `${location.host} answers ${answer.status}.`);
+  if (!answer.ok) throw new Refusal(answer.status, value?.Messages?.join('. ') ?? `${location.host} returned status ${answer.status}.`);
   return {value, headers: answer.headers};
 }
 

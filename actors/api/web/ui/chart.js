@@ -56,5 +56,5 @@ export function chart({title, key, format, least, unit = 1, members = model.memb
     h('path.grid', {d: `M0 0H${WIDTH}M0 ${HEIGHT / 2}H${WIDTH}M0 ${HEIGHT}H${WIDTH}`}),
     h('path.move', {d: moves.map(one => `M${x(one.at)} 0V${HEIGHT}`).join('')}),
     lines.map((line, at) => h('path', {class: styleOf(members[at]), d: path(line)}))),
-    h('div.scale', h('span', `${spanMs / 60000} min ago`), moves.length > 0 && h('span', 'upright line: the role moved'), h('span', 'now')));
+    h('div.scale', h('span', `${spanMs / 60000} min ago`), moves.length > 0 && h('span', 'vertical line: role change'), h('span', 'now')));
 }

@@ -9,12 +9,12 @@ import * as tasks from './tasks.js';
 import {NONE, bytes, count, latency, micros, percent, plural, span} from './words.js';
 
 export const CHARTS = {
-  writes: {title: 'Writes a second', key: 'Writes', format: count, least: 10},
-  reads: {title: 'Reads a second', key: 'Reads', format: count, least: 10},
-  p99: {title: 'Time of a write, p99', key: 'P99Us', format: latency, least: 5000},
-  p50: {title: 'Time of a write, median', key: 'P50Us', format: latency, least: 5000},
-  sync: {title: 'Time of a sync, p99', key: 'SyncP99Us', format: latency, least: 5000},
-  loop: {title: 'Lateness of the event loop', key: 'LoopLateUs', format: micros, least: 5000},
+  writes: {title: 'Writes per second', key: 'Writes', format: count, least: 10},
+  reads: {title: 'Reads per second', key: 'Reads', format: count, least: 10},
+  p99: {title: 'Write latency, p99', key: 'P99Us', format: latency, least: 5000},
+  p50: {title: 'Write latency, median', key: 'P50Us', format: latency, least: 5000},
+  sync: {title: 'Sync latency, p99', key: 'SyncP99Us', format: latency, least: 5000},
+  loop: {title: 'Event loop delay', key: 'LoopLateUs', format: micros, least: 5000},
   cpu: {title: 'CPU, of one core', key: 'CpuPercent', format: percent, least: 10},
   memory: {title: 'Memory', key: 'Rss', format: bytes, least: 1, unit: 2 ** 20},
 };
@@ -32,7 +32,7 @@ function memberTasks(member, all) {
   const button = (text, task) => taskButton(text, () => task(member), member.name);
   const [others, there, active] = [model.members.length > 1, answers(member), member === activeMember()];
   return h('div.tools',
-    others && active && button('Hand over', tasks.handOver),
+    others && active && button('Switch over', tasks.handOver),
     others && there && (all || !active) && (member.node.Draining ? button('End drain', tasks.endDrain) : !member.observer && button('Drain', tasks.drain)),
     there && button('Restart', tasks.restart),
     others && !active && (all || !there) && button('Remove', tasks.remove),
@@ -49,7 +49,7 @@ const memberTable = more => table('Members', [
   {title: 'Member', cell: memberLink},
   {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
   ...more,
-  {title: 'Up', number: true, cell: member => (member.away ? `away for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
+  {title: 'Up', number: true, cell: member => (member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
   ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
 ], model.members);
 
@@ -62,13 +62,13 @@ function tiles() {
   const slowest = Math.max(0, ...present.map(one => one.node.P99Us ?? 0));
   const alone = model.members.length === 1;
   return h('dl.tiles',
-    tile('Members that answer', `${present.length} of ${model.members.length}`,
-      alone ? 'it stands alone' : left < 0 ? 'no majority' : left ? `${left} more may fail` : 'one more failure stops writes',
+    tile('Reachable members', `${present.length} of ${model.members.length}`,
+      alone ? 'standalone' : left < 0 ? 'no quorum' : left ? `failure tolerance ${left}` : 'one more failure stops writes',
       !alone && (left < 0 ? 'error' : !left && 'warning')),
     tile('Active member', active?.name ?? 'none',
-      !active ? 'nothing is written' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
-    tile('Writes a second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
-    tile('Time of a write, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no write just now'));
+      !active ? 'writes unavailable' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
+    tile('Writes per second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
+    tile('Write latency, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no recent writes'));
 }
 
 export const overview = {
@@ -82,7 +82,7 @@ export const overview = {
       {title: 'Disk', number: true, cell: ofNode(disk)},
     ])),
     h('div.charts', chart(CHARTS.writes), chart(CHARTS.p99)),
-    section('Lately', link('Whole journal', 'journal'), journalTable(journal().slice(0, 6))),
+    section('Recent events', link('Full journal', 'journal'), journalTable(journal().slice(0, 6))),
   ],
 };
 
@@ -101,22 +101,22 @@ function oneMember(member) {
     section([member.name, ' ', roleBadge(member)], memberTasks(member, true), facts([
       ['ConsensusID', h('code', member.id)],
       member.url && ['API', member.url],
-      member.away && ['Away', `for ${span(awayMs(member))}: ${member.away.Why}`],
+      member.away && ['Unreachable', `for ${span(awayMs(member))}: ${member.away.Why}`],
       ...node ? [
-        ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['In consensus', `${node.Role} in term ${node.Term}`],
+        ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['Raft role', `${node.Role} in term ${node.Term}`],
         ['Log: last, committed, applied', [node.Last, node.Commit, node.Applied].join(', ')],
         ['Disk', `${bytes(node.DiskFree)} free of ${bytes(node.DiskSize)}`], ['Connections', count(node.Connections)],
-        ['Clock, against the leader’s', clockOffset(node)], node.Illness && ['Unfit for the role', node.Illness],
+        ['Clock offset from the leader', clockOffset(node)], node.Illness && ['Ineligible for the active role', node.Illness],
       ] : []])),
     h('div.charts', ['p99', 'sync', 'loop', 'cpu', 'memory', 'reads'].map(name => chart({...CHARTS[name], members: [member]}))),
-    section('Its journal', null, journalTable(journal().filter(one => one.Node === member.id).slice(0, 20))),
+    section('Member journal', null, journalTable(journal().filter(one => one.Node === member.id).slice(0, 20))),
   ];
 }
 
 export const members = {
   title: 'Members',
   draw(state, [word]) {
-    if (word) return memberOf(word) ? oneMember(memberOf(word)) : section('Members', null, empty(`${word} is no member of this cluster.`));
+    if (word) return memberOf(word) ? oneMember(memberOf(word)) : section('Members', null, empty(`${word} is not a member of this cluster.`));
     return [
       section('Members', null, memberTable([
         {title: 'Version', cell: ofNode(node => node.Version)},
@@ -135,8 +135,8 @@ export const members = {
 };
 
 const MODES = {
-  none: 'There is no virtual address: this node is in no cluster.',
-  'load-balanced': 'A load balancer owns it and asks /health/active.',
+  none: 'There is no virtual IP: this node is not in a cluster.',
+  'load-balanced': 'A load balancer owns it and polls /health/active.',
   address: 'The active member puts it on its interface.',
   script: 'A script puts it on the active member.',
 };
@@ -146,25 +146,25 @@ export const address = {
   kinds: ['vip'],
   draw() {
     const vip = (activeMember() ?? model.members.find(answers))?.vip;
-    if (!vip?.VirtAddr) return section('Virtual address', null, empty(vip ? MODES.none : 'Asking the members…'));
+    if (!vip?.VirtAddr) return section('Virtual IP', null, empty(vip ? MODES.none : 'Loading…'));
     const carried = vip.Mode !== 'load-balanced';
     const ofVip = cell => member => (answers(member) && member.vip?.Guard ? cell(member.vip) : NONE);
     return [
       findingList(findings().filter(one => one.Rule.startsWith('address'))),
-      section('Virtual address', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([
-        ['Address', h('code', vip.VirtAddr)], ['How it is carried', MODES[vip.Mode] ?? vip.Mode],
-        carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'nobody'], carried && ['Epoch', vip.Epoch]])),
+      section('Virtual IP', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([
+        ['Address', h('code', vip.VirtAddr)], ['Mode', MODES[vip.Mode] ?? vip.Mode],
+        carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'none'], carried && ['Epoch', vip.Epoch]])),
       carried && section('On each member', null, table('The address on each member', [
         {title: 'Member', cell: memberLink},
         {title: 'State', cell: ofVip(one => (one.Holding ? badge('accent', 'holds it') : one.Trouble ? badge('warning', 'unfit') : badge('', 'ready')))},
         {title: 'Interface', cell: ofVip(one => [one.VirtInterface, ' ', one.LinkUp ? badge('good', 'up') : badge('error', 'down')])},
         {title: 'Guard', cell: ofVip(one => (one.Guard.Ready ? badge('good', 'ready') : badge('error', one.Guard.Missing || 'not ready')))},
         {title: 'Lease left', number: true, cell: ofVip(one => (one.Holding ? micros(one.LeaseLeftMs * 1000) : NONE))},
-        {title: 'Taken', number: true, cell: ofVip(one => plural(one.Counters.Taken, 'time'))},
+        {title: 'Acquired', number: true, cell: ofVip(one => plural(one.Counters.Taken, 'time'))},
         {title: 'Conflicts', number: true, cell: ofVip(({Conflicts: seen}) => (seen.Count ? `${seen.Count}, last with ${seen.Mac}` : 'none'))},
-        {title: 'Trouble', long: true, cell: ofVip(one => one.Trouble || one.LastError || NONE)},
+        {title: 'Problem', long: true, cell: ofVip(one => one.Trouble || one.LastError || NONE)},
       ], model.members)),
-      section('Lately', null, journalTable(journal().filter(one => /vip|address|active/.test(one.Event)).slice(0, 12))),
+      section('Recent events', null, journalTable(journal().filter(one => /vip|address|active/.test(one.Event)).slice(0, 12))),
     ];
   },
 };

@@ -14,9 +14,9 @@ function lines(title, state, all, texts, draw) {
     redraw();
   };
   const fitting = (state.held ?? all).filter(one => passes(state, ...texts(one)));
-  return section(title, [filterField(state, `Filter ${title}`), h('button', {onclick: pause}, state.held ? 'Go on' : 'Pause')],
-    problem(state.error), draw(fitting.slice(0, MOST_SHOWN), state.filter ? 'No line fits the filter.' : undefined),
-    fitting.length > MOST_SHOWN && h('p.empty', `The newest ${MOST_SHOWN} of ${fitting.length} lines. The filter finds the others.`));
+  return section(title, [filterField(state, `Filter ${title}`), h('button', {onclick: pause}, state.held ? 'Resume' : 'Pause')],
+    problem(state.error), draw(fitting.slice(0, MOST_SHOWN), state.filter ? 'No line matches the filter.' : undefined),
+    fitting.length > MOST_SHOWN && h('p.empty', `The newest ${MOST_SHOWN} of ${fitting.length} lines. Use the filter to find older lines.`));
 }
 
 export const journal = {

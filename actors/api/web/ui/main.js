@@ -91,16 +91,16 @@ const stale = () => !model.live && Date.now() - Math.max(model.heardMs, begunMs)
 function verdict() {
   if (stale()) return ['error', 'Not connected'];
   if (!model.members.length || model.members.some(one => !one.node && !one.away)) return ['', 'Connecting'];
-  if (!activeMember()) return ['error', 'Nothing is written'];
+  if (!activeMember()) return ['error', 'Writes unavailable'];
   const standing = findings().filter(one => one.Severity !== 'note');
   if (standing.length) return [standing[0].Severity, plural(standing.length, 'finding')];
-  return model.members.every(answers) ? ['good', 'All is well'] : ['warning', 'A member is away'];
+  return model.members.every(answers) ? ['good', 'Healthy'] : ['warning', 'A member is unreachable'];
 }
 
 function summary() {
   if (stale() || verdict()[1] === 'Connecting') return '';
-  const left = model.members.length > 1 && spare() >= 0 ? `, ${spare() || 'no'} more may fail` : '';
-  return `${model.members.filter(answers).length} of ${model.members.length} answer${left} · active: ${activeMember()?.name ?? 'nobody'}`;
+  const left = model.members.length > 1 && spare() >= 0 ? `, failure tolerance ${spare()}` : '';
+  return `${model.members.filter(answers).length} of ${model.members.length} up${left} · active: ${activeMember()?.name ?? 'none'}`;
 }
 
 const askPassword = user => () => begin(changePassword(user, {start, stop: () => follow(null)}));
@@ -120,19 +120,19 @@ const top = () => h('header.top',
 
 function lostNotice() {
   const others = model.members.filter(one => one.id !== model.hello.Node && one.url?.startsWith('https://'));
-  return h('p.notice.error', h('span', h('b', `${location.host} does not answer. `),
+  return h('p.notice.error', h('span', h('b', `${location.host} does not respond. `),
     model.heardMs > 0 && `What you see is ${span(Date.now() - model.heardMs)} old. `, 'The page keeps trying.',
     others.length > 0 && [' Other members:', others.map(one => [' ', h('a', {href: `${one.url.replace(/\/$/, '')}/ui/${location.hash}`}, one.name)])]));
 }
 
-const passwordNotice = () => h('p.notice.error', h('span', h('b', `Everybody knows the password of ${DEFAULT_USER}.`), ' Whoever reaches this address owns the cluster.'),
+const passwordNotice = () => h('p.notice.error', h('span', h('b', `${DEFAULT_USER} still has the default password.`), ' Anyone who can reach this address has full control of the cluster.'),
   model.hello.MayControl && h('button', {onclick: askPassword(DEFAULT_USER), 'aria-haspopup': 'dialog'}, 'Change it…'));
 
 const frame = () => [top(), h('main', {tabindex: -1},
   stale() && lostNotice(),
   !!model.hello?.DefaultPassword && passwordNotice(),
   problem(model.trouble),
-  h('div.view', {key: location.hash, class: stale() && 'stale'}, model.heardMs ? [shown.view.draw(shown.state, shown.words)] : empty('Asking the members…')))];
+  h('div.view', {key: location.hash, class: stale() && 'stale'}, model.heardMs ? [shown.view.draw(shown.state, shown.words)] : empty('Loading…')))];
 
 paintWith(() => {
   document.documentElement.dataset.theme = theme();

@@ -14,8 +14,8 @@ const choices = (label, view, names, chosen) => h('nav.choices', {'aria-label': 
 
 function fileState(files) {
   if (files.Trouble || files.Lost?.length) return badge('error', files.Trouble || `${plural(files.Lost.length, 'file')} lost`);
-  if (files.Full) return badge('warning', 'no room');
-  return files.Missing ? badge('note', 'copying') : badge('good', 'has all');
+  if (files.Full) return badge('warning', 'disk full');
+  return files.Missing ? badge('note', 'copying') : badge('good', 'in sync');
 }
 
 export const files = {
@@ -29,16 +29,16 @@ export const files = {
     const entry = name => (name.endsWith('/') ? link(name, 'files', root, ...path, name.slice(0, -1)) : name);
     return [
       findingList(findings().filter(one => one.Rule.startsWith('file'))),
-      section('Copies and transfers', null, table('Files on each member', [
+      section('Replication', null, table('Files on each member', [
         {title: 'Member', cell: memberLink},
         {title: 'State', cell: ofFiles(fileState)},
-        {title: 'Still to copy', number: true, cell: ofFiles(one => (one.Missing ? `${plural(one.Missing, 'file')}, ${bytes(one.MissingBytes)}` : 'nothing'))},
-        {title: 'Room', number: true, cell: ofFiles(one => bytes(one.FreeBytes))},
-        {title: 'Found damaged', number: true, cell: ofFiles(one => count(one.Bad))},
-        {title: 'Not the cluster’s', number: true, cell: ofFiles(one => count(one.Strangers))},
+        {title: 'Missing', number: true, cell: ofFiles(one => (one.Missing ? `${plural(one.Missing, 'file')}, ${bytes(one.MissingBytes)}` : 'nothing'))},
+        {title: 'Free space', number: true, cell: ofFiles(one => bytes(one.FreeBytes))},
+        {title: 'Corrupt', number: true, cell: ofFiles(one => count(one.Bad))},
+        {title: 'Untracked', number: true, cell: ofFiles(one => count(one.Strangers))},
       ], model.members)),
       section(trail('files', [root, ...path]), choices('Trees', 'files', ['files', 'isos'], root), problem(state.error),
-        state.names?.length ? h('ul.names', state.names.slice(0, MOST_NAMES).map(name => h('li', entry(name)))) : !!state.names && empty('Nothing is here.'),
+        state.names?.length ? h('ul.names', state.names.slice(0, MOST_NAMES).map(name => h('li', entry(name)))) : !!state.names && empty('This directory is empty.'),
         state.names?.length > MOST_NAMES && empty(`The first ${MOST_NAMES} of ${count(state.names.length)} names.`)),
     ];
   },

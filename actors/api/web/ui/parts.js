@@ -56,7 +56,7 @@ export function passes(state, ...texts) {
 }
 
 export function roleBadge(member) {
-  if (member.away) return badge('error', 'away');
+  if (member.away) return badge('error', 'unreachable');
   if (!answers(member)) return badge('', 'asked');
   if (member.node.Active) return badge('accent', 'active');
   if (['learner', 'recovering', 'removed', 'unknown'].includes(member.node.Role)) return badge('warning', member.node.Role);
@@ -67,7 +67,7 @@ export const findingList = all => h('ul.findings', all.map(one => h('li.notice',
   badge(one.Severity, one.Severity),
   h('div',
     h('p', h('b', one.Member ? one.MemberName || nameOf(one.Member) : 'Cluster', ': '), sentence(one.What)),
-    !!one.Remedy && h('p', h('b', 'To do: '), sentence(one.Remedy)),
+    !!one.Remedy && h('p', h('b', 'Remedy: '), sentence(one.Remedy)),
     h('p.quiet', `${one.Rule}, for ${span(now() - one.Since)}`)))));
 
 export const journalTable = (entries, none = 'Nothing has happened yet.') => table('Journal', [

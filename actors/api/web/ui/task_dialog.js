@@ -27,7 +27,7 @@ async function send(event) {
   const mine = open;
   if (mine.step !== 'ask') return closeTask();
   const given = values();
-  mine.error = (mine.task.typed && given.typed !== mine.task.typed && `Type ${mine.task.typed} to go on.`) || mine.task.wrong?.(given);
+  mine.error = (mine.task.typed && given.typed !== mine.task.typed && `Type ${mine.task.typed} to continue.`) || mine.task.wrong?.(given);
   redraw();
   if (mine.error) return;
   Object.assign(mine, {step: 'sent', sent: given, sinceMs: now() - 250});
@@ -50,17 +50,17 @@ function field({name, label, type, options}) {
 function risks(task, given) {
   const standing = task.own ? [] : findings().filter(one => one.Severity !== 'note' && one.Rule !== 'default-password');
   const all = [...(task.risks?.(given) ?? []).filter(Boolean), ...standing.map(one => `${one.MemberName || 'Cluster'}: ${one.What}`)];
-  if (all.length) return h('div.notice.warning', h('div', h('b', 'Mind this first'), h('ul', all.map(text => h('li', sentence(text))))));
-  return !task.own && h('p', badge('good', 'No finding speaks against it'));
+  if (all.length) return h('div.notice.warning', h('div', h('b', 'Warnings'), h('ul', all.map(text => h('li', sentence(text))))));
+  return !task.own && h('p', badge('good', 'No warnings'));
 }
 
 function outcome() {
   const told = journal().filter(one => one.AtMs >= open.sinceMs).slice(0, 8).reverse();
   return [
-    open.step === 'sent' && h('p', badge('note', 'Under way')),
+    open.step === 'sent' && h('p', badge('note', 'In progress')),
     open.step === 'done' && h('p', badge('good', 'Done')),
-    open.step === 'unknown' && h('p.notice.warning', `The outcome is not known. ${open.error} Look at the journal before you try again.`),
-    !open.task.own && journalTable(told, 'The journal tells nothing of it yet.'),
+    open.step === 'unknown' && h('p.notice.warning', `The outcome is not known. ${open.error} Check the journal before you try again.`),
+    !open.task.own && journalTable(told, 'No journal entry yet.'),
   ];
 }
 
@@ -76,7 +76,7 @@ export function paintTask() {
     h('h2', {id: 'task-title'}, task.title),
     h('fieldset', {hidden: !asks, disabled: !asks},
       h('p', task.says(given)), risks(task, given), fields.filter(Boolean).map(field), problem(open.error),
-      !!(task.forced && open.unsafe) && h('label.check', h('input', {type: 'checkbox', name: 'force', value: 'true'}), 'Do it all the same')),
+      !!(task.forced && open.unsafe) && h('label.check', h('input', {type: 'checkbox', name: 'force', value: 'true'}), 'Proceed anyway')),
     h('div.outcome', {role: 'status'}, !asks && outcome()),
     h('div.tools',
       h('button.primary', {class: asks && task.typed && 'danger'}, asks ? task.verb : 'Close'),

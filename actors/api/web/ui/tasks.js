@@ -16,17 +16,17 @@ function successors() {
     .sort((a, b) => ill(a) - ill(b) || lagOf(a) - lagOf(b));
 }
 
-const stopsWrites = member => answers(member) && votes(member) && spare() < 1 && `Without ${member.name} there is no majority: nothing is written while it is gone.`;
+const stopsWrites = member => answers(member) && votes(member) && spare() < 1 && `Without ${member.name} there is no quorum: writes stop while it is down.`;
 const nobodyFollows = member => member.node?.Active && !successors().length && 'No other member can take the active role.';
 
 export const handOver = member => ({
-  title: `Hand the active role over from ${member.name}`,
-  verb: 'Hand over',
+  title: `Transfer the active role from ${member.name}`,
+  verb: 'Switch over',
   fields: [{name: 'to', label: 'To', options: successors().map(one => [one.id, one.name])}],
-  says: ({to}) => `${member.name} gives up the active role and the virtual address; ${memberOf(to)?.name ?? 'another member'} takes both. Writes wait for a moment, and none is lost.`,
+  says: ({to}) => `${member.name} gives up the active role and the virtual IP; ${memberOf(to)?.name ?? 'another member'} takes both. Writes pause briefly, and none is lost.`,
   risks({to}) {
     const next = memberOf(to);
-    return [nobodyFollows(member), next?.node.Illness && `${next.name} is not well (${next.node.Illness}) and may pass the role on.`,
+    return [nobodyFollows(member), next?.node.Illness && `${next.name} is unhealthy (${next.node.Illness}) and may give up the role.`,
       next?.node.Draining && `${next.name} is being drained.`];
   },
   run: ({to}, query) => call('POST', `system/consensus/transfer/${segment(to)}`, {query}),
@@ -37,7 +37,7 @@ export const drain = member => ({
   title: `Drain ${member.name}`,
   verb: 'Drain',
   fields: [{name: 'seconds', label: 'For', options: [[3600, '1 hour'], [900, '15 minutes'], [14400, '4 hours'], [86400, '1 day']]}],
-  says: () => `${member.name} ${member.node?.Active ? 'hands the active role over and then ' : ''}is no candidate for the role until the time is over. It goes on voting and keeps all data.`,
+  says: () => `${member.name} ${member.node?.Active ? 'transfers the active role and then ' : ''}is not eligible for the role until the drain ends. It still votes and keeps all data.`,
   risks: () => [nobodyFollows(member)],
   run: ({seconds}, query) => call('POST', 'system/drain', {body: {Seconds: Number(seconds)}, query: {...query, member: member.id}}),
   done: () => member.node.Draining,
@@ -53,7 +53,7 @@ export const endDrain = member => ({
 export const restart = member => ({
   title: `Restart ${member.name}`,
   verb: 'Restart',
-  says: () => `${member.name} ${member.node?.Active ? 'hands the active role over, then ' : ''}ends in order. Its service manager starts the program that is installed, and it catches up.`,
+  says: () => `${member.name} ${member.node?.Active ? 'transfers the active role, then ' : ''}shuts down cleanly. Its service manager starts the installed version, and it catches up.`,
   risks: () => [stopsWrites(member)],
   run: (_, query) => call('POST', 'system/restart', {query: {...query, member: member.id}}),
 });
@@ -62,7 +62,7 @@ export const remove = member => ({
   title: `Remove ${member.name}`,
   verb: 'Remove',
   typed: member.name,
-  says: () => `${member.name} is no member any more, and its certificates are refused at once. It keeps its data and serves nothing. To come back it must be enrolled anew.`,
+  says: () => `${member.name} is removed and its certificates are revoked immediately. It keeps its data but stops serving. To rejoin, it must be enrolled again.`,
   risks: () => [model.members.length <= 3 && 'With fewer than three members, any failure stops writes.'],
   run: (_, query) => call('DELETE', `system/consensus/node/${segment(member.id)}`, {query}),
   done: () => !memberOf(member.id),
@@ -73,7 +73,7 @@ export const leave = member => ({
   ...remove(member),
   title: `Let ${member.name} leave the cluster`,
   verb: 'Leave',
-  says: () => `${member.name} hands the active role over, is removed, and serves nothing any more, not even facts for this page. It keeps its data. To come back it must be enrolled anew.`,
+  says: () => `${member.name} transfers the active role, is removed, and stops serving requests, including this page’s. It keeps its data. To rejoin, it must be enrolled again.`,
   run: (_, query) => call('POST', 'system/consensus/leave', {query}),
 });
 
@@ -81,23 +81,23 @@ export const dissolve = member => ({
   title: `Dissolve the cluster ${model.hello.Cluster}`,
   verb: 'Dissolve',
   typed: member.name,
-  says: () => `${member.name} becomes a node that stands alone and keeps all data. The virtual address goes away: clients, and this page, must use ${member.url}.`,
+  says: () => `${member.name} becomes a standalone node and keeps all data. The virtual IP is released: clients, and this page, must use ${member.url}.`,
   run: (_, query) => call('POST', 'system/consensus/dissolve', {query}),
 });
 
 export const changeAddress = before => ({
-  title: 'Change the virtual address',
+  title: 'Change the virtual IP',
   verb: 'Change address',
   fields: [{name: 'address', label: `New address, written like ${before}`}],
-  says: () => `If every member can carry the new address, it takes the place of ${before} at once, and the cluster gets a certificate for it. Clients that use the old one lose the cluster; so does this page, if it was opened there.`,
+  says: () => `If every member can hold the new address, it replaces ${before} immediately, and the cluster gets a certificate for it. Clients of the old address are disconnected, including this page if it was opened there.`,
   run: ({address}, query) => call('POST', 'system/consensus/address', {body: {VirtAddr: address.trim()}, query}),
 });
 
 const ACTOR_VERBS = {
-  kill: ['Kill', 'ends at once, and its supervisor starts it again. What it was doing is lost or done again.'],
+  kill: ['Kill', 'is terminated, and its supervisor restarts it. Work in progress is lost or retried.'],
   suspend: ['Suspend', 'handles no message until it is resumed, for a minute at most.'],
-  resume: ['Resume', 'goes on with the messages that wait.'],
-  revive: ['Revive', 'is started again, with the actors that failed with it.'],
+  resume: ['Resume', 'continues with its queued messages.'],
+  revive: ['Revive', 'is restarted, with the actors that failed with it.'],
 };
 
 export const controlActor = (member, actor, verb) => ({
@@ -115,8 +115,8 @@ export const changePassword = (user, stream) => ({
   title: `Change the password of ${user}`,
   verb: 'Change password',
   own: true, // no matter of the cluster: no reason, findings or journal
-  fields: [{name: 'password', label: 'New password', type: 'password'}, {name: 'repeated', label: 'New password, once more', type: 'password'}],
-  says: () => `Every token of ${user} ends: scripts and other browsers that use one must log in again.`,
+  fields: [{name: 'password', label: 'New password', type: 'password'}, {name: 'repeated', label: 'Confirm new password', type: 'password'}],
+  says: () => `Every token of ${user} is revoked: scripts and other browsers that use one must log in again.`,
   wrong: ({password, repeated}) => password !== repeated && 'The two passwords differ.',
   async run({password}) {
     stream.stop();

@@ -19,7 +19,7 @@ function trace(state, index) {
 
 function oneWrite(state, index) {
   if (!state.marks?.length)
-    return section(`Write ${index}`, null, problem(state.error) || empty(state.marks ? 'No member remembers its steps. Members keep those of the latest writes and of the slowest.' : 'Asking the members…'));
+    return section(`Write ${index}`, null, problem(state.error) || empty(state.marks ? 'No member has a trace of this write. Members keep only the latest and the slowest writes.' : 'Loading…'));
   const marks = state.marks.map(one => ({...one, at: one.AtUs - (one.ClockOffsetUs ?? 0)})).sort((a, b) => a.at - b.at);
   for (const [at, one] of marks.entries()) one.after = one.at - (marks.slice(0, at).findLast(before => before.Node === one.Node)?.at ?? one.at);
   const [first, whole] = [marks[0].at, Math.max(1, marks.at(-1).at - marks[0].at)];
@@ -33,13 +33,13 @@ function oneWrite(state, index) {
     facts([
       write && ['Request', h('code', `${write.Method} ${write.Path}`)], write && ['By', `${write.Principal}, at ${write.Name}`],
       write && ['Took', micros(write.TookUs)], ['Longest wait', `${micros(slowest.after)} until “${slowest.Step}” on ${slowest.Name}`],
-      ['Times between members', marks.some(one => one.ClockErrorUs < 0) ? 'by clocks that were not compared' : `right within ${micros(error)}`]]),
+      ['Times between members', marks.some(one => one.ClockErrorUs < 0) ? 'clock offset not measured' : `accurate to ${micros(error)}`]]),
     table('Steps', [
       {title: 'Step', cell: one => [one.Step, !!one.Peer && h('span.quiet', ` ${one.Step === 'heard' ? 'from' : 'to'} ${nameOf(one.Peer)}`)]},
       {title: 'Member', cell: one => one.Name},
       {title: 'At', number: true, cell: one => micros(one.at - first)},
-      {title: 'After its last step', number: true, cell: one => (one.after ? micros(one.after) : NONE)},
-      {title: 'Course', long: true, cell: bar},
+      {title: 'Since previous step', number: true, cell: one => (one.after ? micros(one.after) : NONE)},
+      {title: 'Timeline', long: true, cell: bar},
     ], marks));
 }
 
@@ -58,10 +58,10 @@ function slowWrites(state) {
     {title: 'Index', cell: one => link(one.Index, 'writes', one.Index)},
     {title: 'Took', number: true, cell: one => micros(one.TookUs)},
     {title: 'Time', cell: one => clock(one.AtUs / 1000)},
-    {title: 'Asked of', cell: one => one.Name},
+    {title: 'Received by', cell: one => one.Name},
     {title: 'By', cell: one => one.Principal},
     {title: 'Request', long: true, cell: one => h('code', `${one.Method} ${one.Path}`)},
-  ], [...state.writes ?? []].sort((a, b) => b.TookUs - a.TookUs).slice(0, 32), {none: state.writes ? 'No client has written in the last hour.' : 'Asking the members…'}));
+  ], [...state.writes ?? []].sort((a, b) => b.TookUs - a.TookUs).slice(0, 32), {none: state.writes ? 'No client has written in the last hour.' : 'Loading…'}));
 }
 
 export const writes = {

@@ -75,17 +75,17 @@ table actor_list(const scene& now) {
   table out{{{"MEMBER", holds::word},
              {"ACTOR", holds::word},
              {"STATE", holds::word},
-             {"BOX"},
-             {"HIGH", holds::number, 7},
+             {"QUEUE"},
+             {"PEAK", holds::number, 7},
              {"MSG/s", holds::number, 1},
              {"BUSY", holds::number, 3},
              {"MEAN", holds::number, 6},
              {"p99", holds::number, 5},
-             {"WAITS", holds::number, 4},
+             {"WAIT", holds::number, 4},
              {"RESTARTS", holds::number, 2},
              {"NOW", holds::sentence, 8}},
             {},
-            "no member has told of its actors"};
+            "no member has reported its actors"};
   for (const auto& of : now.seen.members()) {
     if (!now.seen.answers(of)) {
       out.rows.push_back(member_row(now, of));
@@ -128,7 +128,7 @@ screen traced_messages(const scene& now, const member& of, const std::string& ac
         .add(one.text("From").empty() ? "" : "  from " + actor_title(now.seen, one.text("From")));
   }
   if (of.traced && of.traced->text("Actor") == actor)
-    out.insert(out.begin(), text_line{fmt::format(" the trace has ended: {} shown, {} left out",
+    out.insert(out.begin(), text_line{fmt::format(" the trace has ended: {} shown, {} omitted",
                                                   as_count(of.traced->number("Shown")),
                                                   as_count(of.traced->number("LeftOut"))),
                                       tone::faint});
@@ -143,21 +143,21 @@ screen inside_actor(const scene& now, const row& chosen) {
   screen out{rule(actor_title(now.seen, actor.text("Actor")) + " on " + of.name, now.width)};
   const auto doing = actor.text("Now").empty() ? "" : " at " + doing_now(actor);
   append(out, labelled(now, "state",
-                       fmt::format("{}{}; life {}, for {}; {} waiting, {} at most", actor.text("State"),
-                                   doing, actor.whole("Restarts") + 1,
+                       fmt::format("{}{}; start {}, up {}; {} queued, peak {}", actor.text("State"), doing,
+                                   actor.whole("Restarts") + 1,
                                    as_span(now.seen.now_ms() - actor.whole("StartedMs")),
                                    actor.whole("Mailbox"), actor.whole("High"))));
   std::string ties = actor.text("Parent").empty() ? "the root" : "parent " + actor.text("Parent");
   for (const auto& [key, words] :
        {std::pair{"Watches", "; watches "}, std::pair{"WatchedBy", "; watched by "}})
     ties += actor.list(key).empty() ? "" : words + actor_title(now.seen, actor.joined(key));
-  append(out, labelled(now, "ties", ties));
+  append(out, labelled(now, "relations", ties));
   if (!actor.text("LastError").empty())
     append(out,
            labelled(now, "last error",
                     as_moment(actor.whole("LastErrorMs"), now.seen.now_ms()) + " " + actor.text("LastError"),
                     tone::warning));
-  append(out, labelled(now, "by word", words_sentence(actor)));
+  append(out, labelled(now, "by type", words_sentence(actor)));
   append(out, traced_messages(now, of, actor.text("Actor")));
   return out;
 }

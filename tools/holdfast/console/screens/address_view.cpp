@@ -22,12 +22,12 @@ table address_list(const scene& now) {
              {"LINK", holds::word},
              {"GUARD", holds::word, 1},
              {"LEASE", holds::number, 3},
-             {"TAKEN", holds::number, 6},
-             {"LAPSED", holds::number, 5},
+             {"ACQUIRED", holds::number, 6},
+             {"EXPIRED", holds::number, 5},
              {"CONFLICTS", holds::number, 4},
-             {"TROUBLE", holds::sentence, 7}},
+             {"PROBLEM", holds::sentence, 7}},
             {},
-            "no member has answered yet"};
+            "no member has responded yet"};
   for (const auto& one : now.seen.members()) {
     auto& cells = out.rows.emplace_back(member_row(now, one)).cells;
     const auto& vip = or_empty(one.vip);
@@ -35,8 +35,8 @@ table address_list(const scene& now) {
       continue;
     if (!carried_by_members(vip)) {
       cells.push_back({vip.text("Vip.Mode") == "load-balanced" ? "behind the load balancer"
-                       : vip.text("Vip.Mode") == "none"        ? "has no virtual address"
-                                                               : "tells nothing of the address",
+                       : vip.text("Vip.Mode") == "none"        ? "has no virtual IP"
+                                                               : "reports no virtual IP status",
                        0, tone::faint});
       continue;
     }
@@ -63,7 +63,7 @@ screen inside_address(const scene& now, const row& chosen) {
     return out;
   const auto& holder = vip.text("Vip.Holder");
   append(out, labelled(now, "holder",
-                       fmt::format("{}, in epoch {}", holder.empty() ? "nobody" : now.seen.name_of(holder),
+                       fmt::format("{}, in epoch {}", holder.empty() ? "none" : now.seen.name_of(holder),
                                    vip.whole("Vip.Epoch"))));
   const auto announced_ms = vip.whole("Vip.LastAnnouncementAgoMs");
   append(out, labelled(now, "announced", announced_ms < 0 ? "never" : as_span(announced_ms) + " ago"));
@@ -76,7 +76,7 @@ screen inside_address(const scene& now, const row& chosen) {
                                      as_span(vip.whole("Vip.Conflicts.AgoMs"))),
                          tone::bad));
   for (const auto& [label, key] :
-       {std::pair{"trouble", "Vip.Trouble"}, std::pair{"lacks", "Vip.Guard.Missing"},
+       {std::pair{"problem", "Vip.Trouble"}, std::pair{"missing", "Vip.Guard.Missing"},
         std::pair{"last error", "Vip.LastError"}}) {
     if (!vip.text(key).empty())
       append(out, labelled(now, label, vip.text(key), tone::warning));
@@ -84,7 +84,7 @@ screen inside_address(const scene& now, const row& chosen) {
   std::string counted;
   for (const auto& [name, count] : vip.numbers_in("Vip.Counters"))
     counted += count > 0 ? fmt::format("{}{} {}", counted.empty() ? "" : ", ", name, as_count(count)) : "";
-  append(out, labelled(now, "counted", counted.empty() ? "nothing" : counted));
+  append(out, labelled(now, "counters", counted.empty() ? "nothing" : counted));
   return out;
 }
 
@@ -118,13 +118,13 @@ cell address_summary(const scene& now) {
   if (address.empty())
     return {};
   if (holders.empty())
-    return {address + " is held by NO MEMBER that answers", 0, tone::bad};
+    return {address + " is held by NO reachable member", 0, tone::bad};
   return {fmt::format("{} {}, {}", address, fmt::join(holders, " AND "),
                       conflicts == 0 ? "no conflict" : fmt::format("{} conflicts", conflicts)),
           0, holders.size() > 1 || conflicts > 0 ? tone::warning : tone::plain};
 }
 
-const view address_view{"address",    "Address",     "Enter inside", "h hand over",
+const view address_view{"address",    "Address",     "Enter details", "h switchover",
                         address_list, below_address, inside_address};
 
 } // namespace holdfast::cli::console

@@ -55,7 +55,7 @@ table member_list(const scene& now) {
              {"UP", holds::number, 9},
              {"VERSION", holds::word, 10}},
             {},
-            "no member has answered yet"};
+            "no member has responded yet"};
   for (const auto& one : now.seen.members()) {
     auto& cells = out.rows.emplace_back(member_row(now, one)).cells;
     if (!now.seen.answers(one))
@@ -139,16 +139,15 @@ screen inside_member(const scene& now, const row& chosen) {
   screen out{text_line{" " + one.name, tone::strong}};
   append(out, labelled(now, "id", one.id));
   append(out, labelled(now, "API",
-                       one.url + (one.direct ? "  (dialled directly: the relay does not reach it)" : "")));
+                       one.url + (one.direct ? "  (connected directly: the relay cannot reach it)" : "")));
   if (!now.seen.answers(one))
-    append(out, labelled(now, "silent",
-                         member_row(now, one).cells.back().text + "; what follows is the last that it said",
-                         tone::bad));
+    append(out, labelled(now, "no contact",
+                         member_row(now, one).cells.back().text + "; showing its last report", tone::bad));
   append(out, labelled(now, "role",
                        fmt::format("{}, {} in term {}", role_cell(now, one).text, node.text("Role"),
                                    node.whole("Term"))));
   if (!node.text("Illness").empty())
-    append(out, labelled(now, "ill", node.text("Illness"), tone::bad));
+    append(out, labelled(now, "unhealthy", node.text("Illness"), tone::bad));
   append(out, labelled(now, "log",
                        fmt::format("last {}, committed {}, applied {}", node.whole("Last"),
                                    node.whole("Commit"), node.whole("Applied"))));
@@ -167,7 +166,7 @@ screen inside_member(const scene& now, const row& chosen) {
                chart_line(now, &one, "reads/s", "Reads", as_count),
                chart_line(now, &one, "p99", "P99Us", as_micros),
                chart_line(now, &one, "sync p99", "SyncP99Us", as_micros),
-               chart_line(now, &one, "loop late", "LoopLateUs", as_micros),
+               chart_line(now, &one, "loop delay", "LoopLateUs", as_micros),
                chart_line(now, &one, "CPU", "CpuPercent", as_percent),
                chart_line(now, &one, "memory", "Rss", as_bytes),
                {}});
@@ -180,7 +179,7 @@ screen inside_member(const scene& now, const row& chosen) {
 
 } // namespace
 
-const view cluster_view{"cluster",   "Cluster",     "Enter inside", "h hand over",
+const view cluster_view{"cluster",   "Cluster",     "Enter details", "h switchover",
                         member_list, below_members, inside_member};
 
 } // namespace holdfast::cli::console

@@ -13,29 +13,29 @@ cell state_of_files(const line& files) {
   if (files.flag("Files.Full"))
     return {"!! FULL", 0, tone::bad};
   if (files.whole("Files.Missing") == 0)
-    return {"has all", 0, tone::good};
-  return files.text("Files.Trouble").empty() ? cell{"copies"} : cell{"! stalled", 0, tone::warning};
+    return {"in sync", 0, tone::good};
+  return files.text("Files.Trouble").empty() ? cell{"copying"} : cell{"! stalled", 0, tone::warning};
 }
 
 table file_list(const scene& now) {
   table out{{{"MEMBER", holds::word},
              {"STATE", holds::word},
-             {"LACKS"},
+             {"MISSING"},
              {"BYTES", holds::number, 2},
              {"FREE", holds::number, 1},
-             {"DAMAGED", holds::number, 3},
-             {"STRANGERS", holds::number, 5},
-             {"ASIDE", holds::number, 4},
-             {"TROUBLE", holds::sentence, 6}},
+             {"CORRUPT", holds::number, 3},
+             {"UNTRACKED", holds::number, 5},
+             {"QUARANTINED", holds::number, 4},
+             {"PROBLEM", holds::sentence, 6}},
             {},
-            "no member has answered yet"};
+            "no member has responded yet"};
   for (const auto& one : now.seen.members()) {
     auto& cells = out.rows.emplace_back(member_row(now, one)).cells;
     const auto& files = or_empty(one.files);
     if (!now.seen.answers(one))
       continue;
     if (files.find("Files.Missing") == nullptr) {
-      cells.push_back({"tells nothing of its files", 0, tone::faint});
+      cells.push_back({"reports no file status", 0, tone::faint});
       continue;
     }
     cells.insert(cells.end(), {state_of_files(files),
@@ -59,21 +59,20 @@ screen inside_files(const scene& now, const row& chosen) {
       append(out, labelled(now, label, words, look));
   };
   const auto count = [&files](const char* key) { return files.whole(key); };
-  tell(true, "lacks",
+  tell(true, "missing",
        fmt::format("{} of the cluster's files, {}; {} are free", count("Files.Missing"),
                    as_bytes(files.number("Files.MissingBytes")), as_bytes(files.number("Files.FreeBytes"))),
        tone::plain);
   tell(!files.list("Files.Lost").empty(), "lost", files.joined("Files.Lost"), tone::bad);
-  tell(count("Files.Bad") > 0, "damaged",
-       fmt::format("{} of its copies, since its start", count("Files.Bad")), tone::warning);
-  tell(count("Files.Strangers") > 0, "strangers",
-       fmt::format("{} in its tree, which the cluster does not know", count("Files.Strangers")), tone::plain);
-  tell(count("Files.Aside") > 0, "aside",
-       fmt::format("{} that stood in the way, now in {}", count("Files.Aside"),
-                   files.text("Files.AsideDirectory")),
+  tell(count("Files.Bad") > 0, "corrupt", fmt::format("{} copies since it started", count("Files.Bad")),
+       tone::warning);
+  tell(count("Files.Strangers") > 0, "untracked",
+       fmt::format("{} in its file root, not replicated", count("Files.Strangers")), tone::plain);
+  tell(count("Files.Aside") > 0, "quarantine",
+       fmt::format("{} conflicting, moved to {}", count("Files.Aside"), files.text("Files.AsideDirectory")),
        tone::plain);
   for (const auto& [label, key] :
-       {std::pair{"trouble", "Files.Trouble"}, std::pair{"same tree", "Files.SharesTreeWith"},
+       {std::pair{"problem", "Files.Trouble"}, std::pair{"same root", "Files.SharesTreeWith"},
         std::pair{"names", "Files.NamesClash"}})
     tell(!files.text(key).empty(), label, files.text(key), tone::warning);
   return out;
@@ -88,6 +87,6 @@ screen below_files(const scene& now, const row* chosen, int) {
 
 } // namespace
 
-const view files_view{"files", "Files", "Enter inside", "", file_list, below_files, inside_files};
+const view files_view{"files", "Files", "Enter details", "", file_list, below_files, inside_files};
 
 } // namespace holdfast::cli::console

@@ -39,7 +39,7 @@ table finding_list(const scene& now) {
              {"FOR", holds::number, 1},
              {"WHAT", holds::sentence, 2}},
             {},
-            now.judged.answering == 0 ? "no member answers" : "nothing is wrong"};
+            now.judged.answering == 0 ? "no member responds" : "no findings"};
   for (const auto& told : now.judged.findings)
     out.rows.push_back(finding_row(now, told));
   const auto& ended = now.seen.ended_findings();
@@ -60,7 +60,7 @@ screen inside_finding(const scene& now, const row& chosen) {
   const auto ended =
       told.whole("Ended") == 0 ? "" : ", ended " + as_moment(told.whole("Ended"), now.seen.now_ms());
   append(out, labelled(now, "since",
-                       fmt::format("{}{}; told by {}", as_moment(told.whole("Since"), now.seen.now_ms()),
+                       fmt::format("{}{}; reported by {}", as_moment(told.whole("Since"), now.seen.now_ms()),
                                    ended, now.seen.name_of(told.text("Node")))));
   return out;
 }
@@ -88,7 +88,7 @@ screen finding_lines(const scene& now, const line& finding) {
   return out;
 }
 
-const view findings_view{"findings",   "Findings",     "Enter with remedy", "",
-                         finding_list, below_findings, inside_finding,      7};
+const view findings_view{"findings",   "Findings",     "Enter details", "",
+                         finding_list, below_findings, inside_finding,  7};
 
 } // namespace holdfast::cli::console

@@ -9,21 +9,21 @@ namespace holdfast::cli::console {
 namespace {
 
 constexpr std::pair<const char*, const char*> key_help[] = {
-    {"1-7  Tab", "another view; also the arrows left and right"},
+    {"1-7  Tab", "switch view; also the left and right arrows"},
     {"Up Down", "move; also PgUp, PgDn, Home, End"},
-    {"Enter", "look inside the row; Esc comes back, and ends filter and sort"},
-    {"/", "show the rows that have a text"},
-    {"s  S", "sort by the next column; turn the order round"},
-    {"m", "one member after the other, then all"},
-    {"T", "actors as the tree of who supervises whom"},
-    {"t", "trace: the messages of an actor; among the writes, a probe"},
-    {"p", "pause, and go on"},
-    {"[  ]", "5 s back and forth in time; { and } a minute"},
-    {"w", "write what is seen to a file in this folder"},
-    {"h", "hand the active role over: to the chosen member, or to the best one"},
-    {"k  z  r", "kill, suspend, resume or revive the chosen actor"},
+    {"Enter", "show row details; Esc goes back and clears filter and sort"},
+    {"/", "filter rows by text"},
+    {"s  S", "sort by the next column; reverse the order"},
+    {"m", "cycle through the members, then show all"},
+    {"T", "show actors as a supervision tree"},
+    {"t", "trace an actor's messages; in Writes, send a probe"},
+    {"p", "pause or resume"},
+    {"[  ]", "step 5 s back or forward; { and } step a minute"},
+    {"w", "save the screen to a file in the current directory"},
+    {"h", "transfer the active role to the selected or best member"},
+    {"k  z  r", "kill, suspend, resume or revive the selected actor"},
     {"q", "quit"},
-    {"", "h, k, z and r ask first, and say what will happen."},
+    {"", "h, k, z and r ask for confirmation."},
     {"Signs", "!! error   ! warning   i note   direct: the relay does not reach it"},
 };
 
@@ -37,13 +37,14 @@ text_line head_line(const scene& now) {
   if (judged.answering == 0 && !now.seen.complete())
     return out.add("   waiting for the first sample", tone::faint);
   if (!judged.stands.empty() && now.seen.complete())
-    out.add("   NOTHING IS WRITTEN: " + judged.stands, tone::bad);
-  out.add(fmt::format("   {}/{} answer", judged.answering, judged.members),
+    out.add("   WRITES UNAVAILABLE: " + judged.stands, tone::bad);
+  out.add(fmt::format("   {}/{} up", judged.answering, judged.members),
           judged.answering == judged.members ? tone::good : tone::warning);
   if (judged.stands.empty() && judged.active == nullptr) {
-    out.add("   standby of a pair: it tells of itself alone");
+    out.add("   standby of a pair: local status only");
   } else if (judged.stands.empty()) {
-    out.add(judged.may_fail > 0 ? fmt::format("   {} may fail", judged.may_fail) : "   none may fail",
+    out.add(judged.may_fail > 0 ? fmt::format("   failure tolerance {}", judged.may_fail)
+                                : "   failure tolerance 0",
             judged.may_fail > 0 || judged.members == 1 ? tone::plain : tone::warning);
     out.add("   active ").add(shortened(judged.active->name, now.width / 5), tone::strong);
     if (const auto since_ms = judged.active->node->whole("ActiveSinceMs"); since_ms > 0)
@@ -75,7 +76,7 @@ text_line mode_line(const scene& now, const console_state& state, const table& l
   const auto& chosen = state.lists[state.shown];
   std::vector<std::string> modes;
   if (state.replays)
-    modes.push_back(state.behind_ms == 0 ? "REPLAY at its end"
+    modes.push_back(state.behind_ms == 0 ? "REPLAY finished"
                                          : fmt::format("REPLAY, {} left", as_span(state.behind_ms)));
   if (state.paused)
     modes.push_back(state.replays ? "PAUSED" : fmt::format("PAUSED, {} ago", as_span(state.behind_ms)));
@@ -90,7 +91,7 @@ text_line mode_line(const scene& now, const console_state& state, const table& l
     modes.push_back(
         fmt::format("by {}{}", list.columns[*chosen.sort].title, chosen.held.empty() ? "" : ", held"));
   if (chosen.reversed)
-    modes.emplace_back("turned round");
+    modes.emplace_back("reversed");
   if (now.seen.dropped() > 0)
     modes.push_back(fmt::format("{} samples dropped", now.seen.dropped()));
   return rule(fmt::format("{}", fmt::join(modes, " ── ")), now.width);
@@ -99,16 +100,16 @@ text_line mode_line(const scene& now, const console_state& state, const table& l
 screen foot_lines(const scene& now, const console_state& state) {
   screen out;
   if (state.asks == asking::filter)
-    return {text_line{" /" + state.lists[state.shown].filter + "_"}.add("   Enter keeps it, Esc does not",
+    return {text_line{" /" + state.lists[state.shown].filter + "_"}.add("   Enter applies, Esc cancels",
                                                                         tone::faint)};
   if (state.asks != asking::nothing) {
     out = {rule("", now.width)};
     append(out, wrapped(text_line{" "}, state.question, now.width, tone::warning));
     if (state.asks == asking::consent)
-      out.emplace_back(" y does it, any other key does not", tone::strong);
+      out.emplace_back(" y confirms, any other key cancels", tone::strong);
     else
       append(out, wrapped(text_line{" Why? ", tone::strong},
-                          state.pending.why + "_  (Enter does it, Esc does not)", now.width));
+                          state.pending.why + "_  (Enter confirms, Esc cancels)", now.width));
     return out;
   }
   if (!state.notice.empty())
@@ -173,7 +174,7 @@ screen opened_page(const scene& now, const console_state& state, const row* chos
       append(out, labelled(now, keys, meaning));
   } else if (state.inside) {
     if (chosen == nullptr || chosen->key != state.lists[state.shown].chosen)
-      return {text_line{" this row is not there at this moment; Esc goes back", tone::faint}};
+      return {text_line{" this row is no longer available; Esc goes back", tone::faint}};
     out = views[state.shown]->inside(now, *chosen);
   }
   return out;

@@ -12,7 +12,7 @@ namespace {
 table entries_from(const scene& now, std::ptrdiff_t most) {
   table out{{{"WHEN"}, {"MEMBER", holds::word}, {"EVENT", holds::word, 1}, {"WHAT", holds::sentence}},
             {},
-            "no entry has come"};
+            "no entries"};
   const auto& all = now.seen.journal().entries();
   for (auto at = std::prev(all.end(), std::min(most, std::ssize(all))); at != all.end(); ++at) {
     const line& entry = *at->second;
@@ -72,7 +72,7 @@ screen journal_tail(const scene& now, int count) {
   return out;
 }
 
-const view journal_view{
-    "journal", "Journal", "Enter whole entry", "", entry_list, below_entries, inside_entry, 4, true};
+const view journal_view{"journal", "Journal", "Enter details", "", entry_list, below_entries, inside_entry,
+                        4,         true};
 
 } // namespace holdfast::cli::console

@@ -91,7 +91,7 @@ void arrange(table& list, const list_state& state, const std::string& member) {
            (!state.filter.empty() && !has_text(one, state.filter));
   });
   if (before != list.rows.size())
-    list.if_empty = "no row fits; Esc shows all";
+    list.if_empty = "no row matches; Esc shows all";
   if (state.sort && *state.sort < list.columns.size())
     sort_rows(list, *state.sort);
   if (state.reversed)

@@ -49,8 +49,8 @@ row member_row(const scene& now, const member& one) {
     return out;
   const auto why = now.seen.silence(one);
   const auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
-  out.cells.push_back(why.empty() ? cell{"no answer yet", 0, tone::faint}
-                                  : cell{"!! away" + since + ": " + why, 0, tone::bad});
+  out.cells.push_back(why.empty() ? cell{"no response yet", 0, tone::faint}
+                                  : cell{"!! unreachable" + since + ": " + why, 0, tone::bad});
   return out;
 }
 

@@ -23,10 +23,11 @@ bool crosses_members(const write_path& path, const write_step& one) {
 std::string work_before(const model& seen, const write_path& path, const write_step& one) {
   const auto name = seen.name_of(one.node);
   if (crosses_members(path, one))
-    return fmt::format("the way from {} to {}", seen.name_of(path.steps[*one.cause].node), name);
-  static const std::map<std::string, std::string> works{
-      {"synced", "sync"},      {"planned", "planning"}, {"proposed", "proposing"}, {"committed", "commit"},
-      {"applied", "applying"}, {"answered", "answer"},  {"sent", "sending"},       {"sent on", "sending on"}};
+    return fmt::format("the network from {} to {}", seen.name_of(path.steps[*one.cause].node), name);
+  static const std::map<std::string, std::string> works{{"synced", "sync"},        {"planned", "planning"},
+                                                        {"proposed", "proposing"}, {"committed", "commit"},
+                                                        {"applied", "applying"},   {"answered", "response"},
+                                                        {"sent", "sending"},       {"sent on", "forwarding"}};
   const auto found = works.find(one.step);
   return (found != works.end() ? found->second : "the wait until '" + one.step + "'") + " on " + name;
 }
@@ -79,7 +80,7 @@ text_line write_title(const model& seen, std::int64_t index, const write_path& p
 screen write_steps(const model& seen, std::int64_t index, int width) {
   const auto path = join_marks(seen.marks_of(index));
   if (path.steps.empty())
-    return {text_line{fmt::format(" no member has told the steps of write {}", index), tone::faint}};
+    return {text_line{fmt::format(" no member has reported the steps of write {}", index), tone::faint}};
   // A follower learns of a commit with the next message, whenever that is due: nothing is slow meanwhile.
   const auto longest = [&path](bool awaited_alone) {
     const auto weight = [awaited_alone](const write_step& one) {
@@ -95,10 +96,10 @@ screen write_steps(const model& seen, std::int64_t index, int width) {
     append(out, wrapped(text_line{" "}, words, width, look));
   };
   say(fmt::format("slowest step: {}, {} ms{}", work_before(seen, path, *slowest), as_millis(slowest->took_us),
-                  slowest->awaited ? "" : "; the answer did not wait for it"),
+                  slowest->awaited ? "" : "; the response did not wait for it"),
       tone::warning);
   if (!slowest->awaited)
-    say(fmt::format("slowest that it waited for: {}, {} ms", work_before(seen, path, *longest(true)),
+    say(fmt::format("slowest blocking step: {}, {} ms", work_before(seen, path, *longest(true)),
                     as_millis(longest(true)->took_us)),
         tone::plain);
   append(out, lay_out(step_table(seen, path, slowest, width), nullptr, width,
@@ -106,11 +107,11 @@ screen write_steps(const model& seen, std::int64_t index, int width) {
   for (const auto& one : seen.members()) {
     if (std::none_of(path.steps.begin(), path.steps.end(),
                      [&one](const write_step& step) { return step.node == one.id; }))
-      say(one.name + (seen.answers(one) ? " has no marks of it" : " does not answer"), tone::warning);
+      say(one.name + (seen.answers(one) ? " has no trace of it" : " does not respond"), tone::warning);
   }
   say("( ) not waited for   ~ between two clocks, " +
-          (path.error_us < 0 ? "whose difference is not measured"
-                             : "right within " + as_millis(path.error_us) + " ms"),
+          (path.error_us < 0 ? "whose offset is not measured"
+                             : "accurate to " + as_millis(path.error_us) + " ms"),
       tone::faint);
   return out;
 }

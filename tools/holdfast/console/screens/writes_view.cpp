@@ -14,12 +14,12 @@ table write_list(const scene& now) {
   table out{{{"INDEX"},
              {"TOOK"},
              {"WHEN", holds::number, 1},
-             {"ASKED", holds::word, 2},
-             {"BY", holds::word, 3},
+             {"MEMBER", holds::word, 2},
+             {"USER", holds::word, 3},
              {"REQUEST", holds::sentence}},
             {},
-            now.seen.hello().flag("MayControl") ? "no member has told of a write of the last hour"
-                                                : "single writes are shown to superusers alone"};
+            now.seen.hello().flag("MayControl") ? "no member has reported a write in the last hour"
+                                                : "only superusers can see individual writes"};
   for (const auto& [index, told] : now.seen.writes()) {
     const auto at_ms = told->whole("AtUs") / 1000;
     out.rows.push_back({std::to_string(index),
@@ -45,7 +45,7 @@ screen below_writes(const scene& now, const row*, int) {
     const auto& node = or_empty(one.node);
     if (now.seen.answers(one))
       append(out, labelled(now, one.name,
-                           fmt::format("answers: half within {}, p99 {}; syncs: p99 {}",
+                           fmt::format("latency: p50 {}, p99 {}; syncs: p99 {}",
                                        measured_cell(node.number("P50Us"), as_micros).text,
                                        measured_cell(node.number("P99Us"), as_micros).text,
                                        measured_cell(node.number("SyncP99Us"), as_micros).text)));
@@ -59,7 +59,7 @@ screen inside_write(const scene& now, const row& chosen) {
 
 } // namespace
 
-const view writes_view{"writes",   "Writes",     "Enter its steps", "t probe",
-                       write_list, below_writes, inside_write,      6};
+const view writes_view{"writes",   "Writes",     "Enter details", "t probe",
+                       write_list, below_writes, inside_write,    6};
 
 } // namespace holdfast::cli::console
