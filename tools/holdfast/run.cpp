@@ -4,6 +4,7 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/commands/suggestion.hpp"
 
 #include <algorithm>
 #include <ostream>
@@ -66,13 +67,11 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     app.exit(asked, out, err);
     return 0;
   } catch (const CLI::ParseError& error) {
-    const auto& deepest = deepest_of(app);
     const auto unknown = app.remaining(true);
     if (unknown.empty())
-      err << "Error: " << error.what() << "\n";
+      err << "Error: " << error.what() << "\n" << deepest_of(app).help();
     else
-      err << "Error: '" << deepest.get_name() << "' does not know '" << unknown.front() << "'\n";
-    err << deepest.help();
+      err << unknown_word_error(app, arguments, unknown.front());
     return 1;
   } catch (const std::exception& error) {
     err << "Error: " << printable_lines(error.what()) << "\n";

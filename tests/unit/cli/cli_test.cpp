@@ -248,8 +248,23 @@ TEST_CASE("an unknown format or verb is an error before anything is sent") {
         "Error: Unknown pretty format xml\n");
   const auto unknown = cli({"system", "ha", "removee", "x"});
   CHECK(unknown.code == 1);
-  CHECK(unknown.err.starts_with("Error: 'ha' does not know 'removee'\n"));
+  CHECK(unknown.err.starts_with("Error: unknown command 'removee' for 'holdfast system ha'\n"));
   CHECK(cli({}).code == 1);
+}
+
+TEST_CASE("a mistyped command or option gets a suggestion instead of the help page") {
+  const auto got = cli({"stauts"});
+  CHECK(got.code == 1);
+  CHECK(got.err == "Error: unknown command 'stauts' for 'holdfast'\n"
+                   "Did you mean 'status'?\n"
+                   "Run 'holdfast --help' for usage.\n");
+  CHECK(cli({"ha", "enrol"}).err.find("Did you mean 'enroll'?") != std::string::npos);
+  CHECK(cli({"ha", "failoversafe"}).err.find("Did you mean 'failOverSafe'?") != std::string::npos);
+  CHECK(cli({"fiels", "status"}).err.find("Did you mean 'files'?") != std::string::npos);
+  CHECK(cli({"xyzzy"}).err.find("Did you mean") == std::string::npos);
+  const auto option = cli({"ha", "peers", "--pasword=secret"}).err;
+  CHECK(option.find("Did you mean '--password'?") != std::string::npos);
+  CHECK(option.find("secret") == std::string::npos);
 }
 
 TEST_CASE("every prefix of the contract has its generic verbs in the completion script") {

@@ -1,0 +1,100 @@
+#include "tools/holdfast/commands/suggestion.hpp"
+
+#include "tools/holdfast/client/printable.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+
+namespace holdfast::cli {
+
+namespace {
+
+/// Insertions, deletions, replacements and swaps of neighbours that turn one into the other, ignoring case.
+std::size_t typing_distance(const std::string& a, const std::string& b) {
+  const auto same = [&](std::size_t i, std::size_t j) {
+    return std::tolower(static_cast<unsigned char>(a[i - 1])) ==
+           std::tolower(static_cast<unsigned char>(b[j - 1]));
+  };
+  std::vector<std::vector<std::size_t>> cost(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
+  for (std::size_t i = 0; i <= a.size(); ++i) {
+    for (std::size_t j = 0; j <= b.size(); ++j) {
+      if (i == 0 || j == 0) {
+        cost[i][j] = i + j;
+        continue;
+      }
+      cost[i][j] =
+          std::min({cost[i - 1][j] + 1, cost[i][j - 1] + 1, cost[i - 1][j - 1] + (same(i, j) ? 0U : 1U)});
+      if (i > 1 && j > 1 && same(i, j - 1) && same(i - 1, j))
+        cost[i][j] = std::min(cost[i][j], cost[i - 2][j - 2] + 1);
+    }
+  }
+  return cost[a.size()][b.size()];
+}
+
+std::set<std::string> closest_names(const std::string& word, const std::vector<std::string>& names) {
+  constexpr std::size_t short_word = 4; // two edits turn it into almost any other
+  std::size_t best = word.size() <= short_word ? 1 : 2;
+  std::set<std::string> out;
+  for (const auto& name : names) {
+    if (name == word || word.size() > name.size() + best)
+      continue;
+    const auto distance = typing_distance(word, name);
+    if (distance < best)
+      out.clear();
+    if (distance <= best) {
+      best = distance;
+      out.insert(name);
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> subcommand_names(const CLI::App& command) {
+  std::vector<std::string> out;
+  for (const auto* one : command.get_subcommands({}))
+    out.push_back(one->get_name());
+  return out;
+}
+
+/// A command also accepts the options of those above it.
+std::vector<std::string> long_option_names(const CLI::App* command) {
+  std::vector<std::string> out;
+  for (; command != nullptr; command = command->get_parent()) {
+    for (const auto* option : command->get_options()) {
+      for (const auto& name : option->get_lnames())
+        out.push_back("--" + name);
+    }
+  }
+  return out;
+}
+
+} // namespace
+
+std::string unknown_word_error(const CLI::App& app, const std::vector<std::string>& arguments,
+                               const std::string& word) {
+  // The parser reads on behind an unknown word, so only the commands in front of it count.
+  const CLI::App* command = &app;
+  std::string path = app.get_name();
+  for (const auto& argument : arguments) {
+    const auto parsed = command->get_subcommands();
+    if (!parsed.empty() && parsed.front()->check_name(argument)) {
+      command = parsed.front();
+      path += " " + command->get_name();
+    } else if (argument == word) {
+      break;
+    }
+  }
+  const bool is_option = word.size() > 1 && word.front() == '-';
+  const auto typed = is_option ? word.substr(0, word.find('=')) : word; // the value may be a password
+  const auto names = is_option ? long_option_names(command) : subcommand_names(*command);
+  const char* what = is_option ? "unknown option" : names.empty() ? "unexpected argument" : "unknown command";
+  auto out = fmt::format("Error: {} '{}' for '{}'\n", what, printable(typed), path);
+  if (const auto closest = closest_names(typed, names); !closest.empty())
+    out += fmt::format("Did you mean '{}'?\n", fmt::join(closest, "' or '"));
+  return out + fmt::format("Run '{} --help' for usage.\n", path);
+}
+
+} // namespace holdfast::cli
