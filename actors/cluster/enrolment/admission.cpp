@@ -132,10 +132,10 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   if (raw.active_id.empty() || raw.active_id != raw.node_id) { // ENR-13
     const auto* active = known_.records.by_raft_id(raw.active_id);
     co_return refused(active != nullptr ? 409 : 503,
-                      active != nullptr
-                          ? "This node is not the active node, which is " + active->consensus_id + " at " +
-                                active->api_url + ": enroll there"
-                          : "The cluster has no active node now: try again in a moment");
+                      active != nullptr ? "This node is not the active node, which is " +
+                                              member_label(active->consensus_id, *active) + " at " +
+                                              active->api_url + ": enroll there"
+                                        : "The cluster has no active node now: try again in a moment");
   }
   if (phase == "renew") // it is a member, and stays the same one
     co_return co_await records_.renew_key(std::move(who.record));

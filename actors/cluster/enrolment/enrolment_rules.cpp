@@ -292,22 +292,32 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
                     " is also the cluster's HaID: give the node another --drp-id"); // CFG-04
   }
   for (const auto& [id, member] : cluster.members) {
+    // A reinstalled server comes back with a new ConsensusID and everything else as before.
+    const auto taken_by =
+        member_label(id, member) +
+        ": if this node replaces that member, remove the member first (holdfast ha remove " + id +
+        "); otherwise ";
     if (id == record.consensus_id)
       out.push_back("ConsensusID " + id + " is already a member: remove it first (holdfast ha remove)");
     if (!record.drp_id.empty() && member.drp_id == record.drp_id)
-      out.push_back("The node's id " + record.drp_id + " is also the id of member " + id +
-                    ": give each node its own --drp-id"); // ENR-09
+      out.push_back("The node's id " + record.drp_id + " is also the id of member " + taken_by +
+                    "give each node its own --drp-id"); // ENR-09
     if (member.consensus_addr == record.consensus_addr)
-      out.push_back("ConsensusAddr " + record.consensus_addr + " is already the address of member " + id +
-                    ": use one of the node's own");
+      out.push_back("ConsensusAddr " + record.consensus_addr + " is already the address of member " +
+                    taken_by + "use another address");
     if (!record.api_url.empty() && member.api_url == record.api_url) // CFG-03
-      out.push_back("The node's API is at " + record.api_url + ", as is that of member " + id +
-                    ": start each of the two with its own --static-ip");
+      out.push_back("The node's API is at " + record.api_url + ", as is that of member " + taken_by +
+                    "start each of the two with its own --static-ip");
   }
   if (cluster.members.size() >= most_members)
     out.push_back("The cluster has " + std::to_string(cluster.members.size()) +
                   " members, which is the maximum");
   return out;
+}
+
+std::string member_label(const std::string& consensus_id, const msg::member_record& record) {
+  const auto& name = record.name.empty() ? record.drp_id : record.name;
+  return name.empty() ? consensus_id : name + " (" + consensus_id + ")";
 }
 
 bool may_write_record(const msg::member_record& told, const msg::member_record* stored,
@@ -333,10 +343,11 @@ std::vector<std::string> refuse_gate(const msg::members_info& members, const msg
       out.push_back("Member " + raft_id + " at " + member.address +
                     " has not reported its version yet: wait " + "until it has caught up");
     else if (record->format < msg::newest_format)
-      out.push_back("Member " + record->consensus_id + " at " + member.address + " runs version " +
-                    record->version + ", which cannot read the new format: upgrade it first");
+      out.push_back("Member " + member_label(record->consensus_id, *record) + " at " + member.address +
+                    " runs version " + record->version +
+                    ", which cannot read the new format: upgrade it first");
     else if (member.id != members.self && !linked(raft_id))
-      out.push_back("Member " + record->consensus_id + " at " + member.address +
+      out.push_back("Member " + member_label(record->consensus_id, *record) + " at " + member.address +
                     " cannot be reached and may have been downgraded: start it, or remove it if it is "
                     "permanently lost");
   }

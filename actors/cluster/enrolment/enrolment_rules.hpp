@@ -83,6 +83,9 @@ struct candidate {
 [[nodiscard]] bool may_write_record(const msg::member_record& told, const msg::member_record* stored,
                                     std::string_view caller, std::uint64_t format);
 
+/// "name (ConsensusID)" for a message; the id only, when the record has no name.
+[[nodiscard]] std::string member_label(const std::string& consensus_id, const msg::member_record& record);
+
 /// Why the cluster cannot move to the newest format yet: a sentence for each member that could not follow, or
 /// cannot be asked, observers and those that catch up too. `linked`: raft ids whose links with this node are up.
 [[nodiscard]] std::vector<std::string> refuse_gate(const msg::members_info& members,

@@ -188,6 +188,24 @@ TEST_CASE(
   CHECK(tried(R"({"ConsensusID":"a"})", {}).err.find("not in a cluster yet") != std::string::npos);
 }
 
+TEST_CASE("enroll says which server refused the password, and which one to run it against") {
+  const std::vector<std::string> line{"ha", "enroll", "https://t", "u", "p"};
+  const std::string state = "GET /api/v3/system/consensus/state";
+  const auto denied = cli(line, {{state, {403, {}, R"({"Messages":["Access Denied"]})"}}});
+  CHECK(denied.err.find("The node to add, https://t, refused the user u") != std::string::npos);
+  const auto reversed = cli(line,
+                            {{state, {200, {}, R"({"ConsensusID":"t","ConsensusEnabled":true})"}},
+                             {state, {200, {}, R"({"ConsensusID":"a"})"}}},
+                            {{"RS_ENDPOINT", "https://here"}});
+  CHECK(reversed.err.find("holdfast -E https://t ha enroll") != std::string::npos);
+}
+
+TEST_CASE("the help of enroll lists the keys of the first node") {
+  const auto help = cli({"ha", "enroll", "--help"}).out;
+  for (const char* key : {"ConsensusAddr", "HaID", "VirtAddr", "LoadBalanced"})
+    CHECK(help.find(key) != std::string::npos);
+}
+
 TEST_CASE("REM-08 remove finds the member by id or address and names the list when it is not there") {
   const std::string peers = R"([{"ConsensusID":"a","ConsensusAddr":"10.0.0.1:8093"}])";
   CHECK(cli({"ha", "remove", "10.0.0.1:8093"}, {{"GET /api/v3/system/consensus/peers", {200, {}, peers}},

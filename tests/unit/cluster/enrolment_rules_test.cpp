@@ -131,6 +131,20 @@ TEST_CASE("CFG-03 two servers with one --static-ip are told apart before the sec
     CHECK(reasons[0].find(text) != std::string::npos);
 }
 
+TEST_CASE("a reinstalled server is told to remove the member that it replaces") {
+  const std::string old_id = "550e8400-e29b-41d4-a716-446655440000";
+  msg::cluster_facts cluster;
+  cluster.members[old_id].name = "server-1";
+  cluster.members[old_id].consensus_addr = "10.0.0.1:8093";
+  candidate who;
+  who.record.consensus_id = "550e8400-e29b-41d4-a716-446655440001";
+  who.record.consensus_addr = "10.0.0.1:8093";
+  const auto reasons = refuse_candidate(who, cluster, {}, 7);
+  REQUIRE(reasons.size() == 1);
+  CHECK(reasons[0].find("member server-1") != std::string::npos);
+  CHECK(reasons[0].find("holdfast ha remove " + old_id) != std::string::npos);
+}
+
 TEST_CASE("CFG-04, CFG-05 a server with an id that is taken, or of another cluster, is not taken in") {
   msg::cluster_facts cluster;
   auto& first = cluster.members["550e8400-e29b-41d4-a716-446655440000"];

@@ -22,6 +22,19 @@ constexpr const char* state_path = "system/consensus/state";
 constexpr const char* introduction_path = "system/consensus/introduction";
 constexpr const char* enroll_path = "system/consensus/enroll";
 
+constexpr const char* enroll_keys_help = R"(Keys for every node:
+  ConsensusAddr IP:PORT       this node's address for traffic between members
+  VirtInterface NAME          network interface for the virtual IP
+  VirtInterfaceScript PATH    program that adds and removes the virtual IP
+  Observer true|false         vote and replicate, but never become active
+
+Keys for the first node only:
+  HaID NAME                   name of the cluster
+  VirtAddr IP/PREFIX          virtual IP; no prefix behind a load balancer
+  LoadBalanced true|false     an external load balancer owns the virtual IP
+  Force true|false            take VirtAddr even if another host uses it
+)";
+
 struct enrol_words {
   std::string url;
   std::string user;
@@ -153,10 +166,24 @@ settings settings_there(context& c, const enrol_words& w, const std::string& pas
   return there;
 }
 
+/// The command logs in to two servers, so a refusal has to say which one it came from.
+document state_of_new_node(session& target, const enrol_words& w) {
+  request ask;
+  ask.path = state_path;
+  const reply answer = target.call_any(std::move(ask));
+  if (answer.status == http_status::unauthorized || answer.status == http_status::forbidden)
+    throw failure{error_text(answer) + "\nThe node to add, " + w.url + ", refused the user " + w.user +
+                  ": give the name and password of a superuser on that node"};
+  if (http_status::is_error(answer.status))
+    throw failure{error_text(answer)};
+  return parse_json(answer.body, "the response");
+}
+
 void add_enroll(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto* verb =
       ha.add_subcommand("enroll", "add a node to this cluster, or create a cluster from the connected node");
+  verb->footer(enroll_keys_help);
   verb->add_option("url", w->url, "API URL of the node to add")->required();
   verb->add_option("user", w->user, "a superuser on that node")->required();
   verb->add_option("words", w->pairs,
@@ -166,9 +193,15 @@ void add_enroll(CLI::App& ha, context& c) {
         take_password(w->pairs, c.config.person, "Password of " + w->user + " at " + w->url + ": ");
     c.config.two_servers = true;
     session target{settings_there(c, *w, password), c.make_transport()};
-    document state = target.get(state_path);
+    document state = state_of_new_node(target, *w);
     const document here = c.server().get(state_path);
     const bool clustered = flag(here, "ConsensusEnabled");
+    if (!clustered && flag(state, "ConsensusEnabled") &&
+        text(here, "ConsensusID") != text(state, "ConsensusID"))
+      throw failure{
+          w->url + " is already in a cluster and the connected node (" + c.server().endpoint() +
+          ") is not: run the command against the cluster, with the URL of the new node: holdfast -E " +
+          w->url + " ha enroll NEW-NODE-URL USER ..."};
     // A node that is in no cluster can only enroll itself, which founds one.
     if (!clustered && text(here, "ConsensusID") != text(state, "ConsensusID"))
       throw failure{

@@ -113,7 +113,7 @@ public:
     std::string out;
     for (const auto& example : examples_of_page(words_of_page(page)))
       out += "  holdfast " + example + "\n";
-    return out.empty() ? out : "Examples:\n" + out;
+    return page->get_footer() + (out.empty() ? out : "Examples:\n" + out);
   }
 
 private:
