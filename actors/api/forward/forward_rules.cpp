@@ -169,21 +169,28 @@ bool says_not_done(unsigned status, const header_list& headers) {
 }
 
 std::string why_no_active(const msg::routing_view& view) {
+  const auto label = [&view](const std::string& id) {
+    const auto found = std::ranges::find(view.known, id, &msg::routed_member::consensus_id);
+    return found == view.known.end() || found->name.empty() || found->name == id
+               ? id
+               : found->name + " (" + id + ")";
+  };
   if (view.removed)
     return "this node was removed from the cluster: connect to a member, or enroll this node again";
   if (view.leader_id.empty())
-    return "this node (" + view.self_id +
-           ") knows of no leader: an election is in progress, or it cannot reach a majority of the members "
+    return "this node, " + label(view.self_id) +
+           ", knows of no leader: an election is in progress, or it cannot reach a majority of the members "
            "(system/consensus/peers, ha doctor)";
   if (view.active_id.empty())
-    return "member " + view.leader_id + " is the leader but is not active yet";
+    return "member " + label(view.leader_id) + " is the leader but is not active yet";
   if (view.active_url.empty() || !view.credentials)
-    return "the active node is " + view.active_id + ", and this node does not know yet how to reach it";
+    return "the active node is " + label(view.active_id) +
+           ", and this node does not know yet how to reach it";
   if (view.active_silent)
-    return "the active node is " + view.active_id +
+    return "the active node is " + label(view.active_id) +
            ", but its heartbeats have stopped: it is down, or this node cannot reach it "
            "(system/consensus/peers, ha doctor)";
-  return "the active node is " + view.active_id + " at " + view.active_url;
+  return "the active node is " + label(view.active_id) + " at " + view.active_url;
 }
 
 std::uint16_t close_code_to_send(std::uint16_t heard, std::uint16_t when_lost) {

@@ -206,6 +206,12 @@ TEST_CASE("the help of enroll lists the keys of the first node") {
     CHECK(help.find(key) != std::string::npos);
 }
 
+TEST_CASE("the table of peers shows which members are passive and offline") {
+  const auto got = cli({"-F", "table", "ha", "peers"},
+                       {{"GET /api/v3/system/consensus/peers", {200, {}, R"([{"ConsensusID":"a"}])"}}});
+  CHECK(got.out.starts_with("Name | ConsensusID | ConsensusAddr | ApiUrl | Passive | Observer | Offline\n"));
+}
+
 TEST_CASE("REM-08 remove finds the member by id or address and names the list when it is not there") {
   const std::string peers = R"([{"ConsensusID":"a","ConsensusAddr":"10.0.0.1:8093"}])";
   CHECK(cli({"ha", "remove", "10.0.0.1:8093"}, {{"GET /api/v3/system/consensus/peers", {200, {}, peers}},

@@ -309,6 +309,11 @@ TEST_CASE("files status is a row a member, with the time that is left; wait ends
   const auto table =
       cli({"-F", "table", "-J", "Id,Missing,SecondsLeft", "files", "status"}, {{line, {200, {}, told(2)}}});
   CHECK(table.out == "Id | Missing | SecondsLeft\na  | 0       | 0\nb  | 2       | 4\n");
+  const auto named =
+      cli({"-F", "table", "files", "status"},
+          {{line, {200, {}, told(2)}},
+           {"GET /api/v3/system/consensus/peers", {200, {}, R"([{"ConsensusID":"b","Name":"server-2"}])"}}});
+  CHECK(named.out.find("\nserver-2 | b ") != std::string::npos);
   CHECK(cli({"files", "wait"}, {{line, {200, {}, told(2)}}}).code == 0);
   CHECK(cli({"files", "wait", "--all"}, {{line, {200, {}, told(2)}}, {line, {200, {}, told(0)}}}).code == 0);
 }

@@ -8,6 +8,7 @@
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <chrono>
+#include <map>
 #include <ostream>
 
 namespace holdfast::cli {
@@ -129,6 +130,20 @@ std::optional<std::uint64_t> seconds_left(const value& member) {
   return rate == 0 ? std::nullopt : std::optional{(missing + rate - 1) / rate};
 }
 
+/// Names by ConsensusID. Empty when the user may see the files but not the members.
+std::map<std::string, std::string> names_of_members(context& c) {
+  try {
+    std::map<std::string, std::string> out;
+    if (const document peers = c.server().members(); peers.IsArray()) {
+      for (const auto& peer : peers.GetArray())
+        out[text(peer, "ConsensusID")] = text(peer, "Name");
+    }
+    return out;
+  } catch (const failure&) {
+    return {};
+  }
+}
+
 /// The rows as a table, or all that the member tells.
 void show_files_status(context& c) {
   document told = c.server().get(files_status_path);
@@ -144,9 +159,18 @@ void show_files_status(context& c) {
     c.print(told);
     return;
   }
-  if (c.config.output.print_fields.empty())
-    c.config.output.print_fields = {"Id",           "Heard", "Names",       "Bytes",     "Missing",
-                                    "MissingBytes", "Rate",  "SecondsLeft", "FreeBytes", "Full"};
+  auto& fields = c.config.output.print_fields;
+  if (fields.empty()) {
+    fields = {"Id",           "Heard", "Names",       "Bytes",     "Missing",
+              "MissingBytes", "Rate",  "SecondsLeft", "FreeBytes", "Full"};
+    if (c.config.output.format == "table") // scripts count the columns of text
+      fields.insert(fields.begin(), "Name");
+  }
+  if (std::find(fields.begin(), fields.end(), "Name") != fields.end()) {
+    auto names = names_of_members(c);
+    for (auto& row : rows->value.GetArray())
+      row.AddMember("Name", value{names[text(row, "Id")].c_str(), alloc}, alloc);
+  }
   c.print(rows->value);
 }
 

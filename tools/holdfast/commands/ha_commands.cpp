@@ -33,7 +33,13 @@ void add_reads(CLI::App& ha, context& c) {
   };
   for (const auto& r : rows) {
     const std::string path = r.path;
-    ha.add_subcommand(r.verb, r.help)->callback([path, &c] { c.print(c.server().get(path)); });
+    ha.add_subcommand(r.verb, r.help)->callback([path, &c] {
+      auto& how = c.config.output;
+      if (path.ends_with("/peers") && how.format == "table" && how.print_fields.empty())
+        how.print_fields = {"Name",    "ConsensusID", "ConsensusAddr", "ApiUrl",
+                            "Passive", "Observer",    "Offline"};
+      c.print(c.server().get(path));
+    });
   }
 }
 

@@ -26,11 +26,17 @@ export const journal = {
 
 const LEVELS = {warn: 'warning', warning: 'warning', error: 'error', fatal: 'error', critical: 'error'};
 
+// The log names members by Raft id, which has the same last group of digits as the ConsensusID.
+const withNames = text => text.replace(/(?<==)[0-9a-f]{8}(?:-[0-9a-f]{4}){3}(-[0-9a-f]{12})\b/g, (id, end) => {
+  const member = model.members.find(one => one.id.endsWith(end));
+  return member && member.name !== id ? `${member.name} (${id})` : id;
+});
+
 const logTable = (rows, none = 'No line yet.') => table('Log', [
   {title: 'Time', cell: one => clock(one.TimeMs)},
   {title: 'Member', cell: one => one.Name},
   {title: 'Level', cell: one => badge(LEVELS[one.Level] ?? '', one.Level)},
-  {title: 'Line', long: true, cell: one => h('samp', one.Text)},
+  {title: 'Line', long: true, cell: one => h('samp', withNames(one.Text))},
 ], rows, {none, lines: true});
 
 // The stream tells lines as they are logged. Earlier ones are those that the member spoken to has kept.
@@ -45,6 +51,6 @@ export const logs = {
   draw(state) {
     const firstLive = model.log.find(one => one.Node === model.hello.Node)?.TimeMs ?? Infinity;
     const all = [...(state.earlier ?? []).filter(one => one.TimeMs < firstLive), ...model.log].reverse();
-    return lines('Logs', state, all, one => [one.Name, one.Level, one.Text], logTable);
+    return lines('Logs', state, all, one => [one.Name, one.Level, withNames(one.Text)], logTable);
   },
 };
