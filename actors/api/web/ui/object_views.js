@@ -1,6 +1,6 @@
 // The views Files and Objects. They only read.
 import {call, request, segment} from './api.js';
-import {h} from './dom.js';
+import {h, redraw} from './dom.js';
 import {answers, findings, model} from './model.js';
 import {badge, empty, findingList, link, load, memberLink, place, problem, section, table} from './parts.js';
 import {NONE, bytes, count, plural} from './words.js';
@@ -9,8 +9,9 @@ const PAGE = 50;
 const MOST_NAMES = 500;
 
 const trail = (view, words) => h('nav.trail', {'aria-label': 'Path'}, words.map((word, at) => [at > 0 && ' / ', link(word, view, ...words.slice(0, at + 1))]));
-const choices = (label, view, names, chosen) => h('nav.choices', {'aria-label': label},
-  names.map(name => h('a', {href: place(view, name), 'aria-current': name === chosen && 'true'}, name)));
+const choices = (label, view, names, chosen, counts = {}) => h('nav.choices', {'aria-label': label},
+  names.map(name => h('a', {href: place(view, name), 'aria-current': name === chosen && 'true'},
+    name in counts ? `${name} (${count(counts[name])})` : name)));
 
 function fileState(files) {
   if (files.Trouble || files.Lost?.length) return badge('error', files.Trouble || `${plural(files.Lost.length, 'file')} lost`);
@@ -52,6 +53,14 @@ function loadList(state, kind, offset, filter = state.filter) {
   load(state, 'list', request('GET', segment(kind), {query}));
 }
 
+// A kind that the user may not list gets no count.
+async function loadCounts(state, kinds) {
+  const totalOf = kind => request('HEAD', segment(kind)).then(got => got.headers.get('X-DRP-LIST-FILTER-COUNT'), () => null);
+  const totals = await Promise.all(kinds.map(totalOf));
+  state.counts = Object.fromEntries(kinds.flatMap((kind, at) => (totals[at] === null ? [] : [[kind, Number(totals[at])]])));
+  redraw();
+}
+
 function objectList(state, kind) {
   const rows = state.list?.value ?? [];
   const total = Number(state.list?.headers.get('X-DRP-LIST-FILTER-COUNT') ?? 0);
@@ -73,12 +82,16 @@ export const objects = {
     // A link from anybody names the kind, and must not lead to any other route.
     load(state, 'kinds', call('GET', 'objects').then(kinds => {
       if (!kinds.includes(kind)) throw new Error(`There are no objects of the kind ${kind}.`);
-      if (key) load(state, 'object', call('GET', `${segment(kind)}/${segment(key)}`));
-      else loadList(state, kind, 0);
+      if (key) {
+        load(state, 'object', call('GET', `${segment(kind)}/${segment(key)}`));
+      } else {
+        loadList(state, kind, 0);
+        loadCounts(state, kinds.filter(one => one !== 'preferences')); // they have no list route
+      }
       return kinds;
     }));
   },
   draw: (state, [kind = 'machines', key]) => (key
     ? section(trail('objects', [kind, key]), null, problem(state.error), !!state.object && h('pre', JSON.stringify(state.object, null, 2)))
-    : [choices('Kinds', 'objects', state.kinds ?? [], kind), objectList(state, kind)]),
+    : [choices('Kinds', 'objects', state.kinds ?? [], kind, state.counts), objectList(state, kind)]),
 };
