@@ -247,7 +247,7 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
   if (given.failure)
     co_return given.failure.message;
   if (given.status != 200 || !msg::parse_object(given.body, doc))
-    co_return "it answered " + std::to_string(given.status) + " " + given.body.substr(0, 300);
+    co_return "it returned status " + std::to_string(given.status) + " " + given.body.substr(0, 300);
   const exchange_terms terms{.cluster = to_string(known_.members()->cluster),
                              .asker = self,
                              .answerer = raft_id,
@@ -272,7 +272,7 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
   if (answered.failure)
     co_return answered.failure.message;
   if (answered.status != 200 || !msg::parse_object(answered.body, body) || !body.HasMember("Roots"))
-    co_return "it answered " + std::to_string(answered.status) + " " + answered.body.substr(0, 300);
+    co_return "it returned status " + std::to_string(answered.status) + " " + answered.body.substr(0, 300);
   const auto roots = msg::json_of(body["Roots"]);
   if (client.last_fingerprint() != terms.fingerprint ||
       !holds(*key, answer_text(terms, roots), msg::text_at(body, "Signature")))

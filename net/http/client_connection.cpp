@@ -253,7 +253,7 @@ asio::awaitable<client_failure> client_connection::read_head(bool head_only, cli
       if (parser_->is_header_done())
         break;
       if (ec && ec != http::error::need_more)
-        co_return fail(client_error::protocol, "malformed answer: " + ec.message());
+        co_return fail(client_error::protocol, "malformed response: " + ec.message());
       ec = co_await fill();
       any = any || in_.size() > 0;
       if (ec) {
@@ -298,7 +298,7 @@ asio::awaitable<std::optional<std::size_t>> client_connection::read_some(std::sp
       in_.consume(parser_->put(in_.data(), ec));
     have = into.size() - body.size;
     if (ec && ec != http::error::need_more && ec != http::error::need_buffer) {
-      static_cast<void>(fail(client_error::protocol, "malformed answer: " + ec.message()));
+      static_cast<void>(fail(client_error::protocol, "malformed response: " + ec.message()));
       co_return std::nullopt;
     }
     if (parser_->is_done() || (have > 0 && (body.size == 0 || !more_waits(*stream_))))

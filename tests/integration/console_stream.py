@@ -316,7 +316,8 @@ def test_members_die(cluster):
         stream.until(lambda: len(stream.of_kind("node")) > begun + 2 * 4 * 4, "the hold times to pass")
         stream.until(lambda: set(stream.findings()) - before == {("member-away", lost)} and stream.away() == {lost}, "one finding alone")
         moves = [(line["Name"], line["Text"]) for line in stream.of_kind("journal", Event="active_changed") if f"from {lost}" in line["Text"]]
-        expect(sorted(name for name, _ in moves) == sorted(NAMES - {lost}) and all("became unreachable" in text for _, text in moves), moves)
+        expect(sorted(name for name, _ in moves) == sorted(NAMES - {lost}) and all("became unreachable" in text for _, text in moves),
+               moves)
         status, _, body = heir.client().request("POST", "/api/v3/system/actors/replay/suspend")
         expect(status == 409 and b"--force" in body, f"nobody could take over: {status} {body}")
         os.kill(other.process.pid, signal.SIGSTOP)

@@ -131,9 +131,9 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
     admin.call("POST", "files/" + urllib.parse.quote(MARKUP), b"x", {"Content-Type": "application/octet-stream"})
     admin.request("GET", "/api/v3/info", headers={"X-Log-Token": MARKUP, "X-Log-Request": "info"})
-    views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID", "actors": "log_writer",
-             "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP, "objects/profiles": MARKUP,
-             "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
+    views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID",
+             "actors": "log_writer", "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP,
+             "objects/profiles": MARKUP, "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
     judged = 0
     for view, text in views.items():
         browser.go(view, text)

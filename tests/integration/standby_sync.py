@@ -41,7 +41,8 @@ def expect_alone(cli, active, way):
     expect(metric(active, "holdfast_standby_alone") == 1, f"{way}: the metric says that writes rest on one disk")
     if way == "killed":  # doctor would wait for a node that is silent
         told = findings(cli, active)
-        expect("error: no standby is in sync" in told and ("has been disconnected" in told or "has not connected" in told), f"doctor: {told}")
+        expect("error: no standby is in sync" in told and ("has been disconnected" in told or "has not connected" in told),
+               f"doctor: {told}")
 
 
 def write_alone(client, way):

@@ -208,7 +208,7 @@ private:
       throw failure{"the content stored by the server differs from " + what_.file + " (SHA-256 " + stored +
                     " and not " + from_.digest() +
                     "); was the file modified during the upload? Upload it again"};
-    return answer.body.empty() ? document{} : parse_json(answer.body, "the answer");
+    return answer.body.empty() ? document{} : parse_json(answer.body, "the response");
   }
 
   /// A lost answer of a regular file is no harm: the same bytes are sent again, to a member that answers.

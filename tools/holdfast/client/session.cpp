@@ -288,7 +288,7 @@ document session::get(const std::string& path, query parameters) {
   what.path = path;
   what.parameters = std::move(parameters);
   const reply answer = call(std::move(what));
-  return parse_json(answer.body, "the answer");
+  return parse_json(answer.body, "the response");
 }
 
 document session::send(const std::string& method, const std::string& path, const std::string& body,
@@ -301,7 +301,7 @@ document session::send(const std::string& method, const std::string& path, const
   const reply answer = call(std::move(what));
   if (answer.body.empty())
     return document{};
-  return parse_json(answer.body, "the answer");
+  return parse_json(answer.body, "the response");
 }
 
 void session::download(request what, const answer_sink& sink) {
