@@ -4,6 +4,7 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/commands/suggestion.hpp"
 
 #include <algorithm>
 #include <ostream>
@@ -35,8 +36,7 @@ const CLI::App& deepest_of(const CLI::App& app) {
 
 int run(const std::vector<std::string>& arguments, const environment& env, std::ostream& out,
         std::ostream& err, std::function<std::shared_ptr<transport>()> make_transport, person who) {
-  CLI::App app{"Holdfast: talk to a node of the cluster, or to any server with the Digital Rebar API",
-               "holdfast"};
+  CLI::App app{"Client for Holdfast clusters and other servers with the Digital Rebar API", "holdfast"};
   try {
     context c;
     c.config = load_settings(env);
@@ -67,13 +67,11 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     app.exit(asked, out, err);
     return 0;
   } catch (const CLI::ParseError& error) {
-    const auto& deepest = deepest_of(app);
     const auto unknown = app.remaining(true);
     if (unknown.empty())
-      err << "Error: " << error.what() << "\n";
+      err << "Error: " << error.what() << "\n" << deepest_of(app).help();
     else
-      err << "Error: '" << deepest.get_name() << "' does not know '" << unknown.front() << "'\n";
-    err << deepest.help();
+      err << unknown_word_error(app, arguments, unknown.front());
     return 1;
   } catch (const std::exception& error) {
     err << "Error: " << printable_lines(error.what()) << "\n";

@@ -185,7 +185,31 @@ TEST_CASE(
   };
   CHECK(tried(R"({"ConsensusEnabled":true})", {"HaID", "x"}).err.find("belongs to the whole cluster") !=
         std::string::npos);
-  CHECK(tried(R"({"ConsensusID":"a"})", {}).err.find("in no cluster yet") != std::string::npos);
+  CHECK(tried(R"({"ConsensusID":"a"})", {}).err.find("not in a cluster yet") != std::string::npos);
+}
+
+TEST_CASE("enroll says which server refused the password, and which one to run it against") {
+  const std::vector<std::string> line{"ha", "enroll", "https://t", "u", "p"};
+  const std::string state = "GET /api/v3/system/consensus/state";
+  const auto denied = cli(line, {{state, {403, {}, R"({"Messages":["Access Denied"]})"}}});
+  CHECK(denied.err.find("The node to add, https://t, refused the user u") != std::string::npos);
+  const auto reversed = cli(line,
+                            {{state, {200, {}, R"({"ConsensusID":"t","ConsensusEnabled":true})"}},
+                             {state, {200, {}, R"({"ConsensusID":"a"})"}}},
+                            {{"RS_ENDPOINT", "https://here"}});
+  CHECK(reversed.err.find("holdfast -E https://t ha enroll") != std::string::npos);
+}
+
+TEST_CASE("the help of enroll lists the keys of the first node") {
+  const auto help = cli({"ha", "enroll", "--help"}).out;
+  for (const char* key : {"ConsensusAddr", "HaID", "VirtAddr", "LoadBalanced"})
+    CHECK(help.find(key) != std::string::npos);
+}
+
+TEST_CASE("the table of peers shows which members are passive and offline") {
+  const auto got = cli({"-F", "table", "ha", "peers"},
+                       {{"GET /api/v3/system/consensus/peers", {200, {}, R"([{"ConsensusID":"a"}])"}}});
+  CHECK(got.out.starts_with("Name | ConsensusID | ConsensusAddr | ApiUrl | Passive | Observer | Offline\n"));
 }
 
 TEST_CASE("REM-08 remove finds the member by id or address and names the list when it is not there") {
@@ -248,8 +272,23 @@ TEST_CASE("an unknown format or verb is an error before anything is sent") {
         "Error: Unknown pretty format xml\n");
   const auto unknown = cli({"system", "ha", "removee", "x"});
   CHECK(unknown.code == 1);
-  CHECK(unknown.err.starts_with("Error: 'ha' does not know 'removee'\n"));
+  CHECK(unknown.err.starts_with("Error: unknown command 'removee' for 'holdfast system ha'\n"));
   CHECK(cli({}).code == 1);
+}
+
+TEST_CASE("a mistyped command or option gets a suggestion instead of the help page") {
+  const auto got = cli({"stauts"});
+  CHECK(got.code == 1);
+  CHECK(got.err == "Error: unknown command 'stauts' for 'holdfast'\n"
+                   "Did you mean 'status'?\n"
+                   "Run 'holdfast --help' for usage.\n");
+  CHECK(cli({"ha", "enrol"}).err.find("Did you mean 'enroll'?") != std::string::npos);
+  CHECK(cli({"ha", "failoversafe"}).err.find("Did you mean 'failOverSafe'?") != std::string::npos);
+  CHECK(cli({"fiels", "status"}).err.find("Did you mean 'files'?") != std::string::npos);
+  CHECK(cli({"xyzzy"}).err.find("Did you mean") == std::string::npos);
+  const auto option = cli({"ha", "peers", "--pasword=secret"}).err;
+  CHECK(option.find("Did you mean '--password'?") != std::string::npos);
+  CHECK(option.find("secret") == std::string::npos);
 }
 
 TEST_CASE("every prefix of the contract has its generic verbs in the completion script") {

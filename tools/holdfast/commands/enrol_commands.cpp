@@ -22,6 +22,19 @@ constexpr const char* state_path = "system/consensus/state";
 constexpr const char* introduction_path = "system/consensus/introduction";
 constexpr const char* enroll_path = "system/consensus/enroll";
 
+constexpr const char* enroll_keys_help = R"(Keys for every node:
+  ConsensusAddr IP:PORT       this node's address for traffic between members
+  VirtInterface NAME          network interface for the virtual IP
+  VirtInterfaceScript PATH    program that adds and removes the virtual IP
+  Observer true|false         vote and replicate, but never become active
+
+Keys for the first node only:
+  HaID NAME                   name of the cluster
+  VirtAddr IP/PREFIX          virtual IP; no prefix behind a load balancer
+  LoadBalanced true|false     an external load balancer owns the virtual IP
+  Force true|false            take VirtAddr even if another host uses it
+)";
+
 struct enrol_words {
   std::string url;
   std::string user;
@@ -85,8 +98,8 @@ void apply_pairs(document& state, const std::vector<std::string>& pairs, bool cl
   for (std::size_t i = 0; i < pairs.size(); i += 2) {
     const auto& key = pairs[i];
     if (key == "Force" && clustered)
-      throw failure{"Force takes a VirtAddr that another host answers for, when the first node is enrolled: "
-                    "leave it out"};
+      throw failure{
+          "Force applies only to the first node, to take a VirtAddr that is already in use: omit it"};
     if (is_global(key) && clustered)
       throw failure{key + " belongs to the whole cluster and was set when its first node was enrolled"};
     if (is_switch(key))
@@ -153,28 +166,47 @@ settings settings_there(context& c, const enrol_words& w, const std::string& pas
   return there;
 }
 
+/// The command logs in to two servers, so a refusal has to say which one it came from.
+document state_of_new_node(session& target, const enrol_words& w) {
+  request ask;
+  ask.path = state_path;
+  const reply answer = target.call_any(std::move(ask));
+  if (answer.status == http_status::unauthorized || answer.status == http_status::forbidden)
+    throw failure{error_text(answer) + "\nThe node to add, " + w.url + ", refused the user " + w.user +
+                  ": give the name and password of a superuser on that node"};
+  if (http_status::is_error(answer.status))
+    throw failure{error_text(answer)};
+  return parse_json(answer.body, "the response");
+}
+
 void add_enroll(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto* verb =
-      ha.add_subcommand("enroll", "add a node to this cluster, or make the node spoken to the first one");
-  verb->add_option("url", w->url, "the API of the node to add")->required();
-  verb->add_option("user", w->user, "a superuser there")->required();
-  verb->add_option(
-      "words", w->pairs,
-      "[PASSWORD] (- takes it from standard input; asked for when absent), then pairs: ConsensusAddr "
-      "ip:port, Observer true|false, VirtInterface NAME, …");
+      ha.add_subcommand("enroll", "add a node to this cluster, or create a cluster from the connected node");
+  verb->footer(enroll_keys_help);
+  verb->add_option("url", w->url, "API URL of the node to add")->required();
+  verb->add_option("user", w->user, "a superuser on that node")->required();
+  verb->add_option("words", w->pairs,
+                   "[PASSWORD] (- reads standard input; prompts if omitted), then KEY VALUE pairs");
   verb->callback([w, &c] {
     const auto password =
         take_password(w->pairs, c.config.person, "Password of " + w->user + " at " + w->url + ": ");
     c.config.two_servers = true;
     session target{settings_there(c, *w, password), c.make_transport()};
-    document state = target.get(state_path);
+    document state = state_of_new_node(target, *w);
     const document here = c.server().get(state_path);
     const bool clustered = flag(here, "ConsensusEnabled");
+    if (!clustered && flag(state, "ConsensusEnabled") &&
+        text(here, "ConsensusID") != text(state, "ConsensusID"))
+      throw failure{
+          w->url + " is already in a cluster and the connected node (" + c.server().endpoint() +
+          ") is not: run the command against the cluster, with the URL of the new node: holdfast -E " +
+          w->url + " ha enroll NEW-NODE-URL USER ..."};
     // A node that is in no cluster can only enroll itself, which founds one.
     if (!clustered && text(here, "ConsensusID") != text(state, "ConsensusID"))
-      throw failure{"the node spoken to (" + c.server().endpoint() +
-                    ") is in no cluster yet: enroll it first, with its own address as the URL"};
+      throw failure{
+          "the connected node (" + c.server().endpoint() +
+          ") is not in a cluster yet: to create one, enroll it first, with its own address as the URL"};
     apply_pairs(state, w->pairs, clustered);
     if (clustered)
       introduce(state, c);
@@ -197,7 +229,8 @@ void write_secret(const std::string& path, const std::string& text) {
 
 void add_two_steps(CLI::App& ha, context& c) {
   auto i = std::make_shared<enrol_words>();
-  auto* introduction = ha.add_subcommand("introduction", "save what a new node must know; holds secrets");
+  auto* introduction =
+      ha.add_subcommand("introduction", "save the settings that a new node needs to join; contains secrets");
   introduction->add_option("file", i->url)->required();
   introduction->callback([i, &c] {
     const auto text = render(c.server().get(introduction_path), {});
@@ -205,7 +238,7 @@ void add_two_steps(CLI::App& ha, context& c) {
   });
   auto j = std::make_shared<enrol_words>();
   auto* join_verb =
-      ha.add_subcommand("join", "have the node spoken to join the cluster of a saved introduction");
+      ha.add_subcommand("join", "join the connected node to the cluster of a saved introduction");
   join_verb->add_option("file", j->url)->required();
   join_verb->add_option("pairs", j->pairs, "ConsensusAddr ip:port, Observer true|false, …");
   join_verb->callback([j, &c] {
@@ -232,8 +265,9 @@ void end_all_tokens(context& c, const std::string& order = R"({"Tokens":true})")
   try {
     (void)c.server().send("POST", "system/consensus/rotate", order);
   } catch (const failure& error) {
-    throw failure{std::string("the member is removed, but the API tokens that it may know live on: ") +
-                  error.what() + "; run `holdfast system ha rotate --tokens`"};
+    throw failure{
+        std::string("the member is removed, but the API tokens that it may know are still valid: ") +
+        error.what() + "; run `holdfast system ha rotate --tokens`"};
   }
 }
 
@@ -252,11 +286,10 @@ void add_remove(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto hostile = std::make_shared<bool>(false);
   auto* verb = ha.add_subcommand(
-      "remove", "take a member out, by its consensus id or address; or a standby, by its consensus id");
+      "remove", "remove a member by ConsensusID or ConsensusAddr, or a standby by ConsensusID");
   verb->add_option("member", w->url, "as `ha peers` shows it")->required();
-  verb->add_flag(
-      "--hostile", *hostile,
-      "somebody else may have its disk: end every API token too, and tell whose passwords to change");
+  verb->add_flag("--hostile", *hostile,
+                 "the member is compromised: also revoke all API tokens and list the passwords to change");
   verb->callback([w, hostile, &c] {
     const document users = *hostile ? users_to_warn(c) : document{};
     const document peers = c.server().members();
@@ -301,8 +334,9 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   add_two_steps(ha, c);
   add_remove(ha, c);
   auto w = std::make_shared<enrol_words>();
-  auto* verb = ha.add_subcommand("transfer", "hand the active role over, to a member or to the best one");
-  verb->add_option("member", w->url, "its name or ConsensusID");
+  auto* verb = ha.add_subcommand(
+      "transfer", "switchover: transfer the active role to the given member or the best candidate");
+  verb->add_option("member", w->url, "member name or ConsensusID");
   verb->callback([w, &c] {
     const std::string path = "system/consensus/transfer";
     c.print(c.server().send("POST", w->url.empty() ? path : join(path, member_id(c, w->url)), "{}"));

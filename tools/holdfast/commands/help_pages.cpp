@@ -18,9 +18,9 @@ struct help_section {
 };
 
 constexpr help_section help_sections[] = {
-    {"The cluster", "status console ha journal vip trace actors support"},
-    {"What it keeps", "files isos contents backup restore prefs"},
-    {"One server", "info logs events system objects wal completion"},
+    {"Cluster", "status console ha journal vip trace actors support"},
+    {"Data", "files isos contents backup restore prefs"},
+    {"Server", "info logs events system objects wal completion"},
 };
 
 /// A page shows those that begin with its words, in this order.
@@ -113,7 +113,7 @@ public:
     std::string out;
     for (const auto& example : examples_of_page(words_of_page(page)))
       out += "  holdfast " + example + "\n";
-    return out.empty() ? out : "Examples:\n" + out;
+    return page->get_footer() + (out.empty() ? out : "Examples:\n" + out);
   }
 
 private:
