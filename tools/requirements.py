@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Keeps docs/requirements.md in step with the tree: which test shows a requirement, and which file has its code.
+"""Keeps tests/requirements.md in step with the tree: which test shows a requirement, and which file has its code.
 
     tools/requirements.py --check    says what is out of date
     tools/requirements.py --write    renews the columns "shown by" and "code"
@@ -13,7 +13,7 @@ import pathlib
 import re
 import sys
 
-DOCUMENT = "docs/requirements.md"
+DOCUMENT = "tests/requirements.md"
 KINDS = (".hpp", ".cpp", ".py", ".sh", ".build", ".chaos")
 TESTS = re.compile(r"(^|/)(tests|sim|mutants)/")
 # An id, and what may follow it to name more of its family: HST-01..29, CFG-03..CFG-14, STA-02, -03, HST-*.

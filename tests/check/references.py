@@ -3,7 +3,7 @@
 
     references.py ROOT
 
-- An id such as HST-08 has a row in docs/requirements.md.
+- An id such as HST-08 has a row in tests/requirements.md.
 - "architecture §7" is a heading of docs/architecture.md, "contract §5.1" or "contract 5.1" one of docs/api.md. A § without
   a name belongs to the document that the same file named last.
 - Links between documents lead to a file and a heading; paths in documents, and paths of files in C++ comments, exist.
