@@ -4,7 +4,7 @@ info:
   version: "3" # of the API (/api/v3), not of the release
   description: >-
     The Digital Rebar API as Holdfast serves it. Every GET also answers HEAD. Every refusal has the shape `Error`.
-    Keys may hold slashes, which are not escaped. docs/api.md explains what a table of routes cannot. A test holds this file against the server's table of routes.
+    Keys may hold slashes, which are not escaped. docs/reference/api/ explains what a table of routes cannot. A test holds this file against the server's table of routes.
 servers:
   - url: https://127.0.0.1:8092
 security:
@@ -103,7 +103,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v3/info:
     get:
-      summary: "What this node is: ids, ports, cluster, features, under vip how the virtual address stands, and on the active under License the entitlement (operating.md)."
+      summary: "What this node is: ids, ports, cluster, features, under vip how the virtual address stands, and on the active under License the entitlement (docs/operate/entitlements.md)."
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Info"}}}}
         default: {$ref: "#/components/responses/Error"}

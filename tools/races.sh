@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Looks for data races: builds the daemon with ThreadSanitizer and runs tests of every room on it (docs/testing.md, "Races").
+# Looks for data races: builds the daemon with ThreadSanitizer and runs tests of every room on it (docs/internals/testing.md, "Races").
 #
 #   ./tools/races.sh [--build-only] [--swarm MINUTES] [NAME…]
 #

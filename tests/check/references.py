@@ -4,9 +4,10 @@
     references.py ROOT
 
 - An id such as HST-08 has a row in tests/requirements.md.
-- "architecture §7" is a heading of docs/architecture.md, "contract §5.1" or "contract 5.1" one of docs/api.md. A § without
+- "architecture §7" is a heading in docs/internals, "contract §5.1" or "contract 5.1" one in docs/reference. A § without
   a name belongs to the document that the same file named last.
 - Links between documents lead to a file and a heading; paths in documents, and paths of files in C++ comments, exist.
+- Pages of the manual that scripts, units and alert rules name exist, and the README links to every page.
 
 Exit 0 when all of them resolve, 1 with one line for each that does not. It first plants a fault of every kind in a temporary
 tree and requires each to be reported.
@@ -20,7 +21,9 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from requirements import DOCUMENT, KINDS, ROW, files, ids_in  # noqa: E402
 
-BOOKS = {"architecture": "docs/architecture.md", "contract": "docs/api.md"}
+BOOKS = {"architecture": "docs/internals/", "contract": "docs/reference/"}
+API = "docs/reference/api/"
+PAGE = re.compile(r"(?:(?<![\w/])docs|share/doc/holdfastd)/([\w/-]+\.md)")
 NUMBER = r"\d+(?:\.\d+)*"
 SECTION = re.compile(rf"(?i)(?:\b(architecture|contract|thesis|dissertation|RFC\s+\d+)(?:\.md)?,?\s+)?§({NUMBER})(?:[–-]({NUMBER}))?"
                      rf"|\b(architecture|contract)\s+({NUMBER})\b")
@@ -46,7 +49,7 @@ def slugs(text):
 
 def wrong_sections(name, text, books):
     """References to sections that are not there. `books`: the numbers in each document's headings."""
-    own = next((book for book, path in BOOKS.items() if path == name), None)
+    own = next((book for book, path in BOOKS.items() if name.startswith(path)), None)
     last = None
     plain = LEADER.sub(lambda match: " " * len(match.group()), text)
     for match in SECTION.finditer(plain):
@@ -58,7 +61,7 @@ def wrong_sections(name, text, books):
             yield f'{place}: §{first} of which document? Write "contract §{first}", "architecture §{first}" or the like'
         for one in filter(None, (first, to, number)):
             if book in books and one not in books[book]:
-                yield f"{place}: {book} §{one} is no heading of {BOOKS[book]}: name the section that says it, or write it"
+                yield f"{place}: {book} §{one} is no heading in {BOOKS[book]}: name the section that says it, or write it"
 
 
 def wrong_ids(name, text, known):
@@ -77,7 +80,7 @@ def there(root, path):
 
 def wrong_paths(root, name, text):
     document = name.endswith(".md")
-    folders = document and name != BOOKS["contract"]  # which is full of routes and keys that look like folders
+    folders = document and not name.startswith(API)  # which is full of routes and keys that look like folders
     for number, line in enumerate(text.splitlines(), 1):
         said = line if document else line.partition("//")[2]
         for path in PATH.findall(said):
@@ -98,17 +101,27 @@ def wrong_links(root, name, text):
             yield f"{place}: {to.name} has no heading #{anchor}: take one of its headings"
 
 
+def wrong_pages(name, text, pages):
+    for match in PAGE.finditer(text):
+        if f"docs/{match.group(1)}" not in pages:
+            yield f"{name}:{line_of(text, match.start())}: the manual has no page {match.group(1)}"
+
+
 def offences(root):
-    books = {book: sections((root / path).read_text()) if (root / path).exists() else () for book, path in BOOKS.items()}
+    pages = {name: path.read_text() for name, path in files(root, (".md",)) if name.startswith("docs/")}
+    books = {book: sections("\n".join(text for name, text in pages.items() if name.startswith(path))) for book, path in BOOKS.items()}
     known = {row.group(1) for row in map(ROW.match, (root / DOCUMENT).read_text().splitlines()) if row}
-    found = []
-    for name, path in files(root, (*KINDS, ".md", ".yaml")):
+    linked = LINK.findall((root / "README.md").read_text())
+    found = [f"{name}: README.md does not link to this page" for name in pages if name not in linked]
+    for name, path in files(root, (*KINDS, ".md", ".yaml", ".yml", ".service", ".timer")):
         if name == "tests/check/references.py":
             continue
         text = path.read_text(errors="replace")
         found += [*wrong_ids(name, text, known), *wrong_sections(name, text, books)]
         if name.endswith((".md", ".hpp", ".cpp")):
             found += wrong_paths(root, name, text)
+        else:
+            found += wrong_pages(name, text, pages)
         if name.endswith(".md"):
             found += wrong_links(root, name, text)
     return found
@@ -121,11 +134,14 @@ def self_test():
         "actors/c.hpp": "// see §1",
         "actors/d.hpp": "// see docs/nowhere.md",
         "docs/e.md": "[text](nowhere.md)",
-        "docs/f.md": "[text](architecture.md#nowhere)",
+        "docs/f.md": "[text](internals/a.md#nowhere)",
         "docs/g.md": "`tools/nowhere`",
+        "docs/unlinked.md": "text",
+        "tools/h.service": "Documentation=file:/usr/share/doc/holdfastd/nowhere.md",
     }
-    sound = {DOCUMENT: "| HST-01 | x | – | – |\n", "docs/architecture.md": "## 1. Here\n", "docs/api.md": "## 3.7 Polls\n",
-             "actors/sound.hpp": "// HST-01, architecture §1, contract 3.7; docs/api.md, RFC 9110 §15.5"}
+    sound = {DOCUMENT: "| HST-01 | x | – | – |\n", "docs/internals/a.md": "## 1. Here\n", "docs/reference/b.md": "## 3.7 Polls\n",
+             "README.md": " ".join(f"[text](docs/{page}.md)" for page in ("e", "f", "g", "internals/a", "reference/b")),
+             "actors/sound.hpp": "// HST-01, architecture §1, contract 3.7; docs/reference/b.md, RFC 9110 §15.5"}
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder).resolve()
         for name, text in {**cases, **sound}.items():

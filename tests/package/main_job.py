@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three fresh servers install Holdfast as docs/packages.md says, form a cluster, and keep objects and files when the active is killed.
+"""Three fresh servers install Holdfast as docs/start/install.md says, form a cluster, and keep objects and files when the active is killed.
 
     main_job.py ROOT packages|tarball
 

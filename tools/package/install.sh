@@ -5,7 +5,7 @@ set -eu
 top=$(dirname "$(realpath "$0")")
 fail() { echo "install.sh: $1" >&2; exit 1; }
 
-[ $# -eq 0 ] || fail "takes no arguments; see $top/share/doc/holdfastd/packages.md"
+[ $# -eq 0 ] || fail "takes no arguments; see $top/share/doc/holdfastd/start/install.md"
 [ "$(id -u)" -eq 0 ] || fail "must be run as root"
 command -v systemd-sysusers >/dev/null || fail "needs systemd; without it, run $top/bin/holdfastd directly"
 [ ! -e /usr/sbin/holdfastd ] || fail "the package holdfastd is installed; remove it first"

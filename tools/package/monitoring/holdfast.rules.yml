@@ -1,4 +1,4 @@
-# Alerts for Prometheus. They expect a job "holdfast" whose targets have the label "cluster" (docs/operating.md, "Alerts and dashboard").
+# Alerts for Prometheus. They expect a job "holdfast" whose targets have the label "cluster" (docs/operate/monitoring.md).
 # Most thresholds are those of the members' own findings, so that alert, console and page say the same.
 groups:
 - name: holdfast
