@@ -6,7 +6,7 @@
 Holdfast speaks HTTPS (and TLS between members), etcd plain HTTP through its gateway; both run on loopback with
 data on the same file system, and wrk drives both with the same script. In the sections from hot-key on, the generator
 in generator/ drives all, and the peers speak their own protocols over TLS. Prints a table of medians, ratios and
-spread; report.py turns the JSON into docs/performance.md and a plot. Needs: tools/deps.sh bench.
+spread; report.py writes the JSON into docs/reference/performance.md. Needs: tools/deps.sh bench.
 
 Sections:
 """
@@ -106,6 +106,7 @@ def main():
     bench, failed = Bench(options, work), []
     run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
            "command": ("tools/bench/bench.py BUILD " + " ".join(sys.argv[2:])).split(" --json")[0].strip(),
+           "version": subprocess.check_output([bench.daemon, "--version"], text=True).strip(),
            "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()
     try:

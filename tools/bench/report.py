@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
-"""Writes the figures of a bench run into docs/performance.md and draws docs/performance.svg.
+"""Writes the figures of bench runs into docs/reference/performance.md.
 
-    report.py RUN.json… [--document FILE]
+    report.py RUN.json… [--document FILE] [--plot FILE]
 
-Only what stands between the two marks of the document is replaced. With several runs a later one's sections
-replace an earlier one's of the same name, so one section can be measured again alone. The plot compares with etcd:
-a document without such rows gets none.
+The document marks each table with the bench sections it shows. A table is replaced when the runs have all of its
+sections, and the others stay as they are. If several runs have a section, the last one counts.
 """
 import argparse
 import json
 import pathlib
+import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 from plot import svg  # noqa: E402
 
-BEGIN, END = "<!-- figures: begin (tools/bench/report.py) -->", "<!-- figures: end -->"
+BLOCK = re.compile(r"<!-- bench: (\S+) -->\n.*?<!-- end -->", re.S)
 
 
 def number(value):
@@ -32,18 +32,13 @@ def cell(side):
     return text
 
 
-def table(rows):
-    lines = []
-    for section in dict.fromkeys(row["section"] for row in rows):
-        lines += ["", f"### {section}", "",
-                  "| work | unit | Holdfast | compared with | ratio | goal | |", "|---|---|---|---|---|---|---|"]
-        for row in (row for row in rows if row["section"] == section):
-            peer = f"{row['peer_name']}: {cell(row['peer'])}" if row["peer"] else ""
-            ratio = f"{row['ratio']:.2f} ×" if row["ratio"] else ""
-            verdict = {True: "met", False: "**missed**", None: ""}[row["met"]]
-            note = f" ({row['note']})" if row["note"] else ""
-            lines.append(f"| {row['name'].strip()}{note} | {row['unit']} | {cell(row['holdfast'])} | {peer} | {ratio} | "
-                         f"{row['goal'].replace('<=', '≤').replace('>=', '≥').replace(' x', ' ×')} | {verdict} |")
+def table(rows: list[dict]) -> list[str]:
+    lines = ["| Measurement | Unit | Holdfast | Peer | Ratio |", "|---|---|---|---|---|"]
+    for row in rows:
+        peer = f"{row['peer_name']}: {cell(row['peer'])}" if row["peer"] else ""
+        ratio = f"{row['ratio']:.2f}" if row["ratio"] else ""
+        note = f" ({row['note']})" if row["note"] else ""
+        lines.append(f"| {row['name'].strip()}{note} | {row['unit']} | {cell(row['holdfast'])} | {peer} | {ratio} |")
     return lines
 
 
@@ -55,44 +50,39 @@ def merged(runs):
     return rows
 
 
-def beside_etcd(rows):
-    return any(row["peer_name"] == "etcd" for row in rows)
+def origin(run: dict) -> str:
+    machine = run["machine"]
+    hardware = f"{machine['cores']} × {machine['cpu']}, {machine['memory_gb']} GB, Linux {machine['kernel']}"
+    return "; ".join(filter(None, (f"`{run['command']}`", run.get("version", "unknown build"), hardware, machine["etcd"]))) + "."
 
 
-def figures(runs, rows):
-    # A run of the vip section alone may have been made where there is no etcd.
-    machine = next((run["machine"] for run in reversed(runs) if run["machine"]["etcd"]), runs[-1]["machine"])
-    lines = [f"Machine class: {machine['cores']} × {machine['cpu']}, {machine['memory_gb']} GB, "
-             f"Linux {machine['kernel']}; {machine['etcd']}.", ""]
-    for run in runs:
-        lines.append(f"- `{run['command']}`: {run['began']}, {run['minutes']} minutes, "
-                     f"load before it {run['machine']['load_before']:.1f}"
-                     + (f"; failed: {'; '.join(run['failed'])}" if run["failed"] else ""))
-        lines += [f"  - not measured: {row}" for row in run.get("skipped", ())]
-    met = sum(row["met"] is True for row in rows)
-    missed = sum(row["met"] is False for row in rows)
-    lines += ["", f"Medians, with the least and the most of the samples in brackets. {met} goals met, {missed} missed."]
-    if beside_etcd(rows):
-        lines += ["", "![Times better than etcd](performance.svg)"]
-    return lines + table(rows)
+def renewed(block: re.Match[str], runs: list[dict]) -> str:
+    sections = block[1].split(",")
+    newest = {row["section"]: run for run in runs for row in run["rows"] if row["section"] in sections}
+    if missing := set(sections) - set(newest):
+        print(f"{block[1]}: kept, because no run has {', '.join(sorted(missing))}")
+        return block[0]
+    lines = list(dict.fromkeys(map(origin, newest.values())))
+    for section, run in newest.items():
+        lines += [f"Incomplete: {why}." for why in run["failed"] + run.get("skipped", []) if why.startswith(f"{section}:")]
+    rows = [row for row in merged(runs) if row["section"] in sections]
+    print(f"{block[1]}: {len(rows)} rows")
+    return "\n".join([f"<!-- bench: {block[1]} -->", *lines, "", *table(rows), "<!-- end -->"])
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("run", nargs="+", type=pathlib.Path)
-    parser.add_argument("--document", type=pathlib.Path, default=HERE.parent.parent / "docs" / "performance.md")
+    parser.add_argument("--document", type=pathlib.Path, default=HERE.parent.parent / "docs/reference/performance.md")
+    parser.add_argument("--plot", type=pathlib.Path, help="also draw the ratios to etcd into this SVG file")
     options = parser.parse_args()
     runs = [json.loads(path.read_text()) for path in options.run]
-    rows = merged(runs)
-    text = options.document.read_text()
-    if text.count(BEGIN) != 1 or text.count(END) != 1:
-        sys.exit(f"report.py: {options.document} lacks the marks {BEGIN!r} and {END!r}")
-    before, rest = text.split(BEGIN)
-    after = rest.split(END)[1]
-    options.document.write_text(before + BEGIN + "\n" + "\n".join(figures(runs, rows)) + "\n\n" + END + after)
-    if beside_etcd(rows):
-        options.document.with_suffix(".svg").write_text(svg(rows))
-    print(f"{options.document}: {len(rows)} rows of {len(runs)} run(s)")
+    text, blocks = BLOCK.subn(lambda block: renewed(block, runs), options.document.read_text())
+    if not blocks:
+        sys.exit(f"report.py: {options.document} has no table between '<!-- bench: SECTION -->' and '<!-- end -->'")
+    options.document.write_text(text)
+    if options.plot:
+        options.plot.write_text(svg(merged(runs)))
 
 
 if __name__ == "__main__":
