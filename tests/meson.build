@@ -31,6 +31,8 @@ test('planted mistakes apply', python, args: [files('check/mutants.py'), meson.p
 test('the bench collects the figures of tests', python, args: files('check/figures.py'), suite: 'check')
 test('--version names version and commit', python, suite: 'check',
   args: [files('check/version.py'), meson.project_source_root(), meson.project_version(), holdfastd_exe, holdfast_exe])
+test('the configuration reference matches the options', python, suite: 'check',
+  args: [files('check/configuration.py'), holdfastd_exe, files('../docs/reference/configuration.md')])
 roots = [meson.project_source_root(), meson.project_build_root()]
 test('the build uses only declared packages', python, args: [files('check/declared_tools.py'), roots], suite: 'check', timeout: 120)
 test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: 'check', timeout: 120)
