@@ -1,5 +1,5 @@
 // Every bound that a node puts on what a client, a member or a file may cost it: one row each, with its
-// reason. `GET info` shows the table under "limits", docs/security.md lists it, and tests hold each row at
+// reason. `GET info` shows the table under "limits", docs/reference/limits.md lists it, and tests hold each row at
 // its edge. Bounds of the consensus core are its own (raft/limits.hpp). Pure; any thread.
 #pragma once
 

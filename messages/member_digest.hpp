@@ -29,7 +29,7 @@
 
 namespace holdfast::msg {
 
-/// Why a member gives the active role away: the twelve rules (docs/operating.md); it is drained; a person or a stop asked
+/// Why a member gives the active role away: the twelve rules (docs/operate/failover.md); it is drained; a person or a stop asked
 /// for it; it has no room for files, or lacks some; its daemon keeps ending.
 inline constexpr std::array<std::string_view, 17> move_causes = {
     "",   "R1",  "R2",  "R3",  "R4",    "R5",    "R6",    "R7",     "R8",

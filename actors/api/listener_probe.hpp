@@ -1,5 +1,5 @@
 // A member calls its own API as a client would, over a new connection, to find a listener that takes no more of them (rule R8,
-// docs/operating.md). The active member calls once a second, the others every five; a node that is alone never does. Any answer will
+// docs/operate/failover.md). The active member calls once a second, the others every five; a node that is alone never does. Any answer will
 // do. Event loop only.
 #pragma once
 

@@ -4,7 +4,7 @@
 // Pure; any thread.
 //
 // It is the param `holdfast/entitlement` of the profile `holdfast-entitlement`, which a content pack brings
-// (docs/operating.md). Profiles are replicated, so it holds on every member and after every fail-over.
+// (docs/operate/entitlements.md). Profiles are replicated, so it holds on every member and after every fail-over.
 //
 //   {"Document": text, "Signature": text}
 //

@@ -1,4 +1,4 @@
-// A member judges itself by the twelve rules (docs/operating.md): which sign it shows, and whether for long enough. Every
+// A member judges itself by the twelve rules (docs/operate/failover.md): which sign it shows, and whether for long enough. Every
 // member does so, active or not, since its digest says whether it could take over. Pure: times are handed in.
 //
 // A false move costs more than a slow one. So time in which the process stood still counts for no rule but R9, and there as one

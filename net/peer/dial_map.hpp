@@ -1,5 +1,5 @@
 // Addresses to dial in the place of others. With it a test on one host can put a proxy between two members
-// and delay, cap, cut or reset what they send to one another (docs/chaos.md). Only the TCP connection goes
+// and delay, cap, cut or reset what they send to one another (docs/internals/chaos.md). Only the TCP connection goes
 // elsewhere: the peer must still prove to be the member that was meant, at the address that was meant.
 //
 // The file: one pair a line, "ADDRESS ADDRESS" (ip:port, as in --ha-consensus-addr): first the address that

@@ -183,7 +183,7 @@ int main(int count, char** values) {
   run->add_option(
          "--disk", given.disk_program,
          "PROGRAM: each member of a scenario with 'disk image' lives on a disk with a volatile cache, "
-         "which 'PROGRAM IMAGE FILE' serves and SIGTERM cuts from power (docs/chaos.md)")
+         "which 'PROGRAM IMAGE FILE' serves and SIGTERM cuts from power (docs/internals/chaos.md)")
       ->check(CLI::ExistingFile);
   run->add_option("--seed", given.seed, "of everything random")->capture_default_str();
   run->add_option("--keep", given.keep, "where the folders of runs go")->capture_default_str();

@@ -1,4 +1,5 @@
-// The console's stream, GET system/console (docs/console-stream.md), and controls that are meant for another member. Event loop only.
+// The console's stream, GET system/console (docs/reference/api/console-stream.md), and controls that are meant for another member.
+// Event loop only.
 // Requirements: LOG-05.
 #pragma once
 

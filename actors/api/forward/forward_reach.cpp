@@ -1,5 +1,5 @@
 // The part of the forwarder that finds out whether the active member's API can be reached from here (rule R11,
-// docs/operating.md). A call that is not answered may be a long poll, so the forwarder then asks something that is answered at once.
+// docs/operate/failover.md). A call that is not answered may be a long poll, so the forwarder then asks something that is answered at once.
 // It asks nothing while it has nothing to pass on, or gets answers.
 #include "actors/api/forward/request_forwarder.hpp"
 

@@ -1,5 +1,5 @@
 // The rules that a finding can belong to. Their ids are the same in `doctor`, `status`, console, page, journal and metrics, and
-// stay once released; docs/findings.md explains each. Pure; any thread.
+// stay once released; docs/reference/findings.md explains each. Pure; any thread.
 // Requirements: C-23.
 #pragma once
 

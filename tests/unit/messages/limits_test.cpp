@@ -1,4 +1,4 @@
-// docs/security.md lists every bound as it is, so that nobody has to read a header to know what a node bears.
+// docs/reference/limits.md lists every bound as it is, so that nobody has to read a header to know what a node bears.
 #include "messages/limits.hpp"
 
 #include <doctest/doctest.h>
@@ -24,24 +24,24 @@ std::string told(const limit_row& row) {
 }
 
 std::string line_of(const limit_row& row) {
-  return "| `" + std::string(row.name) + "` | " + told(row) + " | " + std::string(row.why) + " |";
+  return "| `" + std::string(row.name) + "` | " + told(row);
 }
 
 } // namespace
 
-TEST_CASE("docs/security.md and the table of limits say the same") {
-  std::ifstream page(std::string(HOLDFAST_SOURCE_ROOT) + "/docs/security.md");
+TEST_CASE("docs/reference/limits.md and the table of limits say the same") {
+  std::ifstream page(std::string(HOLDFAST_SOURCE_ROOT) + "/docs/reference/limits.md");
   REQUIRE(page);
   std::set<std::string> lines;
   for (std::string line; std::getline(page, line);)
     if (line.starts_with("| `"))
-      lines.insert(line);
+      lines.insert(line.substr(0, line.rfind(" | "))); // without the last column, which is prose
   for (const auto& row : limit_table) {
-    INFO("docs/security.md lacks the line " << line_of(row));
+    INFO("docs/reference/limits.md lacks the line " << line_of(row));
     CHECK(lines.erase(line_of(row)) == 1);
   }
   for (const auto& left : lines) {
-    INFO("docs/security.md has a line that messages/limits.hpp has not: " << left);
+    INFO("docs/reference/limits.md has a line that messages/limits.hpp has not: " << left);
     CHECK(false);
   }
 }

@@ -1,4 +1,4 @@
-// What a scenario file says (the language is specified in docs/chaos.md). Values only.
+// What a scenario file says (the language is specified in docs/internals/chaos.md). Values only.
 #pragma once
 
 #include <chrono>
