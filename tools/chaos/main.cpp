@@ -181,7 +181,7 @@ int main(int count, char** values) {
                   "the holdfastd built with injected bugs, for must-fail scenarios");
   run->add_option("--disk", given.disk_program,
                   "PROGRAM: in 'disk image' scenarios, 'PROGRAM IMAGE FILE' serves each member's disk with a "
-                  "volatile cache, and SIGTERM simulates a power failure (docs/chaos.md)")
+                  "volatile cache, and SIGTERM simulates a power failure (docs/internals/chaos.md)")
       ->check(CLI::ExistingFile);
   run->add_option("--seed", given.seed, "random seed")->capture_default_str();
   run->add_option("--keep", given.keep, "directory for the output of runs")->capture_default_str();
