@@ -152,8 +152,7 @@ void standby::poke() {
 void standby::close() {
   facts_.closed = true;
   if (parts_)
-    parts_->streams.refuse_all(msg::bye_code::stopping,
-                               "this node ends its streams for a moment: connect again");
+    parts_->streams.refuse_all(msg::bye_code::stopping, "this node is restarting its streams: reconnect");
 }
 
 } // namespace holdfast::standby

@@ -74,8 +74,8 @@ void transfer::close() {
 
 msg::file_refusal transfer::not_ready() const {
   const auto why =
-      facts_.status.trouble.empty() ? std::string("they are being looked at") : facts_.status.trouble;
-  return {503, "The files of this node are not served at this moment: " + why};
+      facts_.status.trouble.empty() ? std::string("the files are being scanned") : facts_.status.trouble;
+  return {503, "The file service of this node is unavailable: " + why};
 }
 
 awaitable<bool> transfer::has_disk() {
@@ -210,9 +210,8 @@ awaitable<msg::source_result> transfer::open(msg::blob what, bool here) {
     co_return found;
   if (facts_.setup->alone) {
     if (facts_.caught_up && found.why.status == 404)
-      found.why.text =
-          "The content of this file is lost: it is damaged or missing on this node, which has the only "
-          "copy. Upload the file again, or delete it";
+      found.why.text = "The content of this file is lost: it is corrupt or missing on this node, which has "
+                       "the only copy. Upload the file again, or delete it";
     co_return found;
   }
   co_return co_await parts_->pull.read_through(what);
@@ -282,9 +281,9 @@ awaitable<std::string> transfer::control(std::string verb, std::string path) {
   if (verb == "look" && (!setup.alone || setup.self.empty()))
     co_return std::string();
   if (verb != "look" && verb != "adopt")
-    co_return "there is no such order: " + verb;
+    co_return "unknown operation: " + verb;
   if (!setup.alone && !setup.active)
-    co_return "only the active member gives names to files that somebody put there";
+    co_return "only the active member can adopt untracked files";
   const auto until = steady::now() + (verb == "look" ? steady::duration(look_patience) : adopt_patience);
   co_return co_await adopt(std::move(path), until);
 }
@@ -293,7 +292,7 @@ awaitable<std::string> transfer::control(std::string verb, std::string path) {
 awaitable<std::string> transfer::is_held_by_majority(const std::string& digest) {
   const auto id = msg::parse_blob_id(digest);
   if (!id)
-    co_return "that is no digest: " + digest;
+    co_return "invalid digest: " + digest;
   if (facts_.setup->alone)
     co_return std::string();
   const std::vector<msg::blob_id> ids{*id};
@@ -313,7 +312,7 @@ awaitable<std::string> transfer::verify(const std::string& path) {
   const std::string remedy = facts_.setup->alone
                                  ? "there is no other copy: upload the files again that ha doctor names"
                                  : "this member fetches them again from the others";
-  co_return std::to_string(bad) + " of " + std::to_string(all) + " contents were wrong; " + remedy;
+  co_return std::to_string(bad) + " of " + std::to_string(all) + " files were corrupt; " + remedy;
 }
 
 awaitable<bool> transfer::await_drawing(steady::time_point until) {
@@ -347,7 +346,7 @@ awaitable<std::string> transfer::adopt(std::string path, steady::time_point unti
   if (facts_.closed)
     co_return not_ready().text;
   if (adopting_.get()) // whoever asked has left, and needs no turn of his own
-    co_return "other files are being given their names at this moment; try again";
+    co_return "other files are being adopted; try again";
   if (adoptions_ != before && adopted_ == path)
     co_return adoption_trouble_;
   adopting_.set(true);

@@ -97,7 +97,7 @@ def two_full(cluster):
     wait_for(lambda: sum(row["Full"] for row in active.client().call("GET", "system/consensus/files")["Members"]) == 2, 20,
              "the active member to hear of both")
     status, text = upload(active, "while-two-are-full", os.urandom(3 << 20))
-    assert status == 507 and f"no room for {3 << 20} bytes" in text, (status, text)
+    assert status == 507 and f"no disk space for {3 << 20} bytes" in text, (status, text)
     free = sorted(map(int, re.findall(r" (\d+)(?: bytes free|,|\. Delete)", text)))
     assert len(free) == 3 and 0 < free[0] <= free[1] < FLOOR < free[2], f"the room of each member is not told: {text}"
     cluster.put(active, "written", "while two disks are full")

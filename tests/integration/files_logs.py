@@ -146,7 +146,7 @@ def archives(cluster):
         return all((top / name).is_file() and (top / name).read_bytes() == content for name, content in wanted.items())
     wait_for(lambda: all(equal(node) for node in cluster.nodes), 60, "the unpacked files on all disks", step=0.2)
     status, data = upload(cluster.nodes[0], "files/two.tar?explode=true", archive_of({"\u00e9": b"one", "e\u0301": b"two"}, "w"))
-    assert status == 422 and b"accents" in data, (status, data[:300])
+    assert status == 422 and b"Unicode" in data, (status, data[:300])
     for bad in ("../outside", "/etc/outside", "a/../../outside", ".holdfast/outside", "n" * 256, "/".join(["n" * 200] * 5),
                 "good/outside"):
         status, data = upload(cluster.nodes[0], "files/bad.tar?explode=true", archive_of({"good": b"x", bad: b"x"}, "w"))

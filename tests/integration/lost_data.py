@@ -81,7 +81,7 @@ def test_votes_lost(cluster, _):
     victim = passive_of(cluster)
     victim.terminate()
     (victim.root / "raft").rename(victim.root / "raft.away")
-    refused(victim, own_id(victim), "raft/", "enroll it anew")
+    refused(victim, own_id(victim), "raft/", "enroll it again")
     shutil.rmtree(victim.root / "raft")
     (victim.root / "raft.away").rename(victim.root / "raft")
     victim.start()

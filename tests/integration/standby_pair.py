@@ -101,8 +101,8 @@ def test_strangers(place, holdfast, library):
     refusals = {"other-id": (words(active, ha_id="another"), "'another'", "'pair'"),
                 "other-token": (words(active, token="x" * 30), "another --ha-token"),
                 "expired": (words(active, token=brief), "has expired"),
-                "overheard-text": (words(between), "somebody stands between"),
-                "overheard-token": (words(between, token=lasting), "somebody stands between")}
+                "overheard-text": (words(between), "being intercepted"),
+                "overheard-token": (words(between, token=lasting), "being intercepted")}
     nodes = [place.node(name, extra=given).start(wrapper=clock.wrapper, wait=False) for name, (given, *_) in refusals.items()]
     for node in nodes:
         wait_logged(node, *refusals[node.root.name][1:])

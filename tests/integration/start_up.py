@@ -164,7 +164,7 @@ def prepared(place, cli):
         node.start()
     url = f"https://{node.address}:{node.api_port}"
     done = run(cli, "-E", url, "system", "ha", "enroll", url, USER, PASSWORD, env={**os.environ, "HOME": str(place.path)})
-    assert done.returncode == 0 and "Everybody knows the password" in done.stdout, done
+    assert done.returncode == 0 and "The default password is still set" in done.stdout, done
     state = node.state_file()
     assert state["HaID"] == "site" and state["ConsensusEnabled"] and state["Enabled"] and len(state["Roots"]) == 1, state
     assert state["ConsensusAddr"] == address and state["VirtAddr"] == "192.0.2.9" and state["LoadBalanced"] is True, state
@@ -224,7 +224,7 @@ def broken_files(place, node, cli):
         assert node.state_file()["ConsensusID"] == identity
         kept = sorted(node.root.glob("ha-state.json.damaged-*"))
         assert len(kept) == number + 1 and any(path.read_text() == content for path in kept), kept
-        assert "was damaged" in node.log_text()
+        assert "was corrupt" in node.log_text()
     for content in (None, {"Valid": False}, {"Passive": False}, {"Passive": True}):  # HST-28: the last two are of old versions
         stop_and(node, lambda path: path.write_text(json.dumps(content)) if content else path.unlink())
         old = content is not None and "Passive" in content
@@ -264,7 +264,7 @@ def repair(place, node, cli):
     (node.root / "ha-state.json").write_text("x")
     (node.root / "raft" / "ha-state.copy").unlink()
     around = run(cli, "ha", "repair-state", "--base-root", node.root)
-    assert around.returncode == 0 and "around the identity" in around.stdout, around
+    assert around.returncode == 0 and "from the identity" in around.stdout, around
     node.start()
     assert node.state_file()["ConsensusID"] == before["ConsensusID"]
     empty = run(cli, "ha", "repair-state", "--base-root", place.path / "nowhere")

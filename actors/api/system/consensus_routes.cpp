@@ -156,9 +156,8 @@ awaitable<net::http_response> post_enroll(request_context& ctx, system_services&
   auto answer = co_await ask_cluster(ctx, with, std::move(call));
   const bool founded = !with.node.ha_state()->passive; // a node that joined has the users of its cluster
   if (founded && open_to_all)
-    add_to(answer,
-           R"("Warnings":["Everybody knows the password of rocketskates, who may do anything in this )"
-           R"(cluster: change it now with `holdfast users password rocketskates`"])");
+    add_to(answer, R"("Warnings":["The default password is still set for rocketskates, a superuser of this )"
+                   R"(cluster: change it now with `holdfast users password rocketskates`"])");
   co_return answer;
 }
 awaitable<net::http_response> get_health(request_context& ctx, system_services& with) {
@@ -222,12 +221,12 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
   const auto wish = json::parse(body);
   const auto* given = wish ? json::member(*wish, "Seconds") : nullptr;
   if (given == nullptr || !given->IsUint() || given->GetUint() > longest)
-    throw refuse("Seconds must be a whole number up to " + std::to_string(longest) + "; 0 ends the drain",
+    throw refuse("Seconds must be an integer up to " + std::to_string(longest) + "; 0 ends the drain",
                  http_status::unprocessable_content);
   const std::uint32_t seconds = given->GetUint();
   const auto state = with.node.ha_state();
   if (!state->consensus_enabled)
-    throw refuse("This node is not in a cluster: there is nobody to take its role", http_status::conflict);
+    throw refuse("This node is not in a cluster: no other node can take its role", http_status::conflict);
   const auto why = co_await with.node.drain(seconds);
   if (!why.empty())
     throw refuse("Member " + state->consensus_id + " did not confirm it: " + why + ": try again in a moment",
@@ -236,8 +235,8 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
       .with("seconds", seconds)
       .with("principal", caller_of(ctx))
       .journal(seconds == 0
-                   ? "This member is a candidate for the active role again."
-                   : "This member is no candidate for the active role for " + std::to_string(seconds) + " s.")
+                   ? "This member is eligible for the active role again."
+                   : "This member is not eligible for the active role for " + std::to_string(seconds) + " s.")
       .info();
   co_return json_response("{\"ConsensusID\":" + json::quoted(state->consensus_id) +
                           ",\"Seconds\":" + std::to_string(seconds) + "}");
@@ -346,7 +345,7 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
     throw api_error({"system",
                      "passive",
                      ctx.head().method_name,
-                     {"This node is passive already; the active one is " +
+                     {"This node is already passive; the active node is " +
                       (status.active_id.empty() ? std::string("none now") : status.active_id)},
                      http_status::conflict});
   }

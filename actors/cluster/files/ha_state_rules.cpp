@@ -45,9 +45,10 @@ std::string check_against_host(const msg::ha_state& state, const host_facts& hos
       return "ConsensusAddr '" + state.consensus_addr + "' is not ip:port";
     if (!host.has_address(at->address) && !net::is_loopback(at->address))
       return "ConsensusAddr " + at->address +
-             " is on no link of this host: bring the address back, the node does " + "not choose another";
+             " is not on any interface of this host: restore the address; the node does " +
+             "not choose another";
     if (!virt.empty() && net::same_ip(virt, at->address))
-      return "ConsensusAddr and VirtAddr are both " + virt + ": members need an address that does not move";
+      return "ConsensusAddr and VirtAddr are both " + virt + ": members need a static address";
   }
   if (state.load_balanced && !virt.empty() && host.has_address(virt))
     return "VirtAddr " + virt + " is on this host, though a load balancer should own it";
@@ -57,7 +58,7 @@ std::string check_against_host(const msg::ha_state& state, const host_facts& hos
 std::string check_interface(const msg::ha_state& state, const host_facts& host) {
   if (!state.load_balanced && state.enabled && !state.virt_interface.empty() &&
       !host.has_link(state.virt_interface))
-    return "VirtInterface '" + state.virt_interface + "' is no link of this host";
+    return "VirtInterface '" + state.virt_interface + "' is not an interface of this host";
   return {};
 }
 

@@ -96,7 +96,7 @@ void heed_options(msg::ha_state& state, const ha_options& from, const host_facts
   for (const auto& option : from.given) {
     if (stands_in_file(option.flag))
       out.warnings.push_back(option.spelled + " has no effect: " + std::string(state_name) +
-                             " is valid and decides");
+                             " is valid and takes precedence");
   }
 }
 
@@ -197,7 +197,7 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
   // Nothing but the legacy form or Valid:false is an honest beginning; a member of a cluster has neither.
   if (clustered) {
     out.refusal = std::string(state_name) +
-                  (damage.empty() ? " is not marked valid" : " is damaged: " + damage) +
+                  (damage.empty() ? " is not marked valid" : " is corrupt: " + damage) +
                   ", and this node is a member of a cluster." + guidance(root_);
     return out;
   }
@@ -227,14 +227,14 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
     aside = keep_aside(files_, root_, std::string(state_name), move_error);
     if (aside.empty()) {
       out.refusal =
-          std::string(state_name) + " is damaged (" + damage + ") and cannot be kept aside: " + move_error;
+          std::string(state_name) + " is corrupt (" + damage + ") and cannot be quarantined: " + move_error;
       return out;
     }
   }
   out = fill(parsed ? &*parsed : nullptr, from, host, keep, new_uuid);
   if (!aside.empty())
-    out.warnings.insert(out.warnings.begin(), std::string(state_name) + " was damaged (" + damage +
-                                                  "); its bytes are kept in " + aside);
+    out.warnings.insert(out.warnings.begin(), std::string(state_name) + " was corrupt (" + damage +
+                                                  "); the original is saved in " + aside);
   return out;
 }
 
@@ -251,18 +251,18 @@ ha_state_load ha_state_store::load_valid(msg::ha_state state, std::string_view b
     const auto digest = net::sha256_hex(bytes);
     if (digest == copy->previous_digest && digest != copy->state_digest) {
       out.warnings.push_back("the last change of " + std::string(state_name) +
-                             " was cut short and is completed");
+                             " was interrupted and has been completed");
       state = copy->state;
       write = true;
     } else if (digest != copy->state_digest) {
       if (const auto field = edited_field(state, copy->state); !field.empty()) {
         out.refusal = field + " in " + std::string(state_name) +
-                      " was changed outside the daemon, which a member of a cluster cannot follow." +
+                      " was changed outside the daemon, which is not supported on a cluster member." +
                       guidance(root_);
         return out;
       }
       out.warnings.push_back(std::string(state_name) +
-                             " was changed outside the daemon; the change is taken over");
+                             " was changed outside the daemon; the change is accepted");
       out.passive_edited = state.passive != copy->state.passive;
       write = true;
     }
@@ -278,9 +278,8 @@ ha_state_load ha_state_store::load_valid(msg::ha_state state, std::string_view b
   if (!out.refusal.empty())
     return out;
   if (state.consensus_enabled && !msg::enrolled(state)) { // version 0.1.0 took an address for an enrolment
-    out.warnings.emplace_back(
-        "this node claims to be in a cluster, but was never enrolled: it stands alone until "
-        "`holdfast system ha enroll`");
+    out.warnings.emplace_back("this node claims to be in a cluster, but was never enrolled: it is standalone "
+                              "until `holdfast system ha enroll`");
     state.consensus_enabled = false;
   }
   heed_options(state, from, host, out);
@@ -340,7 +339,7 @@ ha_state_store::repair_report ha_state_store::repair(const known_identity& known
       const auto copy = read_copy();
       if (!copy || edited_field(good->state, copy->state).empty()) {
         out.nothing_to_do = true;
-        out.text = path_ + " is whole: nothing to repair";
+        out.text = path_ + " is intact: nothing to repair";
         return out;
       }
     }
@@ -359,10 +358,9 @@ ha_state_store::repair_report ha_state_store::repair(const known_identity& known
     return out;
   }
   if (!copy && (known.consensus_id.empty() || known.clustered)) {
-    out.text = known.clustered
-                   ? "there is no whole copy, and the cluster's settings cannot be guessed: remove this "
-                     "node from the cluster on another member and enroll it again"
-                   : "there is neither a copy nor an identity here: start the node, it is a new one";
+    out.text = known.clustered ? "there is no intact copy of the cluster's settings: remove this node from "
+                                 "the cluster on another member and enroll it again"
+                               : "there is neither a copy nor an identity here: this is a new node, start it";
     return out;
   }
   msg::ha_state state;
@@ -374,7 +372,7 @@ ha_state_store::repair_report ha_state_store::repair(const known_identity& known
   if (bytes || !error.empty()) {
     aside = keep_aside(files_, root_, std::string(state_name), error);
     if (aside.empty()) {
-      out.text = "cannot keep the damaged file aside: " + error;
+      out.text = "cannot quarantine the corrupt file: " + error;
       return out;
     }
   }
@@ -383,9 +381,8 @@ ha_state_store::repair_report ha_state_store::repair(const known_identity& known
     return out;
   }
   out.repaired = true;
-  out.text = path_ + " is rebuilt " +
-             (copy ? "from its copy" : "around the identity of this stand-alone node") +
-             (aside.empty() ? std::string() : "; the old bytes are in " + aside);
+  out.text = path_ + " is rebuilt " + (copy ? "from its copy" : "from the identity of this standalone node") +
+             (aside.empty() ? std::string() : "; the original is saved in " + aside);
   return out;
 }
 

@@ -122,7 +122,7 @@ instance_lock instance_lock::take(const std::string& base_root, std::string& err
   out.path_ = path;
   out.mark_ = mark_of(fd);
   if (out.mark_.empty()) {
-    error = "cannot look at " + path + ": " + reason();
+    error = "cannot stat " + path + ": " + reason();
     return {};
   }
   const auto before = read_content(fd);

@@ -39,9 +39,9 @@ std::string lone_survivor::read(const std::string& wal) {
     return root_ + "/ha-state.json cannot be read: run holdfast ha repair-state first";
   state_ = std::move(good->state);
   if (!msg::enrolled(state_))
-    return "this node is no member of a cluster: start it";
+    return "this node is not a member of a cluster: start it";
   if (load_join_intent(real_files(), root_, error) || !error.empty())
-    return "this node is being enrolled and holds too little: choose a member";
+    return "this node is being enrolled and its data is incomplete: choose a member";
   auto meta = meta_pair_.load();
   if (!meta || !meta->value || !raft::parse_node_id(meta->value->node_id))
     return root_ + "/raft: votes and identity cannot be read: choose another member";
@@ -50,8 +50,8 @@ std::string lone_survivor::read(const std::string& wal) {
   if (!opened)
     return opened.failure().what;
   if (opened->report.rotten())
-    return wal + " is damaged (" + opened->report.damages.front().what +
-           "): choose another member; holdfast wal check tells what is left here";
+    return wal + " is corrupt (" + opened->report.damages.front().what +
+           "): choose another member; holdfast wal check shows what is left here";
   log_ = std::move(opened->instance);
   return log_->last_index().value == 0 ? wal + " is empty: choose another member" : std::string();
 }

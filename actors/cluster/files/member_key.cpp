@@ -46,10 +46,9 @@ std::string close_to_others(const std::string& path, io_error& error) {
     fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write, failed);
   if (failed)
     error = path + ": " + failed.message();
-  return path +
-         " was open to other users of this host and is closed now: if one of them may have read it, "
-         "remove this node from its cluster (holdfast system ha remove --hostile), delete the file, and "
-         "enrol the node anew";
+  return path + " was readable by other users of this host; its permissions are now fixed. If it may have "
+                "been read, remove this node from its cluster (holdfast system ha remove --hostile), delete "
+                "the file, and re-enroll the node";
 }
 
 } // namespace
@@ -67,9 +66,9 @@ std::optional<stored_key> load_member_key(const std::string& root, bool afresh, 
   } else {
     if (text) {
       const auto aside = keep_aside(real_files(), folder, member_key_name, error);
-      note = path + " was damaged and is kept as " + aside +
-             ": if the other members refuse this node now, enrol it once more (holdfast system ha enroll URL "
-             "USER PASSWORD), which keeps its data";
+      note = path + " was corrupt and is kept as " + aside +
+             ": if the other members refuse this node now, re-enroll it (holdfast system ha enroll URL USER "
+             "PASSWORD), which keeps its data";
     }
     if (error.empty())
       key = make_key(folder, error);

@@ -196,7 +196,7 @@ fork_healer::failure_t fork_healer::give_up_own_line(std::uint64_t common) {
   const auto asked = co_await config_.ask->ask(config_.log_writer, log_answer_limit, msg::digests_atom::value,
                                                std::uint64_t{0});
   if (!asked || asked.value->last_index == 0 || !asked.value->error.empty())
-    co_return "the log does not answer: " + (asked ? asked.value->error : asked.error);
+    co_return "the log does not respond: " + (asked ? asked.value->error : asked.error);
   const auto own = *asked.value;
   if (own.last_index <= common) { // cut before a crash, or before the sink's last word came
     facts_.sink.forked.reset();
@@ -261,7 +261,7 @@ fork_healer::failure_t fork_healer::write_changes(std::uint64_t fork, std::uint6
     const auto asked = co_await config_.ask->ask(config_.log_writer, log_answer_limit,
                                                  msg::stream_atom::value, next, entries_bytes);
     if (facts_.closed)
-      co_return "this life of the room ends";
+      co_return "the standby component is stopping";
     if (!asked || (*asked.value)->entries.empty())
       co_return "entry " + std::to_string(next) + " of the log cannot be read " + asked.error;
     const auto& piece = **asked.value;

@@ -439,7 +439,7 @@ void gate_keeper::show(msg::standby_status& into) const {
     row.electable = row.state == msg::sync_state::in_sync;
   }
   if (const auto why = config_.gate->bar(); into.trouble.empty() && why != msg::write_bar::none)
-    into.trouble = "This node takes no writes: " + std::string(to_string(why));
+    into.trouble = "This node does not accept writes: " + std::string(to_string(why));
 }
 
 } // namespace holdfast::standby

@@ -40,11 +40,11 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   if (!facts_.paired || !held->known)
     co_return refuse_switch(409, "Synchronous replication is not set up on this node");
   if (held->asking)
-    co_return refuse_switch(
-        409, "This node asks the others whether one of them was promoted: try again in a moment");
+    co_return refuse_switch(409,
+                            "This node is checking whether another node was promoted: try again in a moment");
   if (std::exchange(held->changing, true))
     co_return refuse_switch(
-        409, "A change of role is under way: look at `holdfast system standby` before trying again");
+        409, "A change of role is in progress: check `holdfast system standby` before trying again");
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->changing = held->detached = false; });
   if (wish.active && config_.ha_state()->observer)
     co_return refuse_switch(409, "This node is an observer (--ha-observer) and is never promoted");
@@ -56,7 +56,7 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   if (wish.active && facts_.role.role == standby_role::yielded) {
     const bool known = co_await learn_others();
     if (!known)
-      co_return refuse_switch(409, "This node still reads its log: try again in a moment");
+      co_return refuse_switch(409, "This node is still reading its log: try again in a moment");
   }
   const auto asked_at = std::chrono::steady_clock::now(); // whoever was killed a moment ago answers no more
   co_await held->nodes->ask_all(answers_limit);
@@ -183,15 +183,14 @@ awaitable<msg::cluster_answer> role_keeper::give_up(bool force, std::string warn
   const bool everywhere = co_await held->gate.all_have_all(copies_limit);
   if (!everywhere && !force) {
     held->gate.bar(msg::write_bar::none);
-    co_return refuse_switch(409, "No standby had everything within 5 s: this node goes on as the active one");
+    co_return refuse_switch(409, "No standby caught up within 5 s: this node remains active");
   }
   stop_serving(msg::write_bar::yielding);
   const bool off = co_await take_address_off();
   if (!off && !force) {
     serve();
-    co_return refuse_switch(409,
-                            "The virtual address could not be taken off this host: this node goes on as the "
-                            "active one; see `holdfast vip status`");
+    co_return refuse_switch(
+        409, "The virtual IP could not be released: this node remains active; see `holdfast vip status`");
   }
   auto next = facts_.role;
   next.role = standby_role::yielded;
@@ -199,8 +198,7 @@ awaitable<msg::cluster_answer> role_keeper::give_up(bool force, std::string warn
   const bool kept = co_await keep(std::move(next), "yielded");
   if (!kept) {
     serve();
-    co_return refuse_switch(500,
-                            "The role could not be written to the disk: this node goes on as the active one");
+    co_return refuse_switch(500, "The role could not be written to the disk: this node remains active");
   }
   const auto end = co_await config_.ask->ask(config_.log_writer, answers_limit, msg::digests_atom::value,
                                              std::uint64_t{0});
@@ -234,8 +232,8 @@ awaitable<bool> role_keeper::await_decision(heard_epoch better) {
   msg::log_line("standby_outdated")
       .with("node", better.node)
       .with("missing", missing)
-      .with("advice", "that node has changes which this one's disk has lost, so nobody serves: run `holdfast "
-                      "system active` there, or with --force here to go on without them")
+      .with("advice", "that node has changes that this node's disk has lost, so neither serves: run "
+                      "`holdfast system active` there, or with --force here to discard them")
       .error();
   tell("yielded", config_.ha_state()->consensus_id);
   begin_following();
@@ -273,8 +271,10 @@ awaitable<std::string> role_keeper::have_it_step_down() {
     if (yielded && !active)
       co_return std::string();
     if (is_source_silent())
-      co_return "The active node fell silent before it stepped down. This node has everything up to index " +
-          std::to_string(facts_.synced) + "; what the other one acknowledged alone is not here";
+      co_return "The active node stopped responding before it stepped down. This node has everything up to "
+                "index " +
+          std::to_string(facts_.synced) +
+          "; writes that the other node acknowledged without a standby are missing";
     co_await rest(between_role_looks);
   }
   co_return "The active node did not step down: run `holdfast system passive` there, then try again";
@@ -303,7 +303,7 @@ awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::str
   if (facts_.role.role != standby_role::yielded && facts_.role.role != standby_role::promoting) {
     const bool applied = co_await await_store();
     if (!applied && !force)
-      co_return refuse_switch(409, "This node has not applied all that it received, so it cannot tell "
+      co_return refuse_switch(409, "This node has not applied all received entries, so it cannot determine "
                                    "whether files are missing. Try again, or add --force");
   }
   const auto missing = co_await missing_content();
@@ -311,8 +311,8 @@ awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::str
     co_return co_await take_over(force, std::move(warning));
   const auto lacks = "The content of " + std::to_string(missing) + " file(s) is missing here";
   if (!force)
-    co_return refuse_switch(409,
-                            lacks + ", and the active node does not answer. To go on without it add --force");
+    co_return refuse_switch(
+        409, lacks + ", and the active node does not respond. To continue without it, add --force");
   auto both = warning + ". " + lacks + ": `holdfast system ha doctor` names them";
   co_return co_await take_over(true, std::move(both));
 }
@@ -330,9 +330,8 @@ awaitable<std::string> role_keeper::fetch_the_rest() {
         gone = one;
     }
     if (facts_.sink.forked)
-      co_return "This node has changes that the last active one never had. It puts them aside first: try "
-                "again in "
-                "some seconds";
+      co_return "This node has changes that the last active node never had, and is quarantining them: try "
+                "again in a few seconds";
     const bool one_line = gone.now == facts_.role.own ||
                           (gone.now == facts_.sink.now && facts_.sink.state == msg::sync_state::in_sync);
     if (gone.index != 0 && one_line && facts_.synced >= gone.index) {
@@ -347,8 +346,8 @@ awaitable<std::string> role_keeper::fetch_the_rest() {
   const auto lacks = files != 0
                          ? std::to_string(files) + " file(s)"
                          : std::to_string(gone.index - std::min(gone.index, facts_.synced)) + " changes";
-  co_return "The node that yielded has " + lacks +
-      " that did not come within 30 s: try again, or add --force to go on without them";
+  co_return "The demoted node has " + lacks +
+      " that did not arrive within 30 s: try again, or add --force to continue without them";
 }
 
 awaitable<msg::cluster_answer> role_keeper::take_over(bool force, std::string warning) {
@@ -413,7 +412,7 @@ awaitable<std::string> role_keeper::begin_epoch() {
   const auto end =
       co_await config_.ask->ask(config_.log_writer, lead_limit, msg::digests_atom::value, std::uint64_t{0});
   if (!end)
-    co_return "The log does not answer: " + end.error;
+    co_return "The log does not respond: " + end.error;
   facts_.synced = end.value->synced_index;
   if (facts_.role.role != standby_role::promoting)
     co_return std::string();
@@ -437,7 +436,7 @@ awaitable<std::string> role_keeper::lead() {
     leads = head && head.value->role == "leader" && head.value->active_id == head.value->node_id;
   }
   if (!leads)
-    co_return "This node could not make the log its own: see the log";
+    co_return "This node could not take over the replicated log: see the daemon's log";
   msg::log_line("standby_step").with("step", "leads").info();
   co_await read_records();
   if (facts_.fence.now.which == facts_.role.own) // written before a crash

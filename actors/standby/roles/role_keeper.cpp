@@ -205,9 +205,8 @@ awaitable<void> role_keeper::ask_before_serving(std::chrono::milliseconds limit)
   if (!all)
     msg::log_line("standby_others_silent")
         .with("nodes", held->nodes->silent())
-        .with("advice",
-              "this node serves as it did before; should another one have been promoted, one of them "
-              "steps down as soon as they see each other")
+        .with("advice", "this node resumes serving; if another node was promoted, one of them steps down as "
+                        "soon as they reconnect")
         .warn();
   serve();
 }
@@ -217,11 +216,11 @@ void role_keeper::tell_whom_it_waits_for() {
   const auto silent = state_->nodes->silent();
   if (silent.empty() || !state_->trouble.empty())
     return;
-  set_trouble(
-      "This node takes no writes before it knows that no other one was promoted, and there is no answer of " +
-      silent +
-      ". Start one of them. If they are gone for good, start this node with --ha-sync bounded and run "
-      "`holdfast system ha remove ID`");
+  set_trouble("To prevent split brain, this node refuses writes until it knows that no other node was "
+              "promoted, and there is no response from " +
+              silent +
+              ". Start one of them. If they are permanently lost, start this node with --ha-sync bounded and "
+              "run `holdfast system ha remove ID`");
   msg::log_line("standby_waits_for_others").with("text", state_->trouble).warn();
 }
 
@@ -275,8 +274,8 @@ awaitable<void> role_keeper::free_address() {
     if (!who.empty() && held->trouble.empty())
       msg::log_line("vip_held_by_another").with("address", own->virt_addr).with("mac", who).warn();
     if (!who.empty())
-      set_trouble("The virtual address " + own->virt_addr + " is still held by " + who +
-                  ": switch that host off, or take the address off its interface");
+      set_trouble("The virtual IP " + own->virt_addr + " is still held by " + who +
+                  ": power that host off, or remove the address from its interface");
     co_await rest(1s);
   }
   if (!free || !held->serves || facts_.closed)
@@ -354,7 +353,8 @@ awaitable<void> role_keeper::step_aside(msg::epoch newer) {
       .with("own_epoch", facts_.role.own.number)
       .with("epoch", newer.number)
       .with("node", newer.node)
-      .with("advice", "another node was promoted: this one puts aside what it wrote alone, then follows")
+      .with("advice",
+            "another node was promoted: this node quarantines its diverged writes, then becomes a standby")
       .warn();
   tell("fenced", config_.ha_state()->consensus_id, epoch_json(newer));
   held->streams.refuse_all(msg::bye_code::fenced, epoch_json(newer));
@@ -401,7 +401,7 @@ awaitable<void> role_keeper::rest(std::chrono::milliseconds span) const {
 awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question) {
   const auto asked = read_question(question.body);
   if (!asked)
-    co_return refuse_role(400, "The question needs a Nonce of 16 to 128 characters");
+    co_return refuse_role(400, "The request needs a Nonce of 16 to 128 characters");
   state_->nodes->take(asked->asker);
   if (facts_.paired && newest_epoch() > facts_.role.seen)
     poke_();

@@ -21,7 +21,8 @@ std::string missing_text(const msg::sink_news& sink) {
   if (sink.source_last > sink.on_disk)
     return std::to_string(sink.source_last - sink.on_disk) +
            " changes of the last active node are missing here";
-  return "this node was not in sync when the active node was last heard, or never heard it since its start";
+  return "this node was not in sync at its last contact with the active node, or has had no contact since it "
+         "started";
 }
 
 /// Nobody is active and nobody gave the role up.
@@ -52,12 +53,12 @@ role_answer plan_promotion_alone(const role_wish& wish, const msg::role_record& 
             "Promoted by force: acknowledged writes that only node " + better->node + " has may be lost"};
   if (had_everything(sink) && own.seen <= std::max(own.own, sink.now))
     return {role_answer::step::promote,
-            "The active node does not answer. This node has everything up to index " +
+            "The active node does not respond. This node has everything up to index " +
                 std::to_string(sink.on_disk) +
-                "; what the other one acknowledged alone after it lost this standby is not here"};
+                "; writes that the other node acknowledged after it lost this standby are missing"};
   if (!wish.force)
-    return refuse_change("The active node does not answer, and " + missing_text(sink) +
-                         ". To go on without them add --force");
+    return refuse_change("The active node does not respond, and " + missing_text(sink) +
+                         ". To continue without them, add --force");
   return {role_answer::step::promote, "Promoted by force: " + missing_text(sink)};
 }
 
@@ -72,11 +73,11 @@ role_answer plan_promotion(const role_wish& wish, const msg::role_record& own, c
     return one.role == standby_role::passive || one.role == standby_role::waiting;
   });
   if (own.role == standby_role::diverged && !(wish.force && left_alone))
-    return refuse_change("This node still puts aside what it wrote after another one was promoted: try again "
-                         "once it follows. If that one is gone for good, add --force");
+    return refuse_change("This node is still quarantining writes made after another node was promoted: try "
+                         "again once it is a standby. If that node is permanently lost, add --force");
   if (!own.complete)
     return refuse_change(
-        "The first copy of the active node's data never ended here: there is nothing to serve");
+        "The initial copy of the active node's data never completed: there is nothing to serve");
   const heard_epoch* active = nullptr;
   const heard_epoch* gone = nullptr;
   for (const auto& one : heard) {
@@ -91,8 +92,7 @@ role_answer plan_promotion(const role_wish& wish, const msg::role_record& own, c
   if (active != nullptr)
     return refuse_change(
         "Node " + active->node +
-        " is active: run `holdfast system passive` there first, or add --force here, which has "
-        "it step down");
+        " is active: run `holdfast system passive` there first, or add --force here to make it step down");
   if (gone != nullptr)
     return {role_answer::step::fetch, {}};
   return plan_promotion_alone(wish, own, sink, heard);
@@ -111,9 +111,8 @@ role_answer plan_yield(const role_wish& wish, const msg::role_record& own,
     return {role_answer::step::yield, {}};
   if (!wish.force)
     return refuse_change(
-        "No standby is in sync: nobody could take over without loss. To stop serving all the "
-        "same add --force");
-  return {role_answer::step::yield, "No standby was in sync: none may have everything"};
+        "No standby is in sync: none could take over without data loss. To stop serving anyway, add --force");
+  return {role_answer::step::yield, "No standby was in sync; promoting one may lose acknowledged writes"};
 }
 
 } // namespace

@@ -27,11 +27,11 @@ std::string read_contact_answer(const net::client_response& response, rapidjson:
     return response.failure.message;
   const bool read = msg::parse_object(response.body, doc);
   if (response.status < 400)
-    return read ? "" : "its answer cannot be read";
+    return read ? "" : "its response cannot be read";
   if (read && doc.HasMember("Messages") && doc["Messages"].IsArray() && !doc["Messages"].Empty() &&
       doc["Messages"][0].IsString())
     return doc["Messages"][0].GetString();
-  return "it answered with status " + std::to_string(response.status);
+  return "it returned status " + std::to_string(response.status);
 }
 
 net::client_request contact_request(std::string body) {
@@ -52,9 +52,8 @@ awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, co
   if (!url)
     co_return out;
   if (!token) {
-    out.error =
-        "--ha-token holds no token: give both nodes the same text of 20 characters and more, or one of "
-        "`holdfast users token rocketskates ttl 3y`";
+    out.error = "--ha-token is not a valid token: give both nodes the same string of at least 20 characters, "
+                "or a token from `holdfast users token rocketskates ttl 3y`";
     co_return out;
   }
   net::http_client client(executor, {}); // what the other end shows is part of the proof
@@ -73,8 +72,8 @@ awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, co
   facts.active_nonce = msg::text_at(doc, "Nonce");
   facts.fingerprint = client.last_fingerprint();
   if (!contact_holds(token->secret, contact_side::active, facts, msg::text_at(doc, "Proof"))) {
-    out.error =
-        "the node at " + wish.url + " was started with another --ha-token, or somebody stands between";
+    out.error = "the node at " + wish.url +
+                " was started with another --ha-token, or the connection is being intercepted";
     co_return out;
   }
   const auto theirs = msg::parse_fence(msg::text_at(doc, "History")).value_or(msg::fence_record{});

@@ -138,7 +138,7 @@ awaitable<std::string> contact_host::history() {
 awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   rapidjson::Document doc;
   if (!msg::parse_object(call.body, doc))
-    co_return refuse_contact(400, "The body is no JSON object");
+    co_return refuse_contact(400, "The body is not a JSON object");
   const auto state = config_.ha_state();
   if (doc.HasMember("Probe") && (facts_.paired || state->consensus_enabled) &&
       msg::text_at(doc, "HaID") == state->ha_id)
@@ -146,11 +146,11 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   const bool leads_cluster = state->consensus_enabled && !state->passive; // SYN-17
   const bool serves_pair = facts_.paired && facts_.role.role == msg::standby_role::active;
   if (!serves_pair && !leads_cluster)
-    co_return refuse_contact(409, "This node is not the active one of a synchronous pair");
+    co_return refuse_contact(409, "This node is not the active node of a synchronous pair");
   const auto ha_id = msg::text_at(doc, "HaID");
   if (ha_id != state->ha_id)
     co_return refuse_contact(409, "The HaID of this node is '" + state->ha_id + "', that of the other one '" +
-                                      ha_id + "': they are no pair");
+                                      ha_id + "': they must match");
   const auto nonce = msg::text_at(doc, "Nonce");
   const auto node = msg::text_at(doc, "Node");
   if (nonce.size() < shortest_nonce || nonce.size() > longest_nonce || !msg::parse_node_uid(node))
@@ -162,9 +162,8 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
   const auto shown = msg::text_at(doc, "Token");
   const auto secret = co_await secret_of(shown);
   if (!secret)
-    co_return refuse_contact(401,
-                             "The token of the other node is not valid here, has expired, or is no superuser's: "
-                             "give both nodes the same --ha-token");
+    co_return refuse_contact(401, "The token of the other node is not valid here, has expired, or is not a "
+                                  "superuser token: give both nodes the same --ha-token");
   contact_facts facts;
   facts.passive_nonce = nonce;
   facts.fingerprint = call.fingerprint;
@@ -213,7 +212,7 @@ awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::stri
   if (!read)
     co_return refuse_contact(400, "The record of the other node cannot be read");
   if (const auto error = co_await found_trust(); !error.empty())
-    co_return refuse_contact(500, "The roots of the pair could not be kept: " + error);
+    co_return refuse_contact(500, "The roots of the pair could not be saved: " + error);
   poke_(); // the newcomer comes back at once, and wants to be shown a certificate of these roots
   auto tx = std::make_shared<msg::transaction>();
   tx->time = msg::log_time{msg::wall_ms()};
@@ -264,7 +263,7 @@ awaitable<std::string> contact_host::put_trust_into_log(msg::transaction& tx) {
   const auto read = co_await config_.ask->ask(config_.replay, registration_limit, msg::read_atom::value,
                                               msg::consistency::local);
   if (!read || !read.value->view)
-    co_return "The store of this node does not answer";
+    co_return "The store of this node does not respond";
   const std::string prefix(msg::cluster_prefix);
   const std::string key(msg::global_key);
   if (read.value->view->get(prefix, key))

@@ -14,7 +14,7 @@ namespace holdfast::standby {
 
 namespace {
 
-constexpr const char* sink_refusal = "this node follows another one and takes no writes";
+constexpr const char* sink_refusal = "this node is a standby and does not accept writes";
 constexpr auto sink_news_interval = std::chrono::milliseconds(250);
 constexpr std::uint64_t ticks_between_progress = 20; ///< 5 s
 constexpr std::uint64_t backlog_bytes = std::uint64_t{4} << 20;

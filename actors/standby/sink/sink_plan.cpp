@@ -70,10 +70,9 @@ msg::epoch written_in(const msg::fence_record& history, std::uint64_t index) {
 std::string other_pair_text(const std::string& node) {
   return "node " + node +
          " has none of the epochs of this node's log: was it started on an empty disk? This node keeps its "
-         "data. To go "
-         "on with them, stop that node, run `holdfast system active --force` here, then start that one on an "
-         "empty "
-         "base root with --ha-passive. To give them up, stop this node and empty its base root";
+         "data. To continue with that data, stop that node, run `holdfast system active --force` here, then "
+         "start that node on an empty base root with --ha-passive. To discard the data, stop this node and "
+         "empty its base root";
 }
 
 sink_plan::sink_plan(own_log log) : log_(std::move(log)) {
@@ -130,7 +129,7 @@ std::optional<sink_steps> sink_plan::judge_epoch(const msg::epoch& now) {
   seen_ = now;
   if (now == now_)
     return std::nullopt;
-  return end("the active node began epoch " + std::to_string(now.number) + ": connecting anew");
+  return end("the active node began epoch " + std::to_string(now.number) + ": reconnecting");
 }
 
 sink_steps sink_plan::take(const msg::stream::welcome& frame) {
@@ -138,7 +137,7 @@ sink_steps sink_plan::take(const msg::stream::welcome& frame) {
     return end("the active node speaks version " + std::to_string(frame.version) +
                " of the log's stream, this one version " + std::to_string(msg::stream_version));
   if (!orders_.expected_node.empty() && frame.node != orders_.expected_node)
-    return end("node " + frame.node + " answers there, and not " + orders_.expected_node);
+    return end("node " + frame.node + " responds at that address instead of " + orders_.expected_node);
   auto theirs = frame.history.empty() ? msg::fence_record{} : msg::parse_fence(frame.history);
   if (!theirs)
     return end("the history of epochs that node " + frame.node + " sent cannot be read");
@@ -161,7 +160,7 @@ sink_steps sink_plan::take(const msg::stream::welcome& frame) {
   auto common = last_common_index(history_, *theirs_);
   if (!common) {
     wants_base_ = true;
-    return end("no epoch of this node's log is known to the active one any more: a base is taken");
+    return end("the active node no longer knows any epoch of this node's log: fetching a snapshot");
   }
   if (frame
           .counted) // an active node that lost its newest entries goes on without them: they are left here alone
@@ -183,7 +182,7 @@ void sink_plan::on_one_line() {
 sink_steps sink_plan::take(const msg::stream::base& frame) {
   if (log_.last != 0 && history_.now.which.number == 0 && is_of_lone_node(log_.members, orders_.own_node)) {
     news_.foreign = true;
-    return end("this node has data from before it followed another one: they are put aside first");
+    return end("this node has data from before it became a standby: quarantining it first");
   }
   base_ = coming_base{};
   base_->what = frame;
@@ -199,7 +198,7 @@ sink_steps sink_plan::take(const msg::stream::base& frame) {
 
 sink_steps sink_plan::take(const msg::stream::piece& frame) {
   if (!base_ || !base_->announced || frame.offset > base_->stored)
-    return end("a piece of a base came out of its place");
+    return end("a snapshot chunk arrived out of order");
   if (frame.offset == 0) {
     base_->chain = base_number_at(frame.bytes, chain_value_at);
     base_->members = base_members(frame.bytes);
@@ -231,7 +230,7 @@ sink_steps sink_plan::on_installed(bool good) {
   const auto base = std::exchange(base_, std::nullopt);
   news_.base_bytes = news_.base_of = 0;
   if (!base || !good)
-    return end("the base that was received is damaged: it is taken again");
+    return end("the received snapshot is corrupt: fetching it again");
   log_ = {base->what.index, base->what.term, base->chain, base->what.index, base->members, false};
   generation_ = std::max<std::uint64_t>(base->what.generation, 1);
   on_disk_ = handed_ = log_.last;
@@ -255,7 +254,7 @@ sink_steps sink_plan::take(const msg::stream::entries& frame) {
   auto term = log_.term;
   for (const auto& one : frame.what) {
     if (one.term < term || (one.payload && one.payload->size() > longest_payload))
-      return end("an entry came that no log can hold");
+      return end("received an invalid log entry");
     term = one.term;
     out.persist.push_back({{term}, {frame.first + out.persist.size()}, one.kind, one.payload});
   }
@@ -303,12 +302,12 @@ sink_steps sink_plan::on_chain(const chain_check& wanted, std::uint32_t found) {
     return {};
   wants_base_ = true;
   return end("this node's log differs from the active one's at entry " + std::to_string(wanted.index) +
-             ": a base is taken");
+             ": fetching a snapshot");
 }
 
 sink_steps sink_plan::distrust(const std::string& why) {
   wants_base_ = true;
-  return end(why + ": a base is taken");
+  return end(why + ": fetching a snapshot");
 }
 
 sink_steps sink_plan::take(const msg::stream::live& frame) {

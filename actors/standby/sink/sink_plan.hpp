@@ -97,7 +97,7 @@ private:
   /// Frames that only a sink sends.
   template <class Other>
   sink_steps take(const Other&) {
-    return end("the other side sends what only a node that follows may send");
+    return end("the peer sent a frame that only a standby may send");
   }
   [[nodiscard]] static sink_steps end(std::string why);
   /// Refuses a source that a newer epoch has overtaken, and begins anew where this one begins an epoch.

@@ -110,7 +110,7 @@ void source_link::close() {
   state_->closed = true;
   state_->orders = nullptr;
   if (state_->socket)
-    state_->socket->close("this node ends its stream");
+    state_->socket->close("this node is closing its stream");
   state_->between.cancel();
   state_->wake.cancel();
   state_->writer.cancel();
@@ -155,8 +155,8 @@ void source_link::state::lost(const std::string& why, bool lasted) {
   if (lasted || why != told) {
     msg::log_line("standby_stream_lost").with("text", "Error during replication: " + why).warn();
     msg::log_line("standby_stream_lost_expected")
-        .with("text",
-              "expected when the active node restarts or the network is cut: this node connects again")
+        .with("text", "expected when the active node restarts or the network is partitioned: this node "
+                      "reconnects automatically")
         .info();
   }
   told = why;
@@ -234,7 +234,7 @@ awaitable<std::string> source_link::state::meet(msg::sink_orders_ptr target, msg
     co_return std::string();
   auto error = co_await with.keep_trust(std::move(made.trust));
   if (!error.empty())
-    co_return "the roots of the pair could not be kept: " + error;
+    co_return "the roots of the pair could not be saved: " + error;
   unknown = false;
   msg::log_line("standby_contact").with("active", made.node).with("url", target->active_url).info();
   co_return std::string();

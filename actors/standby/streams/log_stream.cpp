@@ -78,7 +78,7 @@ awaitable<bool> log_stream::identify() {
   const auto read = co_await config_.ask->ask(config_.replay, stream_answer_limit, msg::read_atom::value,
                                               msg::consistency::local);
   if (!read || !read.value->view) {
-    end(msg::bye_code::stopping, "the store of this node does not answer: try again");
+    end(msg::bye_code::stopping, "the store of this node does not respond: try again");
     co_return false;
   }
   const auto& view = *read.value->view;
@@ -104,7 +104,7 @@ awaitable<bool> log_stream::identify() {
     }
     hello_.purpose = std::max(hello_.purpose, known->purpose); // an observer on either side is one
     if (hello_.purpose == msg::stream_purpose::standby && !leads_standbys(facts_)) {
-      end(msg::bye_code::stopping, "this node follows another one itself: a standby follows the active node");
+      end(msg::bye_code::stopping, "this node is itself a standby: connect to the active node");
       co_return false;
     }
     record = std::move(*known);
@@ -134,7 +134,7 @@ awaitable<bool> log_stream::begin_stream() {
     auto asked = co_await config_.ask->ask(config_.log_writer, stream_answer_limit, msg::digests_atom::value,
                                            hello_.last);
     if (!asked) {
-      end(msg::bye_code::stopping, "the log of this node does not answer: try again");
+      end(msg::bye_code::stopping, "the log of this node does not respond: try again");
       co_return false;
     }
     facts_.synced = std::max(facts_.synced, asked.value->synced_index);
@@ -158,7 +158,7 @@ awaitable<bool> log_stream::begin_at(msg::log_digest log) {
     here.chain = log.chain;
   const bool has_more = counted_ && hello_.last > here.last && hello_.own == here.fence.now.which;
   if (has_more && config_.gate && config_.gate->bar() == msg::write_bar::asking) {
-    end(msg::bye_code::stopping, "this node looks whether it has lost what you have: keep it");
+    end(msg::bye_code::stopping, "this node is checking whether it lost entries that you have: keep them");
     co_return false;
   }
   const auto start = plan_stream(hello_, here);
@@ -221,7 +221,7 @@ bool log_stream::on_frame(const msg::stream_frame& frame) {
     return true;
   }
   if (!std::holds_alternative<msg::stream::bye>(frame))
-    end(msg::bye_code::removed, "a consumer sends acks, take and held alone");
+    end(msg::bye_code::removed, "a consumer may send only acks, take and held");
   return false;
 }
 
@@ -303,7 +303,7 @@ void log_stream::cut_after(std::chrono::milliseconds limit) {
   force_.expires_after(limit);
   force_.async_wait([weak = weak_from_this()](boost::system::error_code ec) {
     if (const auto self = weak.lock(); self && !ec)
-      self->offer_->socket->close("the other side was silent too long");
+      self->offer_->socket->close("the peer timed out");
   });
 }
 

@@ -156,7 +156,7 @@ awaitable<msg::log_piece_ptr> log_stream::next_entries() {
 awaitable<bool> log_stream::send_entries() {
   const auto found = co_await next_entries();
   if (!found) {
-    end(msg::bye_code::stopping, "the log of this node does not answer: try again");
+    end(msg::bye_code::stopping, "the log of this node does not respond: try again");
     co_return true;
   }
   const auto& piece = *found;
@@ -218,13 +218,13 @@ awaitable<bool> log_stream::send_base() {
         co_await config_.ask->ask(config_.log_writer, stream_read_limit, msg::basefile_atom::value,
                                   generation, offset, std::uint64_t{msg::stream_piece_bytes});
     if (!asked || !*asked.value) {
-      end(msg::bye_code::stopping, "the log of this node does not answer: try again");
+      end(msg::bye_code::stopping, "the log of this node does not respond: try again");
       co_return true;
     }
     const auto& got = **asked.value;
     if (got.bytes.empty()) {
       if (++dropped > most_stream_bases)
-        end(msg::bye_code::behind, "this node has no base from which you could go on");
+        end(msg::bye_code::behind, "this node has no snapshot to resume from");
       generation = offset = 0;
       continue;
     }

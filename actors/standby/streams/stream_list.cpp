@@ -49,7 +49,7 @@ stream_list::~stream_list() = default;
 
 void stream_list::take(msg::stream_offer_ptr offer) {
   if (facts_.closed) {
-    offer->socket->close("this node ends its streams for a moment: connect again");
+    offer->socket->close("this node is restarting its streams: reconnect");
     return offer->ended();
   }
   log_stream::calls told;

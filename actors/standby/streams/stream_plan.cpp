@@ -28,7 +28,7 @@ stream_start plan_stream(const msg::stream::hello& from, const source_facts& her
                               " of the log's stream, the other one version " + std::to_string(from.version)};
   if (from.purpose != msg::stream_purpose::backup && from.ha_id != here.ha_id)
     return {kind::refuse, "the HaID of this node is '" + here.ha_id + "', that of the other one '" +
-                              from.ha_id + "': they are no pair"};
+                              from.ha_id + "': they must match"};
   if (from.seen > here.fence.now.which)
     return {kind::fenced,
             "epoch " + std::to_string(from.seen.number) + " of node " + from.seen.node + " is newer"};

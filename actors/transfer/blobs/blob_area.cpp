@@ -17,7 +17,7 @@ constexpr std::string_view area_format = "holdfast files 1\n";
 
 void require_done(const wal::status& done) {
   if (!done)
-    throw std::runtime_error("the directory of files cannot be used: " + done.failure().what);
+    throw std::runtime_error("the file root cannot be used: " + done.failure().what);
 }
 
 void check_format(file_disk& disk) {
@@ -32,7 +32,7 @@ void check_format(file_disk& disk) {
       return;
     // A crash can leave the file empty, or zeros in it.
     if (text.find_first_not_of('\0') != std::string::npos)
-      throw std::runtime_error("the directory of files was made by another version: " + path);
+      throw std::runtime_error("the file root was created by another version: " + path);
   } else if (file.failure().kind != wal::error_kind::not_found) {
     require_done(file.failure());
   }
@@ -119,7 +119,7 @@ wal::result<msg::blob> blob_area::adopt(const std::string& path) {
   if (!before)
     return before.failure();
   if (before->what != disk_entry::kind::file)
-    return wal::invalid(path + " is no regular file");
+    return wal::invalid(path + " is not a regular file");
   const auto ready = area_path("tmp/adopted-" + std::to_string(++adopted_));
   // A file with other names stays theirs, and empty files are never links.
   if (before->links == 1 && before->size > 0 && disk.link(path, ready)) {

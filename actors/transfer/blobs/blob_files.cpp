@@ -231,7 +231,7 @@ wal::result<msg::blob> blob_files::keep(const std::string& from, const msg::blob
   const std::lock_guard lock(mutex_);
   auto* one = find(what.id);
   if (!one)
-    return wal::error{wal::error_kind::io, 0, to_string(what.id) + " turned out wrong in this moment"};
+    return wal::error{wal::error_kind::io, 0, to_string(what.id) + " was just found to be corrupt"};
   one->synced = true;
   return what;
 }
@@ -351,13 +351,13 @@ wal::status blob_files::admit(std::uint64_t bytes, std::uint64_t announced) {
   const auto floor = floor_of(room->total_bytes);
   const auto refused = [bytes](const std::string& why) {
     return wal::error{wal::error_kind::no_space, 0,
-                      "No room for " + std::to_string(bytes) + " bytes: " + why};
+                      "No disk space for " + std::to_string(bytes) + " bytes: " + why};
   };
   const auto promised =
       announced == 0 ? std::string() : "; other uploads announced " + std::to_string(announced) + " more";
   if (room->free_bytes < floor || !fits(room->free_bytes - floor))
     return refused(std::to_string(room->free_bytes) + " are free, " + std::to_string(floor) +
-                   " of them stay free" + promised);
+                   " of them are reserved" + promised);
   const std::lock_guard lock(mutex_);
   if (options_.limit != 0 && (bytes_ > options_.limit || !fits(options_.limit - bytes_)))
     return refused("files take " + std::to_string(bytes_) + " of the " + std::to_string(options_.limit) +

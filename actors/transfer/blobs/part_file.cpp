@@ -26,7 +26,7 @@ std::string facts_path(const std::string& id) {
 }
 
 wal::error other_writer() {
-  return wal::invalid("another request goes on with this upload");
+  return wal::invalid("another request has resumed this upload");
 }
 
 } // namespace
@@ -35,7 +35,7 @@ wal::status part_files::write(part_file& part, std::string_view bytes) {
   const auto at = part.length.load();
   const auto& announced = part.facts.wish.length;
   if (announced && (at > *announced || *announced - at < bytes.size()))
-    return wal::invalid("more than the " + std::to_string(*announced) + " bytes that were announced came");
+    return wal::invalid("more than the " + std::to_string(*announced) + " announced bytes were received");
   if (const auto again = read_again(part, at); !again)
     return again;
   if (const auto written = part.file->write_at(at, as_bytes(bytes)); !written)
@@ -93,7 +93,8 @@ wal::result<msg::blob> part_files::finish(part_file& part) {
   const auto& wish = part.facts.wish;
   const auto length = part.length.load();
   if (wish.length && *wish.length != length)
-    return wal::invalid(std::to_string(length) + " of " + std::to_string(*wish.length) + " bytes came");
+    return wal::invalid(std::to_string(length) + " of " + std::to_string(*wish.length) +
+                        " bytes were received");
   if (const auto again = read_again(part, length); !again)
     return again.failure();
   const msg::blob what{{part.digest->digest()}, length};
@@ -160,7 +161,7 @@ wal::status part_files::begin(part_file& part, const part_facts& facts) {
   // Members can share this directory, and two that write one file would damage it.
   if (!part.made && disk.look(part_path(part.facts.id)))
     return wal::error{wal::error_kind::invalid, EEXIST,
-                      "another member receives this into the same directory"};
+                      "another member is receiving this into the same directory"};
   const bool is_new = length == 0;
   auto file =
       disk.open(part_path(part.facts.id), is_new ? wal::open_mode::create : wal::open_mode::read_write);
@@ -192,7 +193,7 @@ wal::status part_files::read_again(part_file& part, std::uint64_t most) {
       return got.failure();
     if (*got != wanted) {
       remove(part);
-      return wal::corrupt("a part is shorter than what was synced of it");
+      return wal::corrupt("a partial file is shorter than its synced length");
     }
     part.digest->add(std::string_view(piece).substr(0, wanted));
     part.hashed += wanted;
@@ -290,7 +291,7 @@ private:
 
 wal::result<std::unique_ptr<part_writer>> part_files::receive(part_facts facts) {
   if (!is_part_id(facts.id))
-    return wal::invalid("an upload cannot be called that");
+    return wal::invalid("invalid upload id");
   for (;;) {
     const auto part = find_or_add(facts);
     std::unique_lock lock(part->one);

@@ -363,7 +363,7 @@ private:
 std::unique_ptr<file_disk> open_file_disk(const std::string& root) {
   net::unique_fd fd(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd.valid())
-    throw std::runtime_error("cannot open the directory of files " + root + ": " +
+    throw std::runtime_error("cannot open the file root " + root + ": " +
                              std::generic_category().message(errno));
   const net::unique_fd probe(open_beneath(fd.get(), {}, O_PATH | O_DIRECTORY));
   if (!probe.valid())

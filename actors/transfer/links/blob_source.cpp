@@ -54,7 +54,7 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life)
-      return done({{503, "The files of this node are being restarted"}, {}});
+      return done({{503, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, from = from_, at, most, done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
       try {
@@ -105,7 +105,7 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
                                          std::size_t most) {
   msg::file_piece out;
   if (facts_.closed) {
-    out.why = {503, "The files of this node are being restarted"};
+    out.why = {503, "The file service of this node is restarting"};
     co_return out;
   }
   if (from->doubtful && !from->check)
@@ -176,7 +176,8 @@ awaitable<msg::file_refusal> sources::verdict(std::shared_ptr<open_blob> on) {
     on->doubtful = false;
     co_return msg::file_refusal{};
   }
-  co_return msg::file_refusal{503, "The digest of this content is not right, or not known yet; try again"};
+  co_return msg::file_refusal{503,
+                              "The digest of this content does not match, or is not known yet; try again"};
 }
 
 } // namespace holdfast::transfer

@@ -91,7 +91,7 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life) // it does not keep the room, whose next life waits for the disk
-      return done({{503, "The files of this node are being restarted"}, {}});
+      return done({{503, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, of = of_, from = from_, at, most,
                  done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
@@ -114,7 +114,7 @@ private:
 
 awaitable<msg::source_result> puller::open_followed(std::string upload) {
   msg::source_result out;
-  out.why = {404, "This member does not copy that upload"};
+  out.why = {404, "This member is not copying that upload"};
   const auto at = follows_.find(upload);
   if (at == follows_.end())
     co_return out;
@@ -144,7 +144,7 @@ awaitable<msg::file_piece> puller::read_followed(copy_ptr of, std::shared_ptr<bl
     co_await of->to->news.changed(to.news.version(), until);
   if (at >= to.bytes) {
     if (!to.all_came)
-      out.why = {503, "The copy of this upload ended before it was whole"};
+      out.why = {503, "The copy of this upload ended before it was complete"};
     co_return out;
   }
   const auto some = std::min<std::uint64_t>(most, to.bytes - at);

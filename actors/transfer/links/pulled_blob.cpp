@@ -128,15 +128,15 @@ awaitable<std::string> puller::open_part(copy_ptr one) {
   auto got = co_await worker_.run(work_lane::bulk, std::move(open));
   one->shared = !got && got.failure().system_error == EEXIST;
   if (!got)
-    co_return "no content can be taken in: " + got.failure().what;
+    co_return "content cannot be received: " + got.failure().what;
   one->writer = std::move(*got);
   for (bool ready = one->writer->size() == 0; !ready;) {
     if (facts_.closed || one->cancel->cancelled())
-      co_return "a copy that was begun is not wanted now";
+      co_return "a partial copy is no longer needed";
     auto hash = [writer = one->writer] { return writer->prepare(); };
     const auto done = co_await worker_.run(work_lane::bulk, std::move(hash));
     if (!done)
-      co_return "what came before cannot be read: " + done.failure().what;
+      co_return "the partial copy cannot be read: " + done.failure().what;
     ready = *done;
   }
   co_return std::string();
@@ -162,7 +162,7 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
   auto url = net::parse_url(holder->api_url, default_api_port, why);
   const auto name = holder->node;
   if (!url) {
-    facts_.status.trouble = "member " + name + " cannot be asked: " + why;
+    facts_.status.trouble = "member " + name + " cannot be reached: " + why;
     co_return nullptr;
   }
   const bool is_source = facts_.source && facts_.source->node == what.member;
@@ -179,13 +179,13 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
       what.target.starts_with("in/") ? upload_patience : answer_patience;
   auto answer = co_await client_->open(where, request, patience);
   if (answer.failure) {
-    facts_.status.trouble = "member " + name + " gives no content: " + answer.failure.message;
+    facts_.status.trouble = "member " + name + " sent no content: " + answer.failure.message;
     co_return nullptr;
   }
   const auto status = answer.stream->head().status;
   if (status != (what.from > 0 ? partial_content : http_status::ok)) {
     facts_.status.trouble =
-        "member " + name + " answered " + std::to_string(status) + " when it was asked for content";
+        "member " + name + " returned " + std::to_string(status) + " when it was asked for content";
     co_return nullptr;
   }
   co_return std::move(answer.stream);
@@ -257,7 +257,7 @@ awaitable<pull_end> puller::finish(copy_ptr one) {
     co_return pull_end::wrong;
   }
   if (!made) {
-    facts_.status.trouble = "content cannot be kept: " + made.failure().what;
+    facts_.status.trouble = "content cannot be stored: " + made.failure().what;
     co_return pull_end::stuck;
   }
   co_return keep(*one, made->id);

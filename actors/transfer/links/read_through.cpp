@@ -33,7 +33,7 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life) // it does not keep the room, whose next life waits for the disk
-      return done({{503, "The files of this node are being restarted"}, {}});
+      return done({{503, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, of = of_, far = far_, from = from_, at, most,
                  done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
@@ -105,7 +105,7 @@ awaitable<msg::source_result> puller::read_through(msg::blob what) {
       break;
     co_await news_.changed(news_.version(), std::min(until, steady::now() + arrival_interval));
   }
-  out.why = {503, "No member that is reached gives the content " + to_string(what.id) + " now; try again"};
+  out.why = {503, "No reachable member can provide the content " + to_string(what.id) + " now; try again"};
   co_return out;
 }
 
@@ -169,7 +169,7 @@ awaitable<msg::file_piece> puller::read_far(std::shared_ptr<far_reader> far, std
   }
   if (out.bytes.empty()) {
     far->stream.reset();
-    out.why = {503, "No member that is reached gives this part of the content now; try again"};
+    out.why = {503, "No reachable member can provide this part of the content now; try again"};
   }
   far->at += out.bytes.size();
   facts_.status.served += out.bytes.size();

@@ -294,13 +294,13 @@ msg::file_refusal transfer_links::why_not() const {
   for (const auto& member : setup.members) {
     if (member.linked && !member.able)
       return {501, "Member " + member.consensus_id +
-                       " runs a version that keeps no files: upgrade it, then files can be stored"};
+                       " runs a version that does not store files: upgrade it, then files can be stored"};
     if (member.linked)
       linked.push_back(member.raft_id);
   }
   if (!is_majority(linked, setup))
     return {503, setup.joint ? "The members are changing; try again in a moment"
-                             : "This member reaches no majority of the cluster"};
+                             : "This member cannot reach a majority of the cluster"};
   return {};
 }
 

@@ -52,7 +52,7 @@ known_part find_part(blob_store& blobs, const std::string& id, const std::string
 }
 
 msg::file_refusal unknown_upload() {
-  return {404, "There is no such upload here, or it is over"};
+  return {404, "There is no such upload here, or it has ended"};
 }
 
 } // namespace
@@ -93,12 +93,13 @@ awaitable<msg::landing_result> upload_book::receive(msg::upload_wish_ptr wish) {
 
 msg::file_refusal upload_book::no_place(const msg::upload_wish& wish) const {
   if (uploads_.size() >= most)
-    return {503, "This member receives " + std::to_string(most) + " uploads already; try again in a moment"};
+    return {503,
+            "This member is receiving " + std::to_string(most) + " uploads already; try again in a moment"};
   const auto own = std::ranges::count_if(
       uploads_, [&](const auto& one) { return one.second->wish.principal == wish.principal; });
   if (static_cast<std::size_t>(own) < most_of_a_user)
     return {};
-  return {503, "This member receives " + std::to_string(own) + " uploads of " + wish.principal +
+  return {503, "This member is receiving " + std::to_string(own) + " uploads of " + wish.principal +
                    " already; end one of them, or try again in a moment"};
 }
 
@@ -125,7 +126,7 @@ msg::file_refusal upload_book::go_on_with(upload& one, const finished& known) {
 msg::file_refusal upload_book::wrong_offset(const upload& one) {
   if (one.arrived == one.wish.offset)
     return {};
-  return {409, "This upload goes on at byte " + std::to_string(one.arrived) + " and not at " +
+  return {409, "This upload resumes at byte " + std::to_string(one.arrived) + " and not at " +
                    std::to_string(one.wish.offset)};
 }
 
@@ -155,8 +156,8 @@ awaitable<msg::file_refusal> upload_book::begin_part(upload_ptr one) {
     if (!known.facts && (known.others >= most_kept || known.of_user >= most_kept_of_a_user)) {
       const bool own = known.of_user >= most_kept_of_a_user;
       out.why = {503, "This member keeps " + std::to_string(own ? known.of_user : known.others) +
-                          " uploads already that are not whole" + (own ? " of " + wish.principal : "") +
-                          ": go on with them, or delete them"};
+                          " incomplete uploads" + (own ? " of " + wish.principal : "") +
+                          ": resume or delete them"};
       return out;
     }
     part_facts facts = known.facts.value_or(part_facts{wish.id, wish, 0});
@@ -332,7 +333,7 @@ bool upload_book::fits_majority(std::uint64_t needed) const {
 }
 
 msg::file_refusal upload_book::no_room(std::uint64_t needed) const {
-  std::string text = "There is no room for " + std::to_string(needed) +
+  std::string text = "There is no disk space for " + std::to_string(needed) +
                      " bytes on a majority of the members: this member has " +
                      std::to_string(facts_.status.own.free_bytes) + " bytes free";
   for (const auto& member : facts_.setup->members) {

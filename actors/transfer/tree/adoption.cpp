@@ -95,14 +95,14 @@ awaitable<std::string> tree_adopter::adopt(std::string path) {
     path.pop_back();
   const auto directory = msg::store_prefix(path.substr(0, path.find('/')));
   if (!path.empty() && tree_path(directory, "").empty())
-    co_return "only files below files/ and isos/ can be given names";
+    co_return "only files below files/ and isos/ can be adopted";
   // Clients ask for any path. Each spelling of a directory would be remembered as one of its own.
   const auto slash = path.find('/');
   if (slash != std::string::npos && !msg::path_defect(path.substr(slash + 1)).empty())
-    co_return "no file can have that path";
+    co_return "invalid file path";
   const auto view = co_await newest_view();
   if (!view)
-    co_return "the store does not answer";
+    co_return "the store does not respond";
   auto trouble = co_await forget_named(view);
   auto found = co_await find(view, path);
   if (!found.empty())
@@ -264,11 +264,11 @@ awaitable<std::string> tree_adopter::write_names(msg::transaction tx) {
   const auto written =
       co_await config_.ask->ask(config_.replay, adoption_write_limit, msg::write_atom::value, sent);
   if (!written)
-    co_return "the store does not answer: " + written.error;
+    co_return "the store does not respond: " + written.error;
   if (written.value->status == msg::write_status::applied)
     co_return std::string();
   if (written.value->status == msg::write_status::conflict)
-    co_return "somebody else changed these names in this moment: try again";
+    co_return "these files were changed concurrently: try again";
   co_return "not written: " + written.value->reason;
 }
 

@@ -63,10 +63,10 @@ std::vector<std::string> owner_book::at_work(const owner_marks& now) {
 std::string find_names_clash(file_disk& disk, const std::string& self) {
   const auto base = ".holdfast/tmp/names-" + self;
   if (is_one_name(disk, base + "-A", base + "-a"))
-    return "the file system takes \"A\" and \"a\" for one name";
+    return "the file system treats \"A\" and \"a\" as the same name";
   if (is_one_name(disk, base + "-\xc3\xa9",
                   base + "-e\xcc\x81")) // one character, and a letter with an accent
-    return "the file system takes two forms of \"\xc3\xa9\" for one name";
+    return "the file system treats two forms of \"\xc3\xa9\" as the same name";
   return {};
 }
 

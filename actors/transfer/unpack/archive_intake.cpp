@@ -82,7 +82,7 @@ void archive_intake::take_entry(archive_entry entry) {
                            " bytes together");
   auto key = entry_key(entry.path);
   if (!key || (key->ends_with('/') != (entry.what == entry_kind::directory) && !key->empty()))
-    return refuse(422, "The archive has a name that no file may have: " + entry.path);
+    return refuse(422, "The archive contains an invalid file name: " + entry.path);
   if (key->empty())
     return; // its own folder
   if (entry.what == entry_kind::directory)
@@ -179,9 +179,9 @@ void archive_intake::refuse(unsigned status, std::string text) {
 
 void archive_intake::refuse(const wal::error& failed) {
   if (failed.kind == wal::error_kind::no_space)
-    return refuse(507, "There is no room for what is in the archive: " + std::to_string(unpacked_) +
-                           " bytes came out before the disk was full");
-  refuse(500, "What is in the archive cannot be written: " + failed.what);
+    return refuse(507, "There is no disk space for the archive's contents: " + std::to_string(unpacked_) +
+                           " bytes were extracted before the disk was full");
+  refuse(500, "The archive's contents cannot be written: " + failed.what);
 }
 
 } // namespace holdfast::transfer

@@ -175,7 +175,7 @@ int read_archive(int from, int to, const std::function<void()>& shut) {
       return out.entry(entry_kind::end) ? 0 : 1;
     const bool there = status == ARCHIVE_OK || status == ARCHIVE_WARN;
     if (there && is_name_taken(entry, beyond_ascii)) {
-      failed = "two of its files have one name, or names that differ in the form of their accents alone";
+      failed = "two of its files have the same name, or names that differ only in Unicode normalization";
       break;
     }
     if (there && !give_entry(reader, entry, out, buffer, failed))

@@ -113,7 +113,7 @@ std::string image_defect(std::string_view start) {
   for (auto sector = first_descriptor;; ++sector) {
     const auto name = descriptor_at(start, sector);
     if (name == "NSR02" || name == "NSR03")
-      return "It is an image in UDF format, which cannot be unpacked here: mount it and upload its folder";
+      return "It is an image in UDF format, which cannot be unpacked here: mount it and upload its directory";
     if (!is_descriptor(name))
       return {};
   }
@@ -130,9 +130,8 @@ std::string size_defect(std::uint64_t image_bytes, std::uint64_t unpacked_bytes)
   if (image_bytes <= first_cut || unpacked_bytes + image_bytes / share + spare >= image_bytes)
     return {};
   return "Only " + std::to_string(unpacked_bytes) + " of " + std::to_string(image_bytes) +
-         " bytes of the image came out, since a file above 4 GiB in it cannot be read whole here: mount it "
-         "and upload "
-         "its folder";
+         " bytes of the image were extracted, because files above 4 GiB are not supported: mount it and "
+         "upload its directory";
 }
 
 } // namespace holdfast::transfer

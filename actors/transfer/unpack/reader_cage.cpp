@@ -77,7 +77,7 @@ void shut_reader_in() {
   if (::setrlimit(RLIMIT_DATA, &memory) != 0 || ::setrlimit(RLIMIT_CORE, &no_core) != 0 ||
       ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
       ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program, 0, 0) != 0)
-    throw std::runtime_error("the reader of archives cannot be shut in");
+    throw std::runtime_error("the archive reader cannot be sandboxed");
 }
 
 } // namespace holdfast::transfer

@@ -49,7 +49,7 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
   auto opened = blobs.open(archive.id);
   const auto path = blobs.path_of(archive.id);
   if (!opened || path.empty())
-    return refuse_archive(503, "The archive is not whole on this member yet");
+    return refuse_archive(503, "The archive is not complete on this member yet");
   const auto start = (*opened)->read(0, image_start);
   if (!start)
     return refuse_archive(500, "The archive cannot be read: " + start.failure().what);
@@ -100,7 +100,7 @@ awaitable<msg::unpacked> unpacker::unpack(msg::unpack_wish_ptr wish) {
   if (out.holders.empty()) {
     out.files.clear();
     out.why = {503,
-               wish->name + ": what is in the archive did not reach a majority of the members; try again"};
+               wish->name + ": the archive's contents did not reach a majority of the members; try again"};
   }
   co_return out;
 }
@@ -110,7 +110,7 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
   while (busy_ && !facts_.closed && steady::now() < until)
     co_await rest(unpack_pause);
   if (busy_ || facts_.closed) {
-    out.why = {503, facts_.closed ? "The files of this node are being restarted"
+    out.why = {503, facts_.closed ? "The file service of this node is restarting"
                                   : "Other archives are being unpacked; try again later"};
     co_return out;
   }
@@ -131,9 +131,9 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
     if (begun.work && begun.work->ended())
       out = begun.work->take();
     else if (begun.work && facts_.closed)
-      out.why = {503, "The files of this node are being restarted"};
+      out.why = {503, "The file service of this node is restarting"};
     else if (begun.work)
-      out.why = {422, "The archive was not unpacked within 30 minutes: unpack it and upload its folder"};
+      out.why = {422, "The archive was not unpacked within 30 minutes: unpack it and upload its directory"};
   } catch (const std::exception& failure) {
     out.why = {500, std::string("The archive cannot be unpacked: ") + failure.what()};
   }

@@ -94,7 +94,7 @@ TEST_CASE("a key that others could read is closed to them, and that is said") {
   fs::permissions(root.file(), owner_alone | fs::perms::group_read);
   const auto loaded = root.load();
   CHECK(loaded.key.public_raw() == before);
-  CHECK(loaded.note.find("open to other users") != std::string::npos);
+  CHECK(loaded.note.find("readable by other users") != std::string::npos);
   CHECK(fs::status(root.file()).permissions() == owner_alone);
   CHECK(root.load().note.empty());
 }

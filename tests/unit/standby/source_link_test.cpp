@@ -179,7 +179,7 @@ TEST_CASE("CFG-05, CFG-11 another text, another HaID and somebody in the path ge
   CHECK(stranger.find("'pair'") != std::string::npos);
   CHECK(stranger.find("'elsewhere'") != std::string::npos);
   active.shown_instead = std::string(64, '0');
-  CHECK(active.meet(shared_text, "pair").error.find("somebody stands between") != std::string::npos);
+  CHECK(active.meet(shared_text, "pair").error.find("being intercepted") != std::string::npos);
   CHECK_FALSE(active.written);
   CHECK(active.state.roots.empty());
 }
@@ -187,7 +187,7 @@ TEST_CASE("CFG-05, CFG-11 another text, another HaID and somebody in the path ge
 TEST_CASE("TOK-05 a superuser's own token opens a pair, and that of any other user does not") {
   met_node active;
   const auto low = active.token_of("low", R"("reader")");
-  CHECK(active.meet(low, "pair").error.find("no superuser's") != std::string::npos);
+  CHECK(active.meet(low, "pair").error.find("not a superuser") != std::string::npos);
   CHECK_FALSE(active.written);
   CHECK(active.state.roots.empty());
   const auto high = active.token_of("high", R"("superuser")");
