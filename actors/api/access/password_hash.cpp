@@ -10,6 +10,7 @@
 #include <array>
 #include <bit>
 #include <charconv>
+#include <mutex>
 #include <optional>
 #include <stdexcept>
 
@@ -70,6 +71,27 @@ std::optional<std::string> derive(std::string_view password, std::string_view sa
   return out;
 }
 
+/// The last hash found to be of the default password, which start-up, enrolment and every change of a user check again. That
+/// password is public and only a match is remembered, so neither this memory nor the time saved reveals anything.
+class default_hash_cache {
+public:
+  bool matches(std::string_view password, std::string_view hash) {
+    const std::lock_guard lock(mutex_);
+    return password == default_password && hash == hash_;
+  }
+  void note_match(std::string_view password, std::string_view hash) {
+    const std::lock_guard lock(mutex_);
+    if (password == default_password)
+      hash_ = hash;
+  }
+
+private:
+  std::mutex mutex_;
+  std::string hash_;
+};
+
+default_hash_cache default_hash;
+
 } // namespace
 
 std::string hash_password(std::string_view password, const scrypt_cost& cost) {
@@ -79,8 +101,10 @@ std::string hash_password(std::string_view password, const scrypt_cost& cost) {
   const auto key = derive(password, salt, cost, key_size);
   if (!key)
     throw std::runtime_error("scrypt failed");
-  return std::to_string(cost.n) + "$" + std::to_string(cost.r) + "$" + std::to_string(cost.p) + "$" +
-         msg::to_hex(salt) + "$" + msg::to_hex(*key);
+  auto hash = std::to_string(cost.n) + "$" + std::to_string(cost.r) + "$" + std::to_string(cost.p) + "$" +
+              msg::to_hex(salt) + "$" + msg::to_hex(*key);
+  default_hash.note_match(password, hash);
+  return hash;
 }
 
 std::string slow_digest(std::string_view text, std::string_view salt) {
@@ -95,8 +119,13 @@ bool password_matches(std::string_view password, std::string_view hash) {
   const auto parsed = parse(hash);
   if (!parsed || password.size() > longest_password)
     return false;
+  if (default_hash.matches(password, hash))
+    return true;
   const auto key = derive(password, parsed->salt, parsed->cost, parsed->key.size());
-  return key && net::same_secret(*key, parsed->key);
+  if (!key || !net::same_secret(*key, parsed->key))
+    return false;
+  default_hash.note_match(password, hash);
+  return true;
 }
 
 } // namespace holdfast::api

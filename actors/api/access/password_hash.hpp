@@ -8,6 +8,8 @@
 
 namespace holdfast::api {
 
+inline constexpr std::string_view default_password = "r0cketsk8ts";
+
 struct scrypt_cost {
   std::uint64_t n = 16384; ///< power of two
   std::uint32_t r = 8;

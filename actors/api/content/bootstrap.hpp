@@ -2,6 +2,7 @@
 // user (contract §1.1). Pure but for random bytes and one password hash (blocking, CPU): worker thread.
 #pragma once
 
+#include "actors/api/access/password_hash.hpp"
 #include "messages/object_view.hpp"
 #include "messages/transaction.hpp"
 
@@ -12,7 +13,6 @@
 namespace holdfast::api {
 
 /// Of api::default_user.
-inline constexpr std::string_view default_password = "r0cketsk8ts";
 
 /// Nothing when the store has secrets and users. A conflict means that another node filled the store: look
 /// again. The default user is made with `password`; without one it is not made, and nobody can log in.
