@@ -74,7 +74,8 @@ awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
   const auto members = known_.members();
   if (members && members->removed)
     co_return refused(
-        409, name + " was removed from a cluster that still exists: enroll it again, or empty its base root");
+        409,
+        name + " was removed from a cluster that still exists: enroll it again, or rename its base root");
   if (members && members->members.size() > 1)
     co_return refused(409,
                       name + " is not the last member: let the others leave first (ha leave, ha remove)");

@@ -57,7 +57,8 @@ private:
       add("file-lost", severity::error, "",
           alone_ ? "the content of " + file + " is corrupt or missing, and there is no other copy"
                  : "no member has the content of " + file + " any more",
-          "upload it again, or delete it");
+          "upload it again; a backup, or tftpboot/ of a former member or of the other node of a pair, may "
+          "have the last copy. Otherwise delete it");
     });
   }
 

@@ -39,7 +39,8 @@ private:
     std::string remedy = "list them on its host (holdfast ha diverged)";
     if (here || !active.empty())
       remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
-                (here ? "" : " -E " + active) + "), then delete each: rm FILE";
+                (here ? "" : " -E " + active) +
+                "), and only when nothing in it is needed, delete each: rm FILE";
     else
       remedy += "; once this node finds the active node, this remedy shows how to reapply them";
     add("log-diverged", severity::warning,

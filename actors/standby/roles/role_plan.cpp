@@ -58,8 +58,9 @@ role_answer plan_promotion_alone(const role_wish& wish, const msg::role_record& 
                 "; writes that the other node acknowledged after it lost this standby are missing"};
   if (!wish.force)
     return refuse_change("The active node does not respond, and " + missing_text(sink) +
-                         ". To continue without them, add --force");
-  return {role_answer::step::promote, "Promoted by force: " + missing_text(sink)};
+                         ". Acknowledged writes may be lost: to continue without them, add --force");
+  return {role_answer::step::promote,
+          "Promoted by force, so acknowledged writes may be lost: " + missing_text(sink)};
 }
 
 role_answer plan_promotion(const role_wish& wish, const msg::role_record& own, const msg::sink_news& sink,

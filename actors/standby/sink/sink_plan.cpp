@@ -72,7 +72,7 @@ std::string other_pair_text(const std::string& node) {
          " has none of the epochs of this node's log: was it started on an empty disk? This node keeps its "
          "data. To continue with that data, stop that node, run `holdfast system active --force` here, then "
          "start that node on an empty base root with --ha-passive. To discard the data, stop this node and "
-         "empty its base root";
+         "rename its base root";
 }
 
 sink_plan::sink_plan(own_log log) : log_(std::move(log)) {

@@ -198,13 +198,15 @@ awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
   // The worker may outlive this. Not filled with zeros, which costs a small file as much as a copy of its bytes.
   const std::shared_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(pulled_piece);
   const std::span piece(buffer.get(), pulled_piece);
+  const auto first = one->to->bytes;
   for (bool end = false; !end;) {
     std::size_t have = 0;
     while (have < piece.size() && !end) {
       const auto room = std::as_writable_bytes(piece).subspan(have);
-      // The holder keeps the end of what it read last a day ago until it has hashed all of it.
+      // The holder may hash all of it before the first byte, or before the last piece if it runs release 0.2.0.
+      const auto at = one->to->bytes + have;
       const bool waits = grows || (one->what->size > 4 * pulled_piece &&
-                                   one->to->bytes + have + pulled_piece >= one->what->size);
+                                   (at == first || at + pulled_piece >= one->what->size));
       const std::chrono::milliseconds patience = waits ? upload_patience : pull_plan::stuck_after;
       const auto came = co_await from.read_some(room, patience);
       if (!came || facts_.closed)

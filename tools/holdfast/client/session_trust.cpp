@@ -120,7 +120,17 @@ bool session::vouched_for(const std::string& shown) {
     ask.own_certificate = true;
     decorate(ask);
     try {
-      const reply peers = how_->perform(witness, ask);
+      reply peers = how_->perform(witness, ask);
+      const bool refused =
+          peers.status == http_status::unauthorized || peers.status == http_status::forbidden;
+      if (refused && !token_.empty() &&
+          settings_.token.empty()) { // joining a cluster has invalidated the cached token
+        const auto cached = std::exchange(token_, {});
+        ask.headers.clear();
+        decorate(ask);
+        token_ = cached;
+        peers = how_->perform(witness, ask);
+      }
       if (!http_status::is_error(peers.status)) {
         learn("", parse_json(peers.body, "the members"));
         return known_.believes(shown);
