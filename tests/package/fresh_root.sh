@@ -25,7 +25,7 @@ make_base() {
   echo "== $release: making a minimal root"
   rm -rf --one-file-system "$base.new"
   unshare --mount mmdebstrap --quiet --mode=root --variant=minbase --include=git --dpkgopt=force-unsafe-io \
-    --aptopt='Acquire::Languages "none";' --aptopt="$(apt-config dump Acquire::http Acquire::https)" "$release" "$base.new"
+    --aptopt="Acquire::Languages \"none\"; $(apt-config dump Acquire::http Acquire::https)" "$release" "$base.new"
   mv "$base.new" "$base"
 }
 
