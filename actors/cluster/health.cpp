@@ -65,6 +65,12 @@ std::string troubled_actors(const std::vector<msg::actor_row>& rows) {
   return msg::json_list(out);
 }
 
+/// A node of a pair leads its own log even while it may not serve.
+bool is_fenced(const cluster_config& config) {
+  const auto place = config.place ? config.place->get() : nullptr;
+  return place && place->paired && !place->serves;
+}
+
 } // namespace
 
 std::string health::links_json(const std::vector<msg::link_row>& rows) const {
@@ -128,6 +134,8 @@ std::string health::members_json(const msg::consensus_status& status) const {
     // A consensus that does not answer has heard none.
     const auto link = known_.protocols.find(member.raft_id);
     const bool went_back = link != known_.protocols.end() && link->second == 1;
+    if (went_back)
+      row.flag("WithoutConsole", true);
     if (const auto* record = known_.records.by_raft_id(member.raft_id))
       row.text("Version", record->version)
           .flag("Silent", !record->name.empty() && !went_back && member.raft_id != status.node_id &&
@@ -178,7 +186,7 @@ awaitable<msg::cluster_answer> health::report() {
       .text("Role", seen.role)
       .number("Term", seen.term)
       .text("Leader", known_.to_consensus_id(seen.leader_id))
-      .text("Active", known_.to_consensus_id(seen.active_id))
+      .text("Active", is_fenced(config_) ? std::string() : known_.to_consensus_id(seen.active_id))
       .number("Voters", seen.voters)
       .number("CommitIndex", seen.commit_index)
       .number("AppliedIndex", seen.applied_index)

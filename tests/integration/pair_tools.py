@@ -13,6 +13,7 @@ from timing import DEADLINE
 from websocket_client import WebSocket
 
 TOKEN = "a token that both nodes of the pair know"
+NOWHERE = "https://127.0.0.1:1/"  # keeps a first node from probing the balancer's address, which is not on this host
 LIMIT = 60  # seconds for whatever a pair does by itself
 
 
@@ -26,7 +27,7 @@ def run_apart(tests, daemon, *given, chosen=()):
 def options(first=None, extra=()):
     """Behind a balancer: no address of this machine moves. `first`: the active node, or the way to it, for its standby."""
     given = ["--ha-enabled", "--ha-id", "pair", "--ha-address", "192.0.2.9", "--ha-load-balanced", "--ha-token", TOKEN]
-    return given + (["--ha-passive", "--ha-join", url_of(first) + "/"] if first else []) + [*extra]
+    return given + (["--ha-passive", "--ha-join", url_of(first) + "/"] if first else ["--ha-join", NOWHERE]) + [*extra]
 
 
 def shown(node):

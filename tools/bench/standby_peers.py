@@ -33,7 +33,7 @@ class HoldfastPair:
         place.path.mkdir(parents=True, exist_ok=True)
         common = ["--ha-enabled", "--ha-id", "bench", "--ha-address", "192.0.2.9", "--ha-load-balanced", "--ha-token",
                   "the token of the bench's pair"]
-        first = place.node("first", extra=common)
+        first = place.node("first", extra=[*common, "--ha-join", "https://127.0.0.1:1/"])  # its probe stays on this host
         join = f"https://{first.address}:{first.api_port}/"
         self.nodes = [first, place.node("second", extra=[*common, "--ha-passive", "--ha-join", join])]
 

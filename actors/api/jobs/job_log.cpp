@@ -55,6 +55,7 @@ void check_room(const msg::object_view& view, const log_head& head, const std::s
 /// Appends `bytes` to the log. An agent sends a line or two a second, so a short last piece is written again
 /// with the new bytes. That keeps a log at few pieces, and one write can remove them all.
 void append(transaction_draft& draft, std::string_view job, log_head& head, std::string_view bytes) {
+  head.movable = head.movable || head.size == 0;
   head.size += bytes.size();
   std::string joined;
   const auto last =

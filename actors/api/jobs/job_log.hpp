@@ -8,7 +8,8 @@
 //   _job_logs/<job uuid>/parts       {"Parts": what left the store}
 //   _job_log_room/<2 hex digits>     JSON number: the room that the logs of the jobs of this shard take
 // "Last" is {"Bytes": n, "Sha256": hex, "By": which API took it, "At": milliseconds of log time}. Once something left the
-// store, the head also has "First", the number of the first piece, and "Moved", the bytes that left.
+// store, the head also has "First", the number of the first piece, and "Moved", the bytes that left. Until then
+// "Movable":true marks a log that release 0.1.0 did not write.
 #pragma once
 
 #include "actors/api/objects/write_plans.hpp"

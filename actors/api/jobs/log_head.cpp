@@ -43,6 +43,7 @@ log_head parse_log_head(const msg::object_ref& stored) {
                number_in(head, "First"),
                number_in(head, "Moved"),
                {}};
+  out.movable = out.moved != 0 || json::flag_at(head, "Movable");
   if (const auto* last = json::member(head, "Last"))
     out.last = {number_in(*last, "Bytes"), std::string(json::text_at(*last, "Sha256")),
                 std::string(json::text_at(*last, "By")), static_cast<std::int64_t>(number_in(*last, "At"))};
@@ -54,8 +55,8 @@ log_head read_log_head(const msg::object_view& view, std::string_view job) {
 }
 
 std::string to_json(const log_head& head) {
-  const auto moved =
-      head.moved == 0 ? std::string() : fmt::format(R"("First":{},"Moved":{},)", head.first, head.moved);
+  const auto moved = head.moved == 0 ? std::string(head.movable ? R"("Movable":true,)" : "")
+                                     : fmt::format(R"("First":{},"Moved":{},)", head.first, head.moved);
   return fmt::format(R"({{"Size":{},"Chunks":{},{}"Last":{{"Bytes":{},"Sha256":"{}","By":"{}","At":{}}}}})",
                      head.size, head.chunks, moved, head.last.bytes, head.last.sha256, head.last.by,
                      head.last.at_ms);

@@ -27,6 +27,7 @@ struct log_head {
   std::size_t first = 0;   ///< number of the first piece
   std::uint64_t moved = 0; ///< bytes that left the store (log_parts.hpp)
   last_put last;
+  bool movable = false; ///< begun by a release that keeps logs in files
   /// Number of the next piece.
   [[nodiscard]] std::size_t end() const { return first + chunks; }
 };

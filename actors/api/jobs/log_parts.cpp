@@ -3,6 +3,8 @@
 #include "actors/api/jobs/job_log.hpp"
 #include "actors/api/jobs/log_head.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "messages/cluster_records.hpp"
+#include "messages/json_text.hpp"
 
 #include <fmt/format.h>
 
@@ -52,6 +54,11 @@ std::string parts_text(const std::vector<msg::blob>& parts) {
 } // namespace
 
 std::optional<log_move> next_log_move(const msg::object_view& view, std::string_view after) {
+  // Release 0.1.0 cannot read a moved log, so its logs stay while a rollback is possible, unless one is about to overflow.
+  const auto global = view.get(msg::cluster_prefix, msg::global_key);
+  rapidjson::Document doc;
+  const bool may_roll_back =
+      !global || !msg::parse_object(global->json, doc) || msg::number_at(doc, "Format") < 2;
   std::optional<log_move> out;
   view.scan(job_logs_prefix, after, [&](std::string_view key, const msg::object_ref& object) {
     if (key == after || key.find('/') != std::string_view::npos) // a piece, or the list of parts
@@ -61,6 +68,8 @@ std::optional<log_move> next_log_move(const msg::object_view& view, std::string_
     if (head.size < short_log || head.chunks == 0 || head.chunks > most_pieces_removed)
       return true;
     const bool over = is_over(view, key);
+    if (may_roll_back && !head.movable && (over || head.size + most_appended <= most_logged))
+      return true;
     if (over || head.size >= long_log)
       out = take_pieces(view, key, head, over);
     return !out;

@@ -176,6 +176,8 @@ std::string link_json(const rapidjson::Value& member, const rapidjson::Value& he
       .text("Trouble", text(link, "Trouble"))
       .raw("ClockOffsetUs", std::to_string(whole(member, "ClockOffsetUs")))
       .raw("ClockErrorUs", std::to_string(whole(member, "ClockErrorUs")));
+  if (flag(member, "WithoutConsole"))
+    out.flag("WithoutConsole", true);
   if (const auto& progress = row_with(health, "Progress", "ConsensusID", id); !progress.ObjectEmpty())
     out.number("Behind", number(progress, "Behind")).number("SilentMs", number(progress, "SilentMs"));
   return out.take();

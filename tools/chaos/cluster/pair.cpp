@@ -29,10 +29,11 @@ std::vector<std::string> cluster::pair_options(const member& one) const {
     out.insert(out.end(), {virtual_address() + "/24", "--ha-interface", "c0"});
   else
     out.insert(out.end(), {virtual_address(), "--ha-load-balanced"});
-  if (one.number == 1)
-    return out;
-  out.insert(out.end(), {"--ha-passive", "--ha-join",
-                         "https://" + members_.front()->address + ":" + std::to_string(api_port_) + "/"});
+  if (one.number != 1)
+    out.emplace_back("--ha-passive");
+  // Also for the first node, which would otherwise probe the load balancer's address, outside this host.
+  out.insert(out.end(),
+             {"--ha-join", "https://" + members_.front()->address + ":" + std::to_string(api_port_) + "/"});
   if (one.observer)
     out.emplace_back("--ha-observer");
   return out;

@@ -28,6 +28,18 @@ std::vector<line_ptr> standing_findings(const model& seen) {
   return out;
 }
 
+/// Release 0.1.0 has no console, so only the others can report on such a member. Null if none is linked to it.
+const member* witness_of(const model& seen, const member& one) {
+  for (const auto& other : seen.members()) {
+    for (const auto& link : other.links) {
+      if (seen.answers(other) && link->text("Peer") == one.id && link->flag("Up") &&
+          link->flag("WithoutConsole"))
+        return &other;
+    }
+  }
+  return nullptr;
+}
+
 /// The active member's links count, where it tells of them: a member whose API is away may still vote.
 bool votes_now(const model& seen, const member& one, const member* active) {
   const auto& role = or_empty(one.node).text("Role");
@@ -39,7 +51,7 @@ bool votes_now(const model& seen, const member& one, const member* active) {
         return link->flag("Up") && (seen.answers(one) || link->whole("SilentMs") < 1000);
     }
   }
-  return seen.answers(one);
+  return seen.answers(one) || witness_of(seen, one) != nullptr;
 }
 
 } // namespace
@@ -62,6 +74,11 @@ verdict judge(const model& seen) {
       voters = std::max<std::int64_t>(1, one.node->whole("Voters"));
     if (one.node->flag("Active") &&
         (out.active == nullptr || one.node->whole("Term") > out.active->node->whole("Term")))
+      out.active = &one;
+  }
+  for (const auto& one : seen.members()) {
+    const auto* witness = out.active == nullptr ? witness_of(seen, one) : nullptr;
+    if (witness != nullptr && or_empty(witness->node).text("ActiveID") == one.id)
       out.active = &one;
   }
   const auto voting = std::count_if(seen.members().begin(), seen.members().end(),

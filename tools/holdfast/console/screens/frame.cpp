@@ -47,7 +47,7 @@ text_line head_line(const scene& now) {
                                 : "   failure tolerance 0",
             judged.may_fail > 0 || judged.members == 1 ? tone::plain : tone::warning);
     out.add("   active ").add(shortened(judged.active->name, now.width / 5), tone::strong);
-    if (const auto since_ms = judged.active->node->whole("ActiveSinceMs"); since_ms > 0)
+    if (const auto since_ms = or_empty(judged.active->node).whole("ActiveSinceMs"); since_ms > 0)
       out.add(" for " + as_span(now.seen.now_ms() - since_ms));
   }
   const auto clock = "  " + as_time(now.seen.now_ms());
