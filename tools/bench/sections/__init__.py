@@ -11,6 +11,7 @@ from sections.files_many import files_many
 from sections.files_resume import files_resume
 from sections.harm import harm, harm_light
 from sections.peers import grpc, grpc_three, nats, redis
+from sections.recovery import recovery
 from sections.scale import hot_key, links, members, objects, objects_etcd
 from sections.standby import standby
 from sections.store import growth, keys, memory, restart
@@ -29,5 +30,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
-            "backup": backup,
+            "backup": backup, "recovery": recovery,
             "large-entries": large_entries, **GENERATED, "targets": targets}
