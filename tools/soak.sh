@@ -21,6 +21,7 @@ sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
 operating       45  web UI, alerts with Prometheus, and packages under systemd
 pairs           25  synchronous pairs under long loads and 1,000 kills
+operators       30  200 sequences of backups, restores, promotions and other operator actions
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
 simulator       -   randomised: the consensus simulator
@@ -155,6 +156,7 @@ run_part() {
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"
       integration standby_kills.py --kills 1000 --seed "$seed" ;;
+    operators) integration operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
     simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" ;;

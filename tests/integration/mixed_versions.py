@@ -180,12 +180,15 @@ def every_mix(old, new, binary):
         cluster.add_node()
         for node in cluster.nodes:
             node.daemon = old
-        load = Load(cluster.form(), 20_000)
+        load, cli = Load(cluster.form(), 20_000), Cli(binary, workplace.path / "home")
         for count, node in enumerate(cluster.nodes, 1):
             mixed.change_program(node, new)
+            mixed.give_role(cluster.nodes[-1])
+            wait_for(lambda: "3/3 up" in cli.run(cluster.nodes[0], "status")[1], 20, "status to show members of both releases", step=1)
+            expect(cli.run(cluster.nodes[0], "status")[0] < 2, "status reports an outage of a healthy mixed cluster")
             try_mix(mixed, load)
             print(f"VER-01: {count} of 3 members run this version", flush=True)
-        back_and_forth(mixed, Cli(binary, workplace.path / "home"))
+        back_and_forth(mixed, cli)
 
 
 def main():

@@ -41,6 +41,12 @@ std::string edited_field(const msg::ha_state& now, const msg::ha_state& kept) {
   return {};
 }
 
+std::string unusable_in_pair(const std::string& path, const std::string& damage) {
+  return path + " cannot be used (" + (damage.empty() ? "it is incomplete" : damage) +
+         "), and this node belongs to a pair. Passive must be true or false, in lower case and without "
+         "quotes.";
+}
+
 /// HST-12: a node that others may want to reach says where; a stand-alone node without an address of its own
 /// keeps the field as it is.
 void refresh_api_url(msg::ha_state& state, const ha_options& from, const host_facts& host) {
@@ -193,9 +199,8 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
     const auto text = msg::to_json(copy->state, msg::secrets::keep);
     return load_valid(copy->state, text, from, host, known, rewrite::always);
   }
-  const bool clustered = known.clustered || (copy && msg::enrolled(copy->state));
   // Nothing but the legacy form or Valid:false is an honest beginning; a member of a cluster has neither.
-  if (clustered) {
+  if (known.clustered || (copy && msg::enrolled(copy->state))) {
     out.refusal = std::string(state_name) +
                   (damage.empty() ? " is not marked valid" : " is corrupt: " + damage) +
                   ", and this node is a member of a cluster." + guidance(root_);
@@ -203,8 +208,8 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
   }
   const bool paired = copy ? msg::synchronous(copy->state) : has_role_file();
   const bool has_keys = copy ? !copy->state.roots.empty() : paired;
-  if (copy && (paired || has_keys) && parsed &&
-      parsed->legacy) { // {"Passive":...} changes the role and nothing else
+  // {"Passive":...} changes the role and nothing else.
+  if (copy && (paired || has_keys) && parsed && parsed->legacy) {
     auto state = copy->state;
     state.passive = parsed->state.passive;
     out = load_valid(std::move(state), *bytes, from, host, known, rewrite::always);
@@ -212,10 +217,7 @@ ha_state_load ha_state_store::load(const ha_options& from, const host_facts& hos
     return out;
   }
   if (has_keys || (paired && bytes && !parsed)) {
-    out.refusal = path_ + " cannot be used (" + (damage.empty() ? "it is incomplete" : damage) +
-                  "), and this node belongs to a pair. Passive must be true or false, in lower case and "
-                  "without quotes." +
-                  guidance(root_);
+    out.refusal = unusable_in_pair(path_, damage) + guidance(root_);
     return out;
   }
   known_identity keep = known;

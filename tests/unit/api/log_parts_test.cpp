@@ -3,9 +3,11 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "actors/api/jobs/job_log.hpp"
+#include "actors/api/jobs/log_head.hpp"
 #include "actors/api/jobs/log_parts.hpp"
 #include "actors/api/jobs/log_reader.hpp"
 #include "log_fakes.hpp"
+#include "messages/cluster_records.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;
@@ -97,6 +99,24 @@ TEST_CASE(
   REQUIRE(w.append("late\n") == 204);
   CHECK(w.move());
   CHECK(job_log_room(*w.view()) == 0);
+  CHECK(w.text() == w.sent);
+}
+
+TEST_CASE("a log written by release 0.1.0 stays in the store until the upgrade is finished") {
+  log_world w;
+  const auto store = [&w](std::string_view prefix, const std::string& key, const std::string& text) {
+    msg::transaction tx;
+    tx.mutations.push_back({std::string(prefix), key, text});
+    REQUIRE(w.storage.apply(tx).status == msg::write_status::applied);
+  };
+  REQUIRE(w.append(lines_of(long_log, 'a')) == 204);
+  w.end_job();
+  auto head = read_log_head(*w.view(), w.job);
+  head.movable = false;
+  store(job_logs_prefix, w.job, to_json(head));
+  CHECK_FALSE(w.move());
+  store(msg::cluster_prefix, std::string(msg::global_key), R"({"Format":2})");
+  CHECK(w.move());
   CHECK(w.text() == w.sent);
 }
 

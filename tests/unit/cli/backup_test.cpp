@@ -1,5 +1,6 @@
 // A backup folder: what a source streams is copied, checked, and restored to any moment (B-11, C-27).
 #include "tools/holdfast/backup/backup_folder.hpp"
+#include "tools/holdfast/backup/backup_index.hpp"
 #include "tools/holdfast/backup/backup_work.hpp"
 #include "tools/holdfast/backup/content_copy.hpp"
 #include "tools/holdfast/backup/log_copy.hpp"
@@ -261,7 +262,7 @@ TEST_CASE("backup: a restored node has the objects and nothing of its old cluste
   CHECK_THROWS_AS(restore_backup({at.path + "/backup", {}, root, false}, out), failure);
 }
 
-TEST_CASE("backup: what an overtaken node wrote alone does not count, and a new run begins") {
+TEST_CASE("backup: what an overtaken node wrote alone stays restorable, and a new run begins") {
   const temporary_folder at;
   copy_ten(at.path);
   const auto folder = at.path + "/backup";
@@ -274,8 +275,21 @@ TEST_CASE("backup: what an overtaken node wrote alone does not count, and a new 
   CHECK(copy.trouble().empty());
   CHECK(copy.hello().last == 0);
   CHECK(copy.take(promoted, answers));
-  CHECK(read_backup(folder).runs.back().last == 8);
-  CHECK(profiles_at(folder, "latest") == 6);
+  CHECK(read_backup(folder).runs.back().last == 12);
+  CHECK(profiles_at(folder, "12") == 10);
+}
+
+TEST_CASE("backup: entries that format 1 unlisted after a promotion become restorable again") {
+  const temporary_folder at;
+  copy_ten(at.path);
+  const auto folder = at.path + "/backup";
+  auto shortened = read_backup(folder);
+  shortened.format = 1;
+  shortened.runs.back().last = 8;
+  write_backup(folder, shortened);
+  const auto migrated = require_backup_index(folder).record;
+  CHECK(migrated.format == 2);
+  CHECK(replay_to(folder, migrated, read_target("12")).state->count("profiles") == 10);
 }
 
 TEST_CASE("backup: a node that becomes the active one of a pair goes on in the same run") {

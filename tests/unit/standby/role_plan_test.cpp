@@ -2,6 +2,8 @@
 // Requirements: SYN-04, SYN-07, SYN-09, SYN-10, SYN-11, CFG-09, TRB-06.
 #include "actors/standby/roles/role_plan.hpp"
 
+#include "actors/standby/roles/presence.hpp"
+
 #include <doctest/doctest.h>
 
 namespace holdfast::standby {
@@ -130,6 +132,22 @@ TEST_CASE("C-25 an active node finds out that its disk lost what a standby has")
   CHECK_FALSE(has_lost(own, 0, {"b", own, standby_role::passive, 11}));       // its own log was not read yet
   CHECK_FALSE(has_lost(own, 10, {"b", own, standby_role::diverged, 11}));     // of another line
   CHECK_FALSE(has_lost(own, 10, {"b", {2, "b"}, standby_role::passive, 11})); // of an earlier epoch
+}
+
+TEST_CASE("of two active nodes exactly one stops, and never the only one with the pair's data") {
+  const auto variant = [](const std::string& process, unsigned bits) {
+    return presence{process, "cloned id", {1 + bits % 2, "a"}, true, (bits & 2U) != 0, bits / 4};
+  };
+  for (unsigned first = 0; first < 12; ++first) {
+    const auto one = variant("one", first);
+    CHECK_FALSE(must_stop(one, one));
+    for (unsigned second = 0; second < 12; ++second) {
+      const auto other = variant("other", second);
+      CHECK(must_stop(one, other) != must_stop(other, one));
+      if (one.established && !other.established)
+        CHECK(must_stop(other, one));
+    }
+  }
 }
 
 } // namespace holdfast::standby

@@ -93,7 +93,7 @@ TEST_CASE("rotten content is counted, and wanted again") {
   CHECK(here.facts.moved == std::vector<msg::blob_id>{rotten.id});
 }
 
-TEST_CASE("PRE-07 the end of content that a program wrote into is given out only once its digest is right") {
+TEST_CASE("PRE-07 content that a program wrote into is given out only once its digest is right") {
   care_desk here;
   const auto read = [&](const msg::source_ptr& from, std::uint64_t at) {
     const auto place = std::make_shared<std::promise<msg::file_piece>>();
@@ -106,7 +106,7 @@ TEST_CASE("PRE-07 the end of content that a program wrote into is given out only
     here.disk.write(here.blobs->path_of(what.id), now);
     const auto found = here.loop.run(here.reading.open(what));
     REQUIRE(found.from);
-    CHECK(read(found.from, 0).bytes == now.substr(0, 4));
+    CHECK(read(found.from, 0).bytes == (now == "holdfast" ? "hold" : ""));
     const auto end = read(found.from, 4);
     CHECK(end.why.status == (now == "holdfast" ? 0 : 503));
     CHECK(end.bytes == (now == "holdfast" ? "fast" : ""));

@@ -21,7 +21,7 @@ constexpr std::string_view recovery_key_label = "holdfast-recovery-key-1:";
 constexpr std::string_view recovery_key_name = "recovery";
 constexpr std::size_t recovery_seed_bytes = 32;
 
-/// The key is ASCII, so dropping all other bytes accepts it with a byte order mark, line breaks, or in UTF-16.
+/// The key is ASCII, so dropping all other bytes accepts it with a byte order mark, line breaks, or 16-bit characters.
 std::string read_recovery_seed(const std::string& path) {
   std::string line;
   for (const char byte : read_bytes(path)) {
