@@ -2,6 +2,8 @@
 // until settle() or advance() is called, on the calling thread, so a test sees every state in between.
 #pragma once
 
+#include "runtime/spawn_function.hpp"
+
 #include <caf/all.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 
@@ -58,7 +60,7 @@ public:
   template <class T, class Handle, class... Ts>
   std::shared_ptr<std::optional<T>> begin(const Handle& actor, Ts... xs) {
     auto place = std::make_shared<std::optional<T>>();
-    system_.spawn([=](caf::event_based_actor* self) {
+    spawn_function(system_, [=](caf::event_based_actor* self) {
       self->request(actor, caf::infinite, xs...)
           .then([place](const T& answer) { *place = answer; }, [](const caf::error&) {});
     });

@@ -2,6 +2,7 @@
 #include "actors/replay/log/log_writer_actor.hpp"
 
 #include "messages/log_line.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <utility>
 
@@ -58,7 +59,7 @@ void log_writer_impl::begin_next_base() {
   const auto ended = [job, self] { caf::anon_send(self, job_atom::value, job); };
   if (config_.run_job)
     return config_.run_job(*job, ended);
-  spawn<caf::detached + caf::hidden>([job, ended](caf::event_based_actor*) {
+  runtime::spawn_function<caf::detached + caf::hidden>(*this, [job, ended](caf::event_based_actor*) {
     run(*job);
     ended();
   });

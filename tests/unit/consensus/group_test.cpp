@@ -1,5 +1,6 @@
 #include "group_fixture.hpp"
 #include "messages/cluster_records.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 
@@ -274,12 +275,13 @@ TEST_CASE("changes are told once, in order, and a restart of the group neither r
   group_fixture group;
   group.start();
   std::vector<std::string> told;
-  auto listener = group.world.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
-    return {[&](msg::changes_atom, const msg::changes_ptr& batch) {
-      for (const auto& change : *batch)
-        told.push_back(change.key);
-    }};
-  });
+  auto listener =
+      runtime::spawn_function(group.world.system(), [&](caf::event_based_actor*) -> caf::behavior {
+        return {[&](msg::changes_atom, const msg::changes_ptr& batch) {
+          for (const auto& change : *batch)
+            told.push_back(change.key);
+        }};
+      });
   caf::anon_send(group.replay, msg::changes_atom::value, listener);
   group.world.settle();
   REQUIRE(group.write("a", "{}"));
@@ -296,9 +298,10 @@ TEST_CASE("whoever was shown a view before the log was replayed hears that it is
   group.start();
   REQUIRE(group.write("a", "{}"));
   std::vector<std::size_t> sizes;
-  auto listener = group.world.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
-    return {[&](msg::changes_atom, const msg::changes_ptr& batch) { sizes.push_back(batch->size()); }};
-  });
+  auto listener =
+      runtime::spawn_function(group.world.system(), [&](caf::event_based_actor*) -> caf::behavior {
+        return {[&](msg::changes_atom, const msg::changes_ptr& batch) { sizes.push_back(batch->size()); }};
+      });
   caf::anon_send(group.replay, msg::changes_atom::value, listener);
   group.feed->told =
       *group.feed->told + 1; // as after a start with one more entry on the disk than is known to be committed
@@ -331,9 +334,10 @@ TEST_CASE("an installed snapshot is told as changes that were missed") {
   group_fixture group;
   group.start();
   int missed = 0;
-  auto listener = group.world.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
-    return {[&](msg::changes_atom, const msg::changes_ptr& batch) { missed += batch ? 0 : 1; }};
-  });
+  auto listener =
+      runtime::spawn_function(group.world.system(), [&](caf::event_based_actor*) -> caf::behavior {
+        return {[&](msg::changes_atom, const msg::changes_ptr& batch) { missed += batch ? 0 : 1; }};
+      });
   caf::anon_send(group.replay, msg::changes_atom::value, listener);
   REQUIRE(group.write("a", "{}"));
   const auto image = std::make_shared<replay::loaded_state>();

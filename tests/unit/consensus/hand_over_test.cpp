@@ -1,5 +1,6 @@
 // Leadership and the virtual address: who hands over waits until the address is off.
 #include "group_fixture.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 
@@ -31,7 +32,7 @@ msg::vip_actor::behavior_type hanging_vip(msg::vip_actor::pointer self) {
 
 TEST_CASE("a hand-over waits as long as the address may stand without a guard, and nothing overtakes it") {
   group_fixture group;
-  group.vip = group.world.system().spawn(hanging_vip);
+  group.vip = runtime::spawn_function(group.world.system(), hanging_vip);
   group.start();
   const auto hand_over = [&] {
     auto place = group.world.begin<msg::admin_result>(group.consensus, msg::transfer_atom::value,

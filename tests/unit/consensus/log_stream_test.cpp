@@ -1,5 +1,6 @@
 // The log's writer as a source of streams: what it hands out is what stands on the disk. Requirements: PRE-03.
 #include "log_writer_fixture.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 
@@ -54,10 +55,12 @@ TEST_CASE("entries are not handed out while an order to replace them waits") {
 TEST_CASE("SYN-16 whoever watches the syncs is told what each one added, with the chain value of the disk") {
   handed_out disk;
   std::vector<msg::log_piece_ptr> told;
-  const auto watcher = disk.world.system().spawn([&told](caf::event_based_actor*) -> caf::behavior {
-    return {
-        [&told](msg::synced_atom, std::uint64_t, const msg::log_piece_ptr& added) { told.push_back(added); }};
-  });
+  const auto watcher =
+      runtime::spawn_function(disk.world.system(), [&told](caf::event_based_actor*) -> caf::behavior {
+        return {[&told](msg::synced_atom, std::uint64_t, const msg::log_piece_ptr& added) {
+          told.push_back(added);
+        }};
+      });
   caf::anon_send(disk.source, msg::synced_atom::value, watcher);
   disk.append(2, raft::kind_noop, msg::byte_buffer(1000));
   REQUIRE(told.size() == 2);

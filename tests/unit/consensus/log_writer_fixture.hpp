@@ -4,6 +4,7 @@
 
 #include "actors/replay/log/log_writer_actor.hpp"
 #include "faulty_files.hpp"
+#include "runtime/spawn_function.hpp"
 #include "runtime/test_world.hpp"
 #include "small_log.hpp"
 
@@ -43,8 +44,9 @@ public:
     config_.fatal = [this](const msg::fatal_report& report) { fatal.push_back(report); };
     config_.free_bytes = [this] { return free_bytes; };
     config_.run_job = std::move(how);
-    consensus_ = world.system().spawn([this](caf::event_based_actor*) { return listening_consensus(); });
-    replay_ = world.system().spawn([](caf::event_based_actor*) { return deaf_replay(); });
+    consensus_ = runtime::spawn_function(world.system(),
+                                         [this](caf::event_based_actor*) { return listening_consensus(); });
+    replay_ = runtime::spawn_function(world.system(), [](caf::event_based_actor*) { return deaf_replay(); });
     start();
   }
   ~log_writer_fixture() {

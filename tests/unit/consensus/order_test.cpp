@@ -2,6 +2,7 @@
 // an actor that writes down what it is asked and says "durable" when the test wants it.
 #include "group_fixture.hpp"
 #include "messages/transaction_codec.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 
@@ -219,7 +220,7 @@ TEST_CASE("a read waits a millisecond at most for its round, and no earlier roun
   const msg::replay_group_actor store =
       world.system().spawn<replay::replay_impl>(directory.open("replay", "node"), config);
   const auto rounds = std::make_shared<std::vector<std::uint64_t>>();
-  const auto distant = world.system().spawn([rounds] {
+  const auto distant = runtime::spawn_function(world.system(), [rounds] {
     return caf::behavior{[rounds](msg::read_atom, std::uint64_t context) { rounds->push_back(context); },
                          [](msg::applied_atom, std::uint64_t, const msg::activation&) {}};
   });

@@ -1,5 +1,6 @@
 #include "../runtime/loop_fixture.hpp"
 #include "actors/peer/links_actor.hpp"
+#include "runtime/spawn_function.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
@@ -180,8 +181,8 @@ TEST_CASE("an actor that is watched from another member dies 100 times, also whi
   }
   const auto ends = std::make_shared<paper_notes>();
   const auto count = [&] { return ends->with([](auto& n) { return n.ended.size(); }); };
-  const auto watcher =
-      loop.host.system().spawn([ends, links = a.links](caf::event_based_actor* self) -> caf::behavior {
+  const auto watcher = runtime::spawn_function(
+      loop.host.system(), [ends, links = a.links](caf::event_based_actor* self) -> caf::behavior {
         const auto watch = [self, links](msg::actor_life life) {
           caf::anon_send(links, msg::watch_atom::value, msg::watch_order{"links", second_id, "mortal", life},
                          caf::actor_cast<caf::actor>(self));

@@ -1,6 +1,7 @@
 // Lanes, visits and the door: which thread runs an actor, and what a held request loop can delay.
 #include "loop_fixture.hpp"
 #include "runtime/door.hpp"
+#include "runtime/spawn_function.hpp"
 #include "sample_actor.hpp"
 #include "tests/unit/timing.hpp"
 
@@ -88,7 +89,7 @@ TEST_CASE("an actor runs in its own lane, whoever sends to it, and children take
   CHECK(where(child) == name_of_thread(two.core_loop.get_id()));
   CHECK(where(other) == name_of_thread(two.loop.get_id()));
   std::promise<std::string> answer;
-  two.host.system().spawn([&](caf::event_based_actor* self) {
+  holdfast::runtime::spawn_function(two.host.system(), [&](caf::event_based_actor* self) {
     self->request(two.actor, caf::infinite, where_atom::value).then([&](const std::string& there) {
       answer.set_value(there + " " + name_of_thread(std::this_thread::get_id()));
     });

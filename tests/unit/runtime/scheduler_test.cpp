@@ -1,5 +1,6 @@
 #include "loop_fixture.hpp"
 #include "runtime/relay.hpp"
+#include "runtime/spawn_function.hpp"
 #include "runtime/test_world.hpp"
 #include "sample_actor.hpp"
 #include "tests/unit/timing.hpp"
@@ -28,12 +29,13 @@ TEST_CASE("delayed messages arrive in order of their time, from any thread") {
   loop_fixture loop;
   std::vector<int> seen;
   std::atomic<int> count{0};
-  auto actor = loop.host.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
-    return {[&](int x) {
-      seen.push_back(x);
-      ++count;
-    }};
-  });
+  auto actor =
+      holdfast::runtime::spawn_function(loop.host.system(), [&](caf::event_based_actor*) -> caf::behavior {
+        return {[&](int x) {
+          seen.push_back(x);
+          ++count;
+        }};
+      });
   caf::scoped_actor self{loop.host.system()};
   const auto began = std::chrono::steady_clock::now();
   self->delayed_send(actor, 400ms, 3);

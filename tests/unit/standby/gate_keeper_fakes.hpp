@@ -4,6 +4,7 @@
 #include "actors/replay/store/object_store.hpp"
 #include "actors/standby/gate/gate_keeper.hpp"
 #include "messages/cluster_records.hpp"
+#include "runtime/spawn_function.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -29,14 +30,14 @@ public:
     config.options.sync_wait = wait;
     config.options.strict = strict;
     auto& system = loop.host.system();
-    actors_.push_back(system.spawn([this](caf::event_based_actor*) {
+    actors_.push_back(runtime::spawn_function(system, [this](caf::event_based_actor*) {
       return caf::behavior{[this](msg::read_atom, msg::consistency) {
         ++asked;
         return msg::read_result{store_.view(), {}};
       }};
     }));
     config.replay = as<msg::replay_actor>(actors_.back());
-    actors_.push_back(system.spawn([this](caf::event_based_actor*) {
+    actors_.push_back(runtime::spawn_function(system, [this](caf::event_based_actor*) {
       return caf::behavior{[](msg::ceiling_atom) {},
                            [this](msg::status_atom) {
                              msg::consensus_status out;
@@ -46,7 +47,7 @@ public:
                            }};
     }));
     config.head = as<msg::sink_actor>(actors_.back());
-    actors_.push_back(system.spawn([this](caf::event_based_actor*) {
+    actors_.push_back(runtime::spawn_function(system, [this](caf::event_based_actor*) {
       return caf::behavior{[this](msg::notice_atom, const msg::notice_ptr& what) {
         told_.push_back(what->action + " " + what->key);
       }};

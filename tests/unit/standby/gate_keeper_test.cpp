@@ -1,5 +1,6 @@
 // What the gate of a pair does with what the streams and the disk say. Requirements: SYN-16, D-13.
 #include "gate_keeper_fakes.hpp"
+#include "runtime/spawn_function.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>
@@ -24,7 +25,7 @@ TEST_CASE("SYN-16 a restarted active shows nothing new before its standby has it
 TEST_CASE("a lone entry goes through the door, and more of them are left to the core's thread") {
   std::atomic<int> passed{0};
   active_node node(1h);
-  const auto door = node.loop.host.system().spawn([&passed](caf::event_based_actor*) {
+  const auto door = runtime::spawn_function(node.loop.host.system(), [&passed](caf::event_based_actor*) {
     return caf::behavior{[&passed](msg::ceiling_atom) { ++passed; }};
   });
   node.config.head_door = caf::actor_cast<msg::sink_actor>(caf::actor_cast<caf::strong_actor_ptr>(door));

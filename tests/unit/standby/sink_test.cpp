@@ -1,5 +1,6 @@
 // The sink between a log's writer and a replay that the test plays. Requirements: SYN-05, SYN-19.
 #include "actors/standby/sink/sink_impl.hpp"
+#include "runtime/spawn_function.hpp"
 #include "runtime/test_world.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -22,41 +23,43 @@ struct played_group {
     sink_config config;
     config.executor = loop.get_executor();
     sink = world.system().spawn<sink_impl>(directory->open("consensus", ""), std::move(config));
-    const auto writer = world.system().spawn([this](caf::event_based_actor* self) -> caf::behavior {
-      return {
-          [this, self](msg::persist_atom, const msg::persist_ptr& request) {
-            written.insert(written.end(), request->entries.begin(), request->entries.end());
-            self->send(sink, msg::persisted_atom::value, request->sequence);
-          },
-          [this, self](msg::readlog_atom, const raft::log_read& wanted) {
-            auto read = std::make_shared<raft::ev::log_entries>();
-            for (auto index = wanted.first.value; index <= wanted.last.value; ++index)
-              read->entries.push_back(logged(index));
-            self->send(sink, msg::entries_atom::value, msg::entries_ptr(std::move(read)));
-          },
-          [](msg::digests_atom, std::uint64_t index) {
-            msg::log_digest out;
-            out.asked_index = index;
-            out.last_term = 1;
-            out.chain = static_cast<std::uint32_t>(index);
-            return out;
-          },
-          [](msg::commit_atom, std::uint64_t, std::uint64_t) {},
-      };
-    });
-    const auto replay = world.system().spawn([this](caf::event_based_actor* self) -> caf::behavior {
-      return {
-          [this, self](msg::apply_atom, const msg::apply_ptr& batch) {
-            for (const auto& entry : batch->entries)
-              applied.push_back(entry.index.value);
-            self->send(sink, msg::applied_atom::value, applied.back(), msg::activation{});
-          },
-          [this](msg::outcome_atom, const msg::outcomes_ptr& outcomes) {
-            refused = outcomes->front().status;
-          },
-          [](msg::role_atom, const msg::role_info&) {},
-      };
-    });
+    const auto writer =
+        runtime::spawn_function(world.system(), [this](caf::event_based_actor* self) -> caf::behavior {
+          return {
+              [this, self](msg::persist_atom, const msg::persist_ptr& request) {
+                written.insert(written.end(), request->entries.begin(), request->entries.end());
+                self->send(sink, msg::persisted_atom::value, request->sequence);
+              },
+              [this, self](msg::readlog_atom, const raft::log_read& wanted) {
+                auto read = std::make_shared<raft::ev::log_entries>();
+                for (auto index = wanted.first.value; index <= wanted.last.value; ++index)
+                  read->entries.push_back(logged(index));
+                self->send(sink, msg::entries_atom::value, msg::entries_ptr(std::move(read)));
+              },
+              [](msg::digests_atom, std::uint64_t index) {
+                msg::log_digest out;
+                out.asked_index = index;
+                out.last_term = 1;
+                out.chain = static_cast<std::uint32_t>(index);
+                return out;
+              },
+              [](msg::commit_atom, std::uint64_t, std::uint64_t) {},
+          };
+        });
+    const auto replay =
+        runtime::spawn_function(world.system(), [this](caf::event_based_actor* self) -> caf::behavior {
+          return {
+              [this, self](msg::apply_atom, const msg::apply_ptr& batch) {
+                for (const auto& entry : batch->entries)
+                  applied.push_back(entry.index.value);
+                self->send(sink, msg::applied_atom::value, applied.back(), msg::activation{});
+              },
+              [this](msg::outcome_atom, const msg::outcomes_ptr& outcomes) {
+                refused = outcomes->front().status;
+              },
+              [](msg::role_atom, const msg::role_info&) {},
+          };
+        });
     caf::anon_send(sink, msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(writer),
                    caf::actor_cast<caf::strong_actor_ptr>(replay), caf::strong_actor_ptr{});
     auto found = std::make_shared<msg::recovered_log>();

@@ -9,6 +9,7 @@
 #include "net/http/http_server.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
+#include "runtime/spawn_function.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -29,7 +30,7 @@ constexpr const char* passive_id = "22222222-2222-4222-8222-222222222222";
 class met_node {
 public:
   met_node() {
-    const auto store = loop_.host.system().spawn([this]() -> caf::behavior {
+    const auto store = runtime::spawn_function(loop_.host.system(), [this]() -> caf::behavior {
       return {[this](msg::write_atom, const msg::transaction_ptr& what) {
                 written = what;
                 store_.apply(++index_, msg::transaction(*what));

@@ -5,6 +5,7 @@
 #include "actors/standby/streams/stream_list.hpp"
 #include "messages/cluster_records.hpp"
 #include "net/http/stream_socket.hpp"
+#include "runtime/spawn_function.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 #include "tests/unit/timing.hpp"
 
@@ -114,8 +115,8 @@ public:
     config.ask = &loop.host.ask();
     config.ha_state = [state] { return state; };
     auto& system = loop.host.system();
-    writer_ = system.spawn([this](caf::event_based_actor*) { return write_log(); });
-    replay_ = system.spawn([this](caf::event_based_actor*) {
+    writer_ = runtime::spawn_function(system, [this](caf::event_based_actor*) { return write_log(); });
+    replay_ = runtime::spawn_function(system, [this](caf::event_based_actor*) {
       return caf::behavior{[this](msg::read_atom, msg::consistency) {
         return msg::read_result{store.view(), {}};
       }};

@@ -6,6 +6,7 @@
 #include "../runtime/loop_fixture.hpp"
 #include "net/base64.hpp"
 #include "pull_fakes.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -45,20 +46,21 @@ struct written_store {
 };
 
 msg::replay_actor start_store(caf::actor_system& system, std::shared_ptr<written_store> store) {
-  return system.spawn([store](msg::replay_actor::pointer) -> msg::replay_actor::behavior_type {
-    return {
-        [](msg::write_atom, const msg::transaction_ptr&) { return msg::write_result{}; },
-        [store](msg::read_atom, msg::consistency) {
-          return msg::read_result{store->now(), {}};
-        },
-        [](msg::changes_atom, const caf::actor&) {},
-        [store](msg::status_atom) {
-          msg::consensus_status out;
-          out.commit_index = out.applied_index = store->now()->applied_index();
-          return out;
-        },
-    };
-  });
+  return runtime::spawn_function(
+      system, [store](msg::replay_actor::pointer) -> msg::replay_actor::behavior_type {
+        return {
+            [](msg::write_atom, const msg::transaction_ptr&) { return msg::write_result{}; },
+            [store](msg::read_atom, msg::consistency) {
+              return msg::read_result{store->now(), {}};
+            },
+            [](msg::changes_atom, const caf::actor&) {},
+            [store](msg::status_atom) {
+              msg::consensus_status out;
+              out.commit_index = out.applied_index = store->now()->applied_index();
+              return out;
+            },
+        };
+      });
 }
 
 class lone_room {

@@ -6,6 +6,7 @@
 #include "actors/transfer/tree/tree_keeper.hpp"
 #include "messages/wall_clock.hpp"
 #include "pull_fakes.hpp"
+#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 
@@ -57,16 +58,17 @@ struct tree_store {
 };
 
 inline msg::replay_actor start_tree_store(caf::actor_system& system, std::shared_ptr<tree_store> store) {
-  return system.spawn([store](msg::replay_actor::pointer) -> msg::replay_actor::behavior_type {
-    return {
-        [store](msg::write_atom, const msg::transaction_ptr& tx) { return store->write(*tx); },
-        [store](msg::read_atom, msg::consistency) {
-          return msg::read_result{store->now(), {}};
-        },
-        [](msg::changes_atom, const caf::actor&) {},
-        [](msg::status_atom) { return msg::consensus_status{}; },
-    };
-  });
+  return runtime::spawn_function(
+      system, [store](msg::replay_actor::pointer) -> msg::replay_actor::behavior_type {
+        return {
+            [store](msg::write_atom, const msg::transaction_ptr& tx) { return store->write(*tx); },
+            [store](msg::read_atom, msg::consistency) {
+              return msg::read_result{store->now(), {}};
+            },
+            [](msg::changes_atom, const caf::actor&) {},
+            [](msg::status_atom) { return msg::consensus_status{}; },
+        };
+      });
 }
 
 class tree_world {
