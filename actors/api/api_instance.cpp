@@ -181,7 +181,9 @@ std::optional<error_body> api_instance::refused_by_passive(const net::http_head&
   const bool brings_content = moves_content(head) && !only_reads(head); // whose name could not be kept here
   const bool own_events =
       head.wants_websocket && head.path == "/api/v3/ws"; // of its role, and of what it applies
-  if (!place || !place->paired || place->serves || own_events || (answered_here(head) && !brings_content))
+  const bool asks_active = head.path == "/api/v3/system/backup/position";
+  if (!place || !place->paired || place->serves || own_events || asks_active ||
+      (answered_here(head) && !brings_content))
     return std::nullopt;
   const auto why = shared_.gate ? shared_.gate->bar() : msg::write_bar::passive;
   auto refusal =

@@ -37,6 +37,9 @@ def test_cluster(place, holdfast):
         spoil()
         operator.fails(active, "files", "verify", saying="files/a")
         expect(path.read_bytes() == DATA and path.stat().st_mode & path.parent.stat().st_mode & 0o004, "the tree was not repaired")
+    overwrite(path, at=len(DATA))
+    operator.fails(active, "files", "verify", saying="1 of 1")
+    wait_in_tree(path, DATA)
     operator.ok(active, "files", "verify")
 
     member.terminate()

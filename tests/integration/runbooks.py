@@ -50,8 +50,14 @@ class Runbook:
     def check(self, host):
         """The last block. Findings take a few seconds to end."""
         (block,) = self.blocks
+
+        def succeeds(line):
+            status, output = self.run_line(host, line)
+            print(output, flush=True)
+            warnings = re.findall(r"^ ! .*", output, re.M)  # the test's nodes keep the default password
+            return status == 0 or (status == 1 and len(warnings) == 1 and "[default-password]" in warnings[0])
         for line in block.strip().splitlines():
-            wait_for(lambda line=line: self.run_line(host, line)[0] == 0, 30, f"`{line}` to succeed", step=1)
+            wait_for(lambda line=line: succeeds(line), 30, f"`{line}` to succeed", step=1)
 
     def enroll(self, via, node):
         """Two blocks: one shows the new node's fingerprint, the next enrolls it."""

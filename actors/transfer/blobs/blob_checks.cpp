@@ -26,13 +26,19 @@ public:
     const auto got = file_->read_at(at, std::as_writable_bytes(std::span(out.data(), out.size())));
     if (!got)
       return got.failure();
-    if (*got == out.size())
+    // Appended bytes leave the digest of the recorded size right, but readers of the tree would get them.
+    if (*got == out.size() && (out.size() < left || !has_grown()))
       return out;
-    from_->set_aside(what_.id); // another program cut it down
-    return wal::corrupt("the content " + to_string(what_.id) + " is shorter than it was");
+    from_->set_aside(what_.id);
+    return wal::corrupt("the size of the content " + to_string(what_.id) + " has changed");
   }
 
 private:
+  [[nodiscard]] bool has_grown() {
+    const auto size = file_->size();
+    return size && *size > what_.size;
+  }
+
   std::shared_ptr<blob_files> from_;
   msg::blob what_;
   std::shared_ptr<void> mark_; ///< while it lives, the content is not swept
