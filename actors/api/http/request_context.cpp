@@ -250,7 +250,8 @@ error_body naming_active(const services& shared, const net::http_head& head, err
   auto url = place->active_url;
   while (url.ends_with('/'))
     url.pop_back();
-  refusal.messages.push_back("The active node is " + place->active_id + " at " + url);
+  refusal.messages.push_back("The active node is " + place->active_id +
+                             (place->active_id.empty() ? "at " : " at ") + url);
   refusal.location = url + head.target;
   return refusal;
 }

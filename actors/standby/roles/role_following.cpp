@@ -28,7 +28,7 @@ std::pair<std::string, std::string> role_keeper::whom_to_follow() const {
   }
   if (best != nullptr)
     return {best->node, s.nodes->url_of(best->node)};
-  if (had_it)
+  if (had_it && (facts_.role.complete || !s.nodes->empty()))
     return {};
   const auto own = config_.ha_state();
   if (!config_.options.join.empty())

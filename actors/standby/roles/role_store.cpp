@@ -102,7 +102,9 @@ awaitable<void> role_keeper::read_records() {
       others.emplace(std::move(node), std::move(*record));
     return true;
   });
-  held->nodes->set(std::move(others));
+  // A diverged node may have had to drop its whole log. It must still know where to get the new one.
+  if (!others.empty() || facts_.role.complete || !facts_.paired)
+    held->nodes->set(std::move(others));
 }
 
 /// Of the active node alone: where the others find it, and with `with_fence` the epoch that it began.
