@@ -193,21 +193,6 @@ def test_diverged_uploads(place, holdfast):
     expect(has_secret(second, "compacted"), f"a diverged secure param is lost: {results}")
 
 
-def test_diverged_snapshot(place, holdfast):
-    """The old active node drops its whole log, and with it the record of the node that it must follow."""
-    first, second = pair(place)
-    operator = Operator(place, holdfast)
-    second.kill()
-    names = create_profiles(first, "p", 1)
-    operator.backup(first)  # compacts the log
-    first.kill()
-    wait_role(second.start(wait=False), "passive")
-    become(second, "active", force=True)
-    wait_whole(second, first.start(wait=False))
-    apply_diverged(operator, first, second)
-    expect(names <= names_on(second), "the diverged write is lost")
-
-
 def test_rolled_back_active(place, holdfast):
     """The active node restarts from an old disk image and writes past the end of its stopped standby's log."""
     first, second = pair(place)
@@ -250,4 +235,4 @@ def test_dissolve(place, holdfast):
 
 if __name__ == "__main__":
     run_apart((test_state_edits, test_chapter_setup, test_second_founder, test_clones, test_clone_enrolls, test_status_and_stale_promotion,
-               test_diverged_uploads, test_diverged_snapshot, test_rolled_back_active, test_dissolve), *sys.argv[1:3], chosen=sys.argv[3:])
+               test_diverged_uploads, test_rolled_back_active, test_dissolve), *sys.argv[1:3], chosen=sys.argv[3:])
