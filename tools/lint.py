@@ -5,6 +5,7 @@ BUILD is a configured build folder: it supplies the compiler flags, and ruff (to
 Exit status: 1 for findings, 77 without the git history that tells new files from old ones.
 """
 import argparse
+import hashlib
 import json
 import os
 import re
@@ -71,20 +72,28 @@ def flags_by_source(build: Path) -> dict[Path, list[str]]:
     return flags
 
 
-def tidy_command(name: str, flags: dict[Path, list[str]]) -> list[str]:
-    """A header gets the flags of the nearest source. Included headers are not reported: each new one has its own run."""
-    path = Path(name).resolve()
-    nearest = max(flags, key=lambda source: len(os.path.commonpath([source, path])))
-    return ["clang-tidy", "--quiet", "--header-filter=^$", "--checks=-clang-diagnostic-*", name, "--",
-            "-xc++", "-w", f"-I{Path.cwd()}", *flags[nearest]]
+def tidy_commands(names: list[str], build: Path) -> Iterator[list[str]]:
+    """One run per library, because most time goes into shared headers. A header belongs to the nearest source."""
+    flags = flags_by_source(build)
+    libraries: dict[tuple[str, ...], list[str]] = {}
+    for name in names:
+        path = Path(name).resolve().with_suffix(".cpp")
+        _, nearest = max((len(os.path.commonpath([source, path])), source) for source in flags)
+        libraries.setdefault(tuple(flags[nearest]), []).append(name)
+    for number, (options, members) in enumerate(libraries.items()):
+        unit = build / f"lint/UnifiedSource{number}.cpp"  # only under this name does the analyzer enter included sources
+        unit.parent.mkdir(exist_ok=True)
+        unit.write_text("".join(f'#include "{name}" // NOLINT(bugprone-suspicious-include)\n' for name in members))
+        yield ["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, members))})$",
+               "--checks=-clang-diagnostic-*", str(unit), "--", "-xc++", "-w", f"-I{Path.cwd()}", *options,
+               "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
 
 
 def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
     cpp, python, shell = ([str(path) for path in files if language(path) == kind] for kind in ("c++", "python", "shell"))
     if cpp:
         yield ["clang-format", "--dry-run", "--Werror", *cpp]
-        flags = flags_by_source(build)
-        yield from (tidy_command(name, flags) for name in cpp)
+        yield from tidy_commands(cpp, build)
     if shell:
         yield ["shellcheck", "--external-sources", *shell]
     if python:
@@ -97,15 +106,30 @@ def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
         yield [*MYPY, *typed]
 
 
+def tidy_stamp(command: list[str]) -> Path:
+    """The file that records a clean clang-tidy run. Its name covers everything that the result depends on."""
+    split = command.index("--")
+    unit = Path(command[split - 1])
+    digest = hashlib.sha256(repr(command).encode() + Path(".clang-tidy").read_bytes())
+    for part in (["clang-tidy", "--version"], ["clang", "-E", "-frewrite-includes", *command[split + 1:], str(unit)]):
+        digest.update(subprocess.run(part, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout)
+    return unit.with_name(digest.hexdigest())
+
+
 def passes(command: list[str]) -> bool:
     tool = Path(command[0]).name
     try:
+        stamp = tidy_stamp(command) if tool == "clang-tidy" else None
+        if stamp and stamp.exists():
+            return True
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    except FileNotFoundError:
-        print(f"{tool} is not installed; run tools/deps.sh")
+    except FileNotFoundError as error:
+        print(f"{error.filename} is not installed; run tools/deps.sh")
         return False
     if result.returncode != 0:
         print(f"== {tool} failed\n{result.stdout}")
+    elif stamp:
+        stamp.touch()
     return result.returncode == 0
 
 

@@ -122,6 +122,6 @@ def wait_active(node):
 
 def now():
     """A restore target between the previous write and the next; log times are whole milliseconds."""
-    text = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+    text = datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")
     time.sleep(0.002)
     return text
