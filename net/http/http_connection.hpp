@@ -139,7 +139,8 @@ private:
   [[nodiscard]] bool must_close() const;
   void watch();
   void mark_gone();
-  void expire_in(duration time) { deadline_ = shared_->now + time; }
+  /// Not from the sweep's time: after the process was paused, that would give a deadline in the past.
+  void expire_in(duration time) { deadline_ = std::chrono::steady_clock::now() + time; }
   void no_deadline() { deadline_ = std::chrono::steady_clock::time_point::max(); }
 
   std::shared_ptr<http_shared> shared_;
