@@ -231,6 +231,8 @@ def test_one_node(place, operator):
     operator.sees_end(node, "actor-failed")
     operator.run(node, *operator.sees(node, "certificate-ends", name), **certificate(place.path, 90))
     operator.sees_end(node, "certificate-ends")
+    operator.run(node, *operator.sees(node, "no-recovery-key"), FILE=str(place.path / "recovery.key"))
+    operator.sees_end(node, "no-recovery-key")
     for command in LOOKS:
         operator.run(node, command)
     operator.run(node, *operator.sees(node, "default-password"), typed="a better one\n")
