@@ -240,7 +240,7 @@ def test_29_subnets_and_reservations(api, cli):
     for third in (3, 4):
         api.post("subnets", subnet(f"net{third}", third))
     for text, wrong in (("Invalid Subnet", {"Subnet": "10.0.5.0"}), ("Overlaps subnet", {"Subnet": "10.0.0.0/16"}),
-                        ("ActiveEnd", {"ActiveEnd": "10.0.6.1"}), ("behind", {"ActiveEnd": "10.0.5.9"}),
+                        ("ActiveEnd", {"ActiveEnd": "10.0.6.1"}), ("after", {"ActiveEnd": "10.0.5.9"}),
                         ("Proxy", {"Proxy": True, "Unmanaged": True}), ("ActiveLeaseTime", {"ActiveLeaseTime": 5})):
         api.refused(422, text, "POST", "subnets", subnet("wrong", 5, **wrong))
     api.refused(422, "Strategy cannot change", "PUT", "subnets/net3", subnet("net3", 3, Strategy="other"))

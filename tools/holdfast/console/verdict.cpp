@@ -56,6 +56,10 @@ bool votes_now(const model& seen, const member& one, const member* active) {
 
 } // namespace
 
+bool is_up_without_console(const model& seen, const member& one) {
+  return !seen.answers(one) && witness_of(seen, one) != nullptr;
+}
+
 int gravity(const line& finding) {
   const auto& severity = finding.text("Severity");
   return severity == "note" ? 0 : severity == "error" ? 2 : 1;
@@ -67,6 +71,7 @@ verdict judge(const model& seen) {
   std::int64_t voters = 1;
   std::int64_t term = 0;
   for (const auto& one : seen.members()) {
+    out.answering += is_up_without_console(seen, one) ? 1 : 0;
     if (!seen.answers(one) || !one.node)
       continue;
     ++out.answering;

@@ -23,6 +23,9 @@ struct verdict {
 
 [[nodiscard]] verdict judge(const model& seen);
 
+/// Whether a member that has no console (release 0.1.0) is up, according to another member.
+[[nodiscard]] bool is_up_without_console(const model& seen, const member& one);
+
 /// 0 note, 1 warning, 2 error. A severity of a later version counts as a warning.
 [[nodiscard]] int gravity(const line& finding);
 

@@ -47,6 +47,10 @@ row member_row(const scene& now, const member& one) {
   row out{one.id, one.id, one.node, {{one.name}}};
   if (now.seen.answers(one))
     return out;
+  if (is_up_without_console(now.seen, one)) {
+    out.cells.push_back(cell{"up; release 0.1.0 reports no details", 0, tone::faint});
+    return out;
+  }
   const auto why = now.seen.silence(one);
   const auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
   out.cells.push_back(why.empty() ? cell{"no response yet", 0, tone::faint}
