@@ -189,6 +189,7 @@ struct content_holder {
   std::string node; ///< ConsensusID
   std::string api_url;
   std::shared_ptr<const net::peer_credentials> credentials{}; ///< that it is shown; holds a key: never logged
+  bool is_standby = false; ///< it follows this node, and is asked only for content that is missing here
 };
 using content_holder_ptr = std::shared_ptr<const content_holder>;
 

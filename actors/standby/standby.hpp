@@ -44,6 +44,7 @@ private:
     fork_healer forks;
     contact_host contacts;
     pair_certificate certificate;
+    std::chrono::steady_clock::time_point next_holder{};
   };
   /// What this node held before it was in a pair goes to `backup/`; the next life begins with an empty log.
   void put_own_data_away();

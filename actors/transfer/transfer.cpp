@@ -117,7 +117,13 @@ void transfer::on_holder(msg::content_holder_ptr holder) {
 /// name any more it sweeps, like a member that votes.
 void transfer::use_setup() {
   facts_.setup = told_;
-  if (facts_.source) {
+  if (facts_.source && facts_.source->is_standby && !told_->alone)
+    facts_.source = nullptr; // the pair has become a cluster
+  if (facts_.source && facts_.source->is_standby) {
+    auto serves = std::make_shared<msg::files_setup>(*told_);
+    serves->credentials = facts_.source->credentials;
+    facts_.setup = std::move(serves);
+  } else if (facts_.source) {
     auto follows = std::make_shared<msg::files_setup>(*told_);
     follows->alone = false;
     follows->active = false;
@@ -209,7 +215,10 @@ awaitable<msg::source_result> transfer::open(msg::blob what, bool here) {
   if (found.from || here)
     co_return found;
   if (facts_.setup->alone) {
-    if (facts_.caught_up && found.why.status == 404)
+    if (facts_.source && found.why.status == 404)
+      found.why.text = "The content of this file is lost on this node, which fetches it as soon as a standby "
+                       "has it. Start the standby, or upload the file again";
+    else if (facts_.caught_up && found.why.status == 404)
       found.why.text = "The content of this file is lost: it is corrupt or missing on this node, which has "
                        "the only copy. Upload the file again, or delete it";
     co_return found;
@@ -250,7 +259,8 @@ awaitable<std::uint64_t> transfer::handled(std::uint64_t applied) {
   const auto index = table_.handled(std::min(applied, seen_.get()));
   // Of a node that follows only what is synced counts: on that word small bodies leave the log of the active one.
   const auto settled = facts_.status.own.settled;
-  const bool young = facts_.source && facts_.view->last_change(msg::bodies_prefix).value > settled;
+  const bool young = facts_.source && !facts_.source->is_standby &&
+                     facts_.view->last_change(msg::bodies_prefix).value > settled;
   co_return young ? std::min(index, settled) : index;
 }
 
@@ -309,7 +319,7 @@ awaitable<std::string> transfer::verify(const std::string& path) {
   auto tree = co_await verify_tree(path);
   if (bad == 0)
     co_return tree;
-  const std::string remedy = facts_.setup->alone
+  const std::string remedy = facts_.setup->alone && !facts_.source
                                  ? "there is no other copy: upload the files again that ha doctor names"
                                  : "this member fetches them again from the others";
   co_return std::to_string(bad) + " of " + std::to_string(all) + " files were corrupt; " + remedy;

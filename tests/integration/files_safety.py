@@ -9,7 +9,7 @@ import sys
 from backup_safety import three_members
 from cluster_tools import expect, quietly, wait_member
 from harness import wait_for
-from pair_tools import LIMIT, run_apart
+from pair_tools import LIMIT, pair, run_apart
 from recovery_tools import Operator, content, download, overwrite, upload, wait_active
 
 DATA = content(1, 3 << 20)
@@ -66,6 +66,17 @@ def test_cluster(place, holdfast):
     cluster.put(cluster.active(), "after-failover", "x")
 
 
+def test_pair(place, holdfast):
+    active, standby = pair(place)
+    upload(active, "files/x", DATA)
+    path = active.root / "tftpboot/files/x"
+    wait_in_tree(path, DATA)
+    Operator(place, holdfast).backup(standby)
+    overwrite(path)
+    wait_for(lambda: download(active, "files/x") == DATA, LIMIT, "the active node to fetch the standby's copy")
+    wait_in_tree(path, DATA)
+
+
 def test_paused_copy(place, _):
     node = place.node("alone").start()
     tree = node.root / "tftpboot/files"
@@ -94,4 +105,4 @@ def test_paused_copy(place, _):
 
 
 if __name__ == "__main__":
-    run_apart((test_paused_copy, test_cluster), *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart((test_paused_copy, test_pair, test_cluster), *sys.argv[1:3], chosen=sys.argv[3:])

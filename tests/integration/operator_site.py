@@ -131,7 +131,8 @@ class Site:
         expect(self.announced, f"lost without a warning: {sorted(missing)}")
         files = sorted((file for node in self.nodes for file in node.root.glob("diverged/*.jsonl")), key=lambda file: file.name)
         listed = {json.loads(line).get("Key") for file in files for line in file.read_text().splitlines()}
-        expect(missing <= listed, f"neither live nor listed as diverged: {sorted(missing - listed)}")
+        unlisted = missing - listed  # the active node may still be fetching their content from the standby
+        wait_for(lambda: present(active, unlisted) == unlisted, LIMIT, f"{sorted(unlisted)} to be live or listed as diverged", step=0.5)
         for file in files:
             self.operator.ok(active, "ha", "diverged", file, "--apply")
             file.rename(file.with_suffix(".applied"))

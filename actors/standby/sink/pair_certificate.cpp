@@ -5,6 +5,8 @@
 #include "net/ip_text.hpp"
 #include "net/tls/trust_roots.hpp"
 
+#include <algorithm>
+
 namespace holdfast::standby {
 
 namespace {
@@ -37,10 +39,24 @@ void pair_certificate::renew(const msg::ha_state& state, const net::private_key&
   made_ = now; // also after a failure: it is not tried twice a second
   roots_ = state.roots;
   try {
-    slot.set(net::make_peer_context(pair_credentials(state, key, std::chrono::system_clock::now())));
+    credentials_ = std::make_shared<const net::peer_credentials>(
+        pair_credentials(state, key, std::chrono::system_clock::now()));
+    slot.set(net::make_peer_context(*credentials_));
   } catch (const std::exception& failed) {
     msg::log_line("pair_certificate").with("reason", failed.what()).error();
   }
+}
+
+msg::content_holder_ptr pair_certificate::holder_among(const std::vector<msg::pair_node>& others) {
+  const auto best = std::ranges::max_element(
+      others, {}, [](const msg::pair_node& one) { return std::pair(one.reachable, !one.observer); });
+  if (best == others.end() || !credentials_)
+    return nullptr;
+  if (!holder_ || holder_->node != best->id || holder_->api_url != best->api_url ||
+      holder_->credentials != credentials_)
+    holder_ = std::make_shared<const msg::content_holder>(
+        msg::content_holder{best->id, best->api_url, credentials_, true});
+  return holder_;
 }
 
 } // namespace holdfast::standby

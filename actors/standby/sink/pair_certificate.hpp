@@ -3,6 +3,7 @@
 #pragma once
 
 #include "messages/ha_state.hpp"
+#include "messages/standby.hpp"
 #include "net/peer/peer_link.hpp"
 #include "net/tls/tls_context.hpp"
 
@@ -20,8 +21,12 @@ class pair_certificate {
 public:
   /// Cheap while the certificate is fresh and the roots are the same.
   void renew(const msg::ha_state& state, const net::private_key& key, net::tls_slot& slot);
+  /// The standby from which an active node replaces missing content. The same object until something changes; may be null.
+  [[nodiscard]] msg::content_holder_ptr holder_among(const std::vector<msg::pair_node>& others);
 
 private:
+  std::shared_ptr<const net::peer_credentials> credentials_;
+  msg::content_holder_ptr holder_;
   std::chrono::steady_clock::time_point made_;
   std::vector<msg::trust_root> roots_; ///< for which it was made
 };

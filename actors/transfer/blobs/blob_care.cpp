@@ -99,7 +99,7 @@ awaitable<void> blob_care::settle(std::uint64_t young_bytes) {
   } else {
     if (unsettled_since_ == instant{})
       unsettled_since_ = steady::now();
-    const auto patience = facts_.source ? settle_of_standby : settle_after;
+    const auto patience = facts_.source && !facts_.source->is_standby ? settle_of_standby : settle_after;
     if (steady::now() - unsettled_since_ >= patience || young_bytes >= settle_at) {
       unsettled_since_ = {};
       co_await find_settled(view);

@@ -27,7 +27,7 @@ constexpr auto lost_after = std::chrono::seconds(15);
 
 void puller::look() {
   const auto now = steady::now();
-  if (facts_.closed || facts_.setup->alone)
+  if (facts_.closed || (facts_.setup->alone && !facts_.source))
     return;
   pace_.look();
   count_rate(now);
@@ -103,7 +103,8 @@ void puller::ask_for_holders(instant now) {
   for (const auto& id : ids)
     since[id] = without_holder_.contains(id) ? without_holder_[id] : now;
   without_holder_ = std::move(since);
-  count_lost();
+  if (!facts_.setup->alone)
+    count_lost();
   if (facts_.source) { // also what it had wrong: it may have mended that
     for (const auto& id : ids)
       plan_.note_holder(id, facts_.source->node);
