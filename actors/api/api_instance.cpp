@@ -287,6 +287,35 @@ awaitable<bool> api_instance::write(msg::transaction tx) {
   co_return result.status == msg::write_status::applied;
 }
 
+namespace {
+
+/// A standby forwards no requests, so it sends this GET itself, with the client's credentials. Only the status is returned.
+awaitable<net::http_response> get_from_pair(member_dialler& members, const services& shared,
+                                            const net::http_head& for_whom, std::string target) {
+  constexpr std::size_t largest_response = 4096;
+  const auto loop = co_await boost::asio::this_coro::executor;
+  net::http_response out;
+  out.status = http_status::service_unavailable;
+  const auto view = shared.routing();
+  if (!view)
+    co_return out;
+  const auto active =
+      std::ranges::find(view->known, shared.place()->active_id, &msg::routed_member::consensus_id);
+  const auto url = active == view->known.end() ? std::nullopt : members.prepare(loop, *view, *active, target);
+  if (!url)
+    co_return out;
+  net::client_request request;
+  request.target = std::move(target);
+  request.headers.emplace_back("authorization", std::string(for_whom.header("authorization")));
+  const auto where = *url;
+  const auto got = co_await members.client().send(where, request, std::chrono::seconds(5), largest_response);
+  if (!got.failure)
+    out.status = got.status;
+  co_return out;
+}
+
+} // namespace
+
 /// A request with a key is done once however often it is sent. It is sent again until its outcome is known, whoever is
 /// active by then: whoever waits for it may have sent a file for an hour.
 awaitable<net::http_response> api_instance::ask_active(const net::http_head& for_whom,
@@ -294,6 +323,10 @@ awaitable<net::http_response> api_instance::ask_active(const net::http_head& for
   using namespace std::chrono_literals;
   constexpr auto patience = 30s;
   const auto self = shared_from_this();
+  const auto place = shared_.place ? shared_.place() : nullptr;
+  // A backup from a standby needs the active node to compact its log.
+  if (place && place->paired && !place->serves && request.target == "/api/v3/system/standby/stream")
+    co_return co_await get_from_pair(console_.members, shared_, for_whom, request.target);
   const auto end = std::chrono::steady_clock::now() + patience;
   for (;;) {
     const auto exchange = std::make_shared<inner_exchange>(loop_, for_whom, request, shared_.instance);

@@ -1,7 +1,6 @@
 // system/standby and what lies below it: the state of a synchronous pair, and the stream of the log. Every node answers for
 // itself. Requirements: PRE-03, SYN-05.
 #include "actors/api/access/standby_access.hpp"
-#include "actors/api/console/member_dialler.hpp"
 #include "actors/api/events/object_stream.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "messages/cluster_records.hpp"
@@ -131,26 +130,6 @@ awaitable<void> watch_rights(request_context& ctx, system_services& with, net::w
     socket.close_with(connect_again, "your permissions changed: reconnect");
 }
 
-/// A standby forwards no requests, so it repeats this one itself, with the client's credentials. The response does not matter.
-awaitable<void> ask_pair_to_compact(request_context& ctx, std::string active_id) {
-  constexpr std::size_t largest_response = 4096;
-  const auto view = ctx.shared->routing();
-  if (!view)
-    co_return;
-  const auto active = std::ranges::find(view->known, active_id, &msg::routed_member::consensus_id);
-  if (active == view->known.end())
-    co_return;
-  net::client_request request;
-  request.target = "/api/v3/system/standby/stream";
-  request.headers.emplace_back("authorization", std::string(ctx.head().header("authorization")));
-  member_dialler dialler;
-  const auto url = dialler.prepare(ctx.exchange->executor(), *view, *active, request.target);
-  if (!url)
-    co_return;
-  const auto where = *url;
-  co_await dialler.client().send(where, request, cleaning_limit, largest_response);
-}
-
 /// The log of a new pair or cluster begins with the secrets that its first node wrote while it stood alone, and they still sign
 /// tokens. So whoever is no standby waits until those files are cut off. Only the active node cuts: it is asked the same.
 awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
@@ -160,10 +139,7 @@ awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
     const bool clean = co_await with.node.clean_log();
     if (clean)
       co_return;
-    const auto place = ctx.shared->place ? ctx.shared->place() : nullptr;
-    if (first && ctx.head().wants_websocket && place && place->paired && !place->serves) {
-      co_await ask_pair_to_compact(ctx, place->active_id);
-    } else if (first && ctx.head().wants_websocket && ctx.shared->ask_active) {
+    if (first && ctx.head().wants_websocket && ctx.shared->ask_active) {
       inner_request same;
       same.method = "GET";
       same.target = "/api/v3/system/standby/stream";
