@@ -148,7 +148,11 @@ class Site:
     def until_done(self, node, *words):
         """Repeats a command for as long as it asks the operator to."""
         def done():
+            nonlocal node
             status, output = self.operator.run(node, *words)
+            if "enroll there" in output:  # the active role has moved
+                node = next(filter(is_active, (one for one in self.nodes if one.ip + ":" in output)), node)
+                return False
             expect(status == 0 or any(hint in output for hint in ("again", "repeat", "wait")), f"holdfast {words}: {output}")
             return status == 0
         wait_for(done, LIMIT, f"holdfast {words}", step=1)

@@ -189,7 +189,7 @@ def test_last_second_of_a_backup(place, holdfast):
     log.write_bytes(log.read_bytes().partition(b"the-last")[0])
     code, _, error = Cli(holdfast, place.path / "home").run(active, "restore", str(backup.folder), "--to", str(last), "--base-root",
                                                             str(place.path / "cut"))
-    expect(code == 1 and "not whole" in error, f"a restore from a log without its end: {code} {error}")
+    expect(code == 1 and "is incomplete" in error, f"a restore from a log without its end: {code} {error}")
 
 
 if __name__ == "__main__":

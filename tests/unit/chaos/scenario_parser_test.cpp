@@ -89,8 +89,8 @@ TEST_CASE("an error names file, line, column and what was expected") {
   CHECK(complaint(head + "cluster members 3 observers 3").find("fewer observers than members") !=
         std::string::npos);
   CHECK(complaint(head + "clock 1 90s").find("a time with its sign") != std::string::npos);
-  CHECK(complaint(head + "wait 99999999999999999999s").find("expected a time") != std::string::npos);
-  CHECK(complaint(head + "wait 25h").find("expected a time") != std::string::npos);
+  CHECK(complaint(head + "wait 99999999999999999999s").find("expected a duration") != std::string::npos);
+  CHECK(complaint(head + "wait 25h").find("expected a duration") != std::string::npos);
   CHECK(complaint(head + "let a! = 1").find("a name of letters") != std::string::npos);
   CHECK(complaint(head + "workload clients 3").find("a share of put") != std::string::npos);
 }
@@ -142,7 +142,8 @@ TEST_CASE("TLS-04 TLS-11 TLS-12 words about the trust between members") {
   CHECK(complaint(head + "forge 4").find("expected 'as'") != std::string::npos);
   CHECK(complaint(head + "clock 1 31d").find("a time with its sign") != std::string::npos);
   CHECK(complaint(head + "clock 1 +3651d").find("a time with its sign") != std::string::npos);
-  CHECK(complaint(head + "wait 1d").find("expected a time") != std::string::npos); // only a clock goes so far
+  CHECK(complaint(head + "wait 1d").find("expected a duration") !=
+        std::string::npos); // only a clock goes so far
 }
 
 TEST_CASE("SYN-07 words about a synchronous pair") {

@@ -279,7 +279,7 @@ TEST_CASE("doctor: the virtual address, its guard, link, lease and conflicts") {
   CHECK(severity_of(passive(R"({"LinkUp":false})"), "c0 is missing, down or without a carrier") == "error");
   CHECK(severity_of(passive(R"({"Trouble":"10.0.0.9/24 on c0: Operation not permitted"})"),
                     "cannot hold 10.0.0.9/24 on c0: 10.0.0.9/24 on c0: Operation not permitted") == "error");
-  CHECK(severity_of(passive(R"({"LastError":"add: exit 3"})"), "refused: add: exit 3") == "note");
+  CHECK(severity_of(passive(R"({"LastError":"add: exit 3"})"), "script: add: exit 3") == "note");
   CHECK(severity_of(passive(R"({"Conflicts":{"Count":4,"Mac":"02:aa","AgoMs":9000}})"), "(02:aa) claim") ==
         "error");
   CHECK(severity_of(passive(R"({"Conflicts":{"Count":4,"Mac":"02:aa","AgoMs":9000000}})"), "(02:aa) claim") ==

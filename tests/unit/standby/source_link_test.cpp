@@ -160,7 +160,7 @@ TEST_CASE(
     "D-16 from the first contact on the log holds what the nodes trust, so that it can be replaced there") {
   met_node active;
   REQUIRE(active.meet(shared_text, "pair").error.empty());
-  REQUIRE(active.written->mutations.size() == 5);
+  REQUIRE(active.written->mutations.size() == 6);
   CHECK(active.written->mutations[1].key == msg::roots_key);
   CHECK(active.written->mutations[1].json == to_json(active.state.roots));
   CHECK(active.written->mutations[2].key == msg::token_key);

@@ -80,7 +80,7 @@ private:
     };
     auto log = replay_run(path, {index, time_ms}, watch);
     if (log.error.empty() && !log.at_time && log.index < index)
-      log.error = fmt::format("{} ends at index {} but must reach {}: the folder is not whole", path,
+      log.error = fmt::format("{} ends at index {} but must reach {}: the backup is incomplete", path,
                               log.index, index);
     return log;
   }
