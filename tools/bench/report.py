@@ -37,7 +37,8 @@ def table(rows: list[dict]) -> list[str]:
     for row in rows:
         peer = f"{row['peer_name']}: {cell(row['peer'])}" if row["peer"] else ""
         ratio = f"{row['ratio']:.2f}" if row["ratio"] else ""
-        note = f" ({row['note']})" if row["note"] else ""
+        shown = row["note"] and not row["note"].startswith("generator:")  # the load generator's own cost is a diagnostic
+        note = f" ({row['note'].replace('|', '/')})" if shown else ""
         lines.append(f"| {row['name'].strip()}{note} | {row['unit']} | {cell(row['holdfast'])} | {peer} | {ratio} |")
     return lines
 

@@ -47,7 +47,7 @@ def trial_planned(system, probe, active):
 
 KINDS = [("SIGKILL of the active to the next write", trial_kill, ("ratio", "<=", 0.25)),
          ("silent active (SIGSTOP) to the next write", trial_silent, ("value", "<=", 1000)),
-         ("planned hand-over, time without a write", trial_planned, ("value", "<=", 100))]
+         ("planned switchover, time without a write", trial_planned, ("value", "<=", 100))]
 
 
 def failover(bench):
@@ -58,7 +58,7 @@ def failover(bench):
         return
     with Hosts(3) as hosts:
         cut = functools.partial(trial_cut, hosts)
-        compare(bench, hosts, [("silent cut of the active's network to the next write", cut, ("value", "<=", 1000))])
+        compare(bench, hosts, [("partition of the active to the next write", cut, ("value", "<=", 1000))])
 
 
 def compare(bench, hosts, kinds):

@@ -58,7 +58,7 @@ def until_safe(bench, hosts, ours):
                 glued.append(put_then_rsync(*pair, name, size))
             sync_disk(bench.work)
         taken, ends = timed_uploads(ours, size, bench.options.rounds, peers)
-    shown = f"upload of {sized(size)} until safe, {GIGABIT}"
+    shown = f"upload of {sized(size)} until durable, {GIGABIT}"
     bench.table.add(shown, "ms", taken, plain, ("ratio", "<=", 1.2), peer="one TLS stream to a synced file")
     if glued:
         bench.table.add(shown, "ms", taken, glued, ("ratio", "<=", 0.6), peer="nginx, then rsync to one other host")

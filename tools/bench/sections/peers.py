@@ -35,7 +35,7 @@ def compare(lineup, modes, lone_goals=None, goal="", goals=None):
                                      best_of_both(lineup, mode=mode))
         lineup.load_row(f"{name}, 1 client, p50, {lineup.members} member(s)", "us", lone, "p50_us", goals=judged and lone_goals)
         lineup.load_row(f"{name}, 64 clients, {lineup.members} member(s)", "/s", many, "rate", goal if judged else "", judged and goals)
-        lineup.row("  CPU a request, all members", "us", column(many, "cpu_us"))
+        lineup.row("  CPU per request, all members", "us", column(many, "cpu_us"))
 
 
 def grpc(bench):

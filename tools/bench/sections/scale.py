@@ -99,7 +99,7 @@ def objects_etcd(bench):
         empty = lineup.each(lambda system: [resident_mb(system.pids()[0])])
         lineup.each(lambda system: create(system, count, value=OBJECT if system.name == "etcd" else DESCRIPTION))
         added = combined(lambda full, none: (full - none) * (1 << 20) / count, settled_mb(bench, lineup), empty)
-        lineup.row(f"resident memory an object, of {count}", "B", added, goals={etcd: ("ratio", "<=", 0.3)})
+        lineup.row(f"resident memory per object, of {count}", "B", added, goals={etcd: ("ratio", "<=", 0.3)})
 
 
 def members(bench):

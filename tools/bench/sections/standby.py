@@ -22,7 +22,7 @@ def standby(bench):
         return
     commits(bench)
     trials = 2 if bench.options.quick else 5
-    compare(bench, "planned switch, time without a write", switch_gap, trials, ("ratio", "<=", 0.5))
+    compare(bench, "planned switchover, time without a write", switch_gap, trials, ("ratio", "<=", 0.5))
     compare(bench, "promotion after a kill, command to first write", promotion, trials, ("ratio", "<=", 1.0))
     first_copy(bench)
     pauses = []

@@ -41,7 +41,7 @@ def compare(bench, members):
             notes = [f"a bare write + fdatasync: {sorted(disk)[len(disk) // 2]:.0f} us"] if disk else []
             notes += [f"{count} requests failed: {who}" for who, count in failed.items() if count]
             bench.table.add(name, unit, got["holdfast"], got["etcd"], goal, note="; ".join(notes))
-            bench.table.add(f"  CPU a request, all members: {mode}, {clients}", "us", cpu["holdfast"], cpu["etcd"])
+            bench.table.add(f"  CPU per request, all members: {mode}, {clients}", "us", cpu["holdfast"], cpu["etcd"])
     finally:
         ours.stop()
         theirs.stop()

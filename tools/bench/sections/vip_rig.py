@@ -88,5 +88,5 @@ def add_rows(table, name, goal, done):
             # A dead or stopped keepalived leaves the address where it was, and the host goes on answering there.
             stays = peer and key == "gap_ms" and any(one["two_holders_ms"] for one in done[peer])
             table.add(f"{name}, {what}", "ms", samples[""], samples[peer] if peer else None, met, peer,
-                      "theirs also answers where it should have left" if stays else "")
+                      "keepalived keeps the old host" if stays else "")
             met = ""  # it is one figure, however often it stands there
