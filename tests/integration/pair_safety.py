@@ -95,7 +95,7 @@ def test_second_founder(place, _):
     wait_active(first.start(wait=False))
     become(second, "active", force=True)
     wait_for(lambda: not is_active(first), LIMIT, "the empty node to stop")
-    expect(is_active(second) and has(second, "kept"), "the node with the data stopped")
+    expect(has(wait_active(second), "kept"), "the node with the data stopped")
 
 
 def test_clones(place, _):
@@ -118,11 +118,12 @@ def test_clones(place, _):
     shutil.copytree(first.root, moved.root)
     for node in (second, third, moved):
         node.start(wait=False)
-    wait_whole(moved, second)
+    wait_whole(wait_active(moved), second)
     first.start(wait=False)
     wait_for(lambda: (state := shown(first)) and (state["Role"] != "active" or "same ConsensusID" in state["Trouble"]), LIMIT,
              "the original to stop")
-    expect(not is_active(first) and is_active(moved), "a node and its clone are both active")
+    expect(not is_active(first), "a node and its clone are both active")
+    expect(is_active(moved), "the node that was serving has stopped")
 
 
 def test_clone_enrolls(place, holdfast):
