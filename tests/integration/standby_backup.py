@@ -251,6 +251,7 @@ def test_of_a_pair(place, holdfast):
     second = place.node("second", extra=options(first)).start(wait=False)
     wait_whole(first, second)
     token, token_file = backup_token(place, first)
+    wait_for(lambda: len(peer_ids(first)) == 2, LIMIT, "both nodes among the peers")
     expect_stream_alone(first, first, token)
     backup = Backup(place, holdfast, first)
     backup.fetch("--token-file", token_file)
