@@ -23,7 +23,10 @@ tools/build.sh sanitize "$build" "${targets[@]}"
 reports=$(mktemp -d -t holdfast-sanitizer.XXXXXX)
 chmod 1777 "$reports" # a daemon may become another user
 export ASAN_OPTIONS=log_path=$reports/report:detect_leaks=1:quarantine_size_mb=64:malloc_context_size=12
-export UBSAN_OPTIONS=log_path=$reports/report:print_stacktrace=1
+# The integration tests start thousands of programs, and registering the globals is a third of the cost of each start.
+[ "$1" != daemon ] || ASAN_OPTIONS+=:report_globals=0
+# Each report has its file and line. A stack trace stalls the daemon long enough to cause a failover.
+export UBSAN_OPTIONS=log_path=$reports/report:${UBSAN_OPTIONS:-print_stacktrace=0}
 export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 4 ? 2 * $(nproc) : 8))}
 log=$build/meson-logs/testlog.json
 rm -f "$log"

@@ -35,7 +35,7 @@ def write_until_refused(node, size, limit=20000):
 
 
 def all_there(node, keys):
-    names = {profile["Name"] for profile in node.client().call("GET", "profiles?slim=Params")}
+    names = {profile["Name"] for profile in node.client().call("GET", "profiles")}
     missing = [key for key in keys if key not in names]
     assert not missing, f"{len(missing)} acknowledged writes are gone, first {missing[:3]}"
 

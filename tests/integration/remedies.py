@@ -283,7 +283,7 @@ def test_upgrade_waits(place, operator):
         wait_member(cluster, node)
     with services:
         services.install()
-        remedies = [operator.sees(node, "upgrade-waits", name_of(node)) for node in cluster.nodes]
+        remedies = [operator.sees(node, "upgrade-waits", name_of(node), saying="ha upgrade") for node in cluster.nodes]
         operator.run(cluster.nodes[0], *remedies[0])
         operator.sees_end(cluster.nodes[0], "upgrade-waits")
 

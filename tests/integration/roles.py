@@ -4,6 +4,7 @@ usage: roles.py HOLDFASTD HOLDFAST observers|majorities|stepdown
 """
 import contextlib
 import json
+import os
 import shutil
 import signal
 import subprocess
@@ -337,6 +338,7 @@ def test_stop_while_a_file_is_written(cluster):
 
 
 def run_stepdown(daemon, binary):
+    os.environ["LSAN_OPTIONS"] = "detect_leaks=0"  # LeakSanitizer fails in a process that exits under strace
     with Workplace(daemon) as workplace:
         cli = Cli(binary, workplace.path / "home")
         cluster = Cluster(workplace, 3, extra=STEADY_ACTIVE).form()

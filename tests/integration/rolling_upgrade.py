@@ -119,6 +119,7 @@ def a_member_stays_away(cli, cluster, services):
 
     def stopped():  # on a busy machine the command may give up before the member has exited
         errors.append(cli.refused(cluster.alive()[0], "upgrade", "--wait", "3s"))
+        print(errors[-1], flush=True)
         return services.ends and "does not respond" in errors[-1]
     with Clients(cluster, CLIENTS, pause=0.5):
         wait_for(stopped, 60, "the command to name the member that ended")

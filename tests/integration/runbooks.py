@@ -97,15 +97,18 @@ def test_cluster(place, holdfast, docs):
     book.run(second, third, typed="", status=1)
     book.run(second, typed="testers")
     book.run(second)
-    book.run(third)
-    book.enroll(second, third)
+    rejoin = book.blocks
+    for node in (third, first):  # with two members, `status` soon warns that none may fail
+        book.blocks = list(rejoin)
+        book.run(node)
+        book.enroll(second, node)
     book.check(second)
     expect_data(third)
 
     operator.ok(second, "backup", "key", place.path / "recovery.key")
     operator.backup(second)
-    second.kill()
-    third.kill()
+    for node in cluster.nodes:
+        node.kill()
     book, spare = Runbook(place, holdfast, docs / "total-loss.md", {"BACKUP": operator.folder}), cluster.add_node().start()
     for _ in range(3):
         book.run(spare)

@@ -25,4 +25,5 @@ daemon_lib = static_library('holdfast_daemon',
   'process_limits.cpp',
   include_directories: root_inc, dependencies: daemon_deps)
 daemon_dep = declare_dependency(link_with: daemon_lib, dependencies: daemon_deps)
-holdfastd_exe = executable('holdfastd', 'main.cpp', dependencies: daemon_dep, install: true, install_dir: get_option('sbindir'))
+holdfastd_exe = executable('holdfastd', 'main.cpp', dependencies: daemon_dep, link_args: program_link_args,
+  install: true, install_dir: get_option('sbindir'))

@@ -25,6 +25,7 @@ namespace holdfast::daemon {
 namespace {
 
 constexpr int program_patience_ms = 5'000;
+constexpr const char* no_output = "no output";
 
 msg::installed_program this_program() {
   return {.replaced = false,
@@ -89,7 +90,7 @@ msg::installed_program ask_program(const std::string& path) {
   if (const std::string name = "holdfastd "; line.starts_with(name) && line.size() > name.size())
     out.version = line.substr(name.size());
   else
-    out.trouble = path + " does not run: " + (line.empty() ? "no output" : line);
+    out.trouble = path + " does not run: " + (line.empty() ? no_output : line);
   return out;
 }
 
@@ -124,8 +125,12 @@ msg::installed_program program_watch::look() {
   if (std::get<0>(now) == std::get<0>(running_) && std::get<1>(now) == std::get<1>(running_))
     return this_program();
   const std::lock_guard lock(guard_);
-  if (now == asked_ && !asking_)
+  if (now == asked_ && !asking_) {
+    if (answer_.trouble.ends_with(
+            no_output)) // a busy host may have been too slow, so the next call asks again
+      asked_ = running_;
     return answer_;
+  }
   if (!std::exchange(asking_, true)) {
     asked_ = now;
     asker_ = std::jthread([this] {

@@ -29,7 +29,7 @@ enum class body_end : std::uint8_t {
 /// Reads until `into` holds `most` bytes, the body is over, or something is there and `patience` is: what a slow client sent
 /// is on its way to the other members while he sends more.
 awaitable<body_end> fill_piece(net::http_exchange& from, std::string& into, std::size_t most,
-                               std::chrono::milliseconds patience = std::chrono::milliseconds::max()) {
+                               std::chrono::nanoseconds patience = std::chrono::nanoseconds::max()) {
   const auto began = std::chrono::steady_clock::now();
   auto have = into.size();
   into.resize(most);

@@ -330,7 +330,8 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
 
 boost::asio::awaitable<msg::write_result> request_context::write(msg::transaction tx,
                                                                  msg::view_ptr made_from) {
-  co_await refuse_overreach(tx, *made_from);
+  if (!tx.mutations.empty()) // a probe has no view
+    co_await refuse_overreach(tx, *made_from);
   stamp(tx);
   msg::transaction_ptr stamped = std::make_shared<const msg::transaction>(std::move(tx));
   auto result = co_await propose(std::move(stamped));
