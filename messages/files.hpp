@@ -123,6 +123,7 @@ struct unpacked {
   file_refusal why;
   std::vector<unpacked_file> files;
   std::vector<std::string> holders;
+  std::vector<std::string> warnings{}; ///< entries that were left out, each with the cause
 };
 using unpacked_ptr = std::shared_ptr<const unpacked>;
 

@@ -3,6 +3,8 @@
 // The compiler includes it before every file (meson.build), since all files must agree on it.
 #pragma once
 
+#include "json_memory.hpp" // relative, because some targets have no include path
+
 #include <stdexcept>
 
 #define RAPIDJSON_ASSERT(holds)                                                                              \

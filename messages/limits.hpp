@@ -64,6 +64,7 @@ inline constexpr limit_row limit_table[] = {
     {"schema-size", 10000, "schemas", "references may repeat a part of a schema without end"},
     {"pattern-length", 1024, "bytes", "compiling a regular expression cannot be interrupted"},
     {"pattern-size", 10000, "instructions", "a search takes so many steps for each byte of text"},
+    {"pattern-size-unicode", 400000, "instructions", "a Unicode class takes over 1000 for each repetition"},
     // Members.
     {"half-open-peers", 64, "callers",
      "strangers must not keep a restarted member out; a handshake takes 10 ms"},

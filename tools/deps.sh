@@ -10,11 +10,11 @@ set -euo pipefail
 # Entries have the syntax of a Depends field.
 build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yaml curl iproute2
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
-  libyaml-cpp-dev libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
-  libsodium-dev doctest-dev libbenchmark-dev)
+  libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
+  libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
-  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv
+  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
   'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus)
 bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql

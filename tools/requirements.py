@@ -17,7 +17,7 @@ DOCUMENT = "tests/requirements.md"
 KINDS = (".hpp", ".cpp", ".py", ".sh", ".build", ".chaos")
 TESTS = re.compile(r"(^|/)(tests|sim|mutants)/")
 # An id, and what may follow it to name more of its family: HST-01..29, CFG-03..CFG-14, STA-02, -03, HST-*.
-REFERENCE = re.compile(r"\b([A-Z]{1,3})-(\*|\d\d\b)((?:\.\.-?(?:[A-Z]{1,3}-)?\d\d\b|,? (?:and )?-\d\d\b)*)")
+REFERENCE = re.compile(r"\b(?!UTF)([A-Z]{1,3})-(\*|\d\d\b)((?:\.\.-?(?:[A-Z]{1,3}-)?\d\d\b|,? (?:and )?-\d\d\b)*)")
 MORE = re.compile(r"(\.\.)?-?(?:[A-Z]{1,3}-)?(\d\d)")
 ROW = re.compile(r"^\| ([A-Z]{1,3}-\d\d) \| (.*?) \|.*\|$")
 FUNCTION = re.compile(r"^(?:def|class) (\w+)")

@@ -2,6 +2,8 @@
 
 #include "net/peer/peer_tls.hpp"
 #include "net/tls/openssl_text.hpp"
+#include "net/tls/pem.hpp"
+#include "util/text_input.hpp"
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
@@ -21,6 +23,20 @@ std::string plain_hex(std::string_view text) {
   return out;
 }
 
+/// Each certificate in the file is a trust anchor, also an intermediate one.
+void trust_ca_file(SSL_CTX* context, const std::string& path) {
+  constexpr std::size_t largest_bundle = std::size_t{16} << 20;
+  auto* store = SSL_CTX_get_cert_store(context);
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  try {
+    for (const auto& authority : read_pem_certificates(util::read_file(path, largest_bundle), "the file"))
+      if (X509_STORE_add_cert(store, authority.get()) != 1)
+        throw tls_error(openssl_error());
+  } catch (const std::runtime_error& error) {
+    throw tls_error("no CA certificates can be read from " + path + ": " + error.what());
+  }
+}
+
 } // namespace
 
 tls_context_ptr make_client_context(const http_client_options& options) {
@@ -37,8 +53,8 @@ tls_context_ptr make_client_context(const http_client_options& options) {
     believe_roots(raw, options.roots, options.trust, SSL_VERIFY_PEER);
   else
     SSL_CTX_set_verify(raw, SSL_VERIFY_NONE, nullptr);
-  if (!options.ca_file.empty() && SSL_CTX_load_verify_file(raw, options.ca_file.c_str()) != 1)
-    throw tls_error("no CA certificates can be read from " + options.ca_file + ": " + openssl_error());
+  if (!options.ca_file.empty())
+    trust_ca_file(raw, options.ca_file);
   return context;
 }
 

@@ -246,6 +246,10 @@ asio::awaitable<bool> http_connection::read_head() {
   body_done_ = true;
   answered_ = answers_in_pieces_ = false;
   for (;;) {
+    if (!parser_->got_some()) { // empty lines may precede a request (RFC 9112 §2.2)
+      const std::string_view unread(static_cast<const char*>(in_.data().data()), in_.size());
+      in_.consume(std::min(unread.find_first_not_of("\r\n"), unread.size()));
+    }
     error_code ec;
     in_.consume(parser_->put(in_.data(), ec));
     if (parser_->is_header_done())

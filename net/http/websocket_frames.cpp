@@ -77,6 +77,8 @@ struct websocket_frames::callbacks {
                            void* user) {
     auto& me = of(user);
     me.control_ = wslay_is_ctrl_frame(frame->opcode) != 0;
+    if (frame->opcode == WSLAY_CONNECTION_CLOSE)
+      me.close_payload_.emplace();
     if (me.control_ || me.ended())
       return;
     me.final_ = frame->fin != 0;
@@ -94,6 +96,8 @@ struct websocket_frames::callbacks {
   static void bytes_came(wslay_event_context* /*context*/, const wslay_event_on_frame_recv_chunk_arg* some,
                          void* user) {
     auto& me = of(user);
+    if (me.close_payload_)
+      me.close_payload_->append(reinterpret_cast<const char*>(some->data), some->data_length);
     if (me.control_ || me.refuses_message() || me.ended())
       return;
     me.open_.reserve(std::min(me.open_.size() + me.awaited_, part_bytes));
@@ -103,8 +107,20 @@ struct websocket_frames::callbacks {
       me.parts_.push_back({std::exchange(me.open_, {}), false, me.binary_});
   }
 
+  /// wslay predates the close codes 1012 to 1014. The reply is queued here, before wslay can queue a protocol error.
+  static void accept_newer_close_code(websocket_frames& me, std::string_view payload) {
+    const auto code =
+        static_cast<std::uint16_t>(payload.size() < 2 ? 0 : octets(payload)[0] << 8 | octets(payload)[1]);
+    if (code < 1012 || code > 1014)
+      return;
+    me.goodbye_ = {code, std::string(payload.substr(2))};
+    me.close(code, me.goodbye_.reason);
+  }
+
   static void frame_ends(wslay_event_context* /*context*/, void* user) {
     auto& me = of(user);
+    if (me.close_payload_)
+      accept_newer_close_code(me, *me.close_payload_);
     if (me.control_ || me.ended())
       return;
     if (me.refuses_message())

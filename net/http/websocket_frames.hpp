@@ -92,6 +92,7 @@ private:
   bool takes_binary_ = false;
   std::uint32_t awaited_ = 0;
   websocket_goodbye goodbye_;
+  std::optional<std::string> close_payload_; ///< set once a close frame begins; at most 125 bytes
 
   std::string* out_ = nullptr; ///< of fill()
   std::string_view text_;      ///< of send(), what is left of it

@@ -2,7 +2,9 @@
 
 #include "net/ip_text.hpp"
 #include "net/tls/openssl_text.hpp"
+#include "net/tls/pem.hpp"
 #include "net/unique_fd.hpp"
+#include "util/text_input.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -22,8 +24,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <sstream>
 
 namespace holdfast::net {
 
@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 namespace {
 
 using bio_ptr = std::unique_ptr<BIO, decltype(&BIO_free)>;
-using key_ptr = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
+using key_ptr = std::shared_ptr<EVP_PKEY>;
 using x509_ptr = std::unique_ptr<X509, decltype(&X509_free)>;
 
 [[noreturn]] void fail_certificate(const std::string& what) {
@@ -82,11 +82,11 @@ pem_pair to_pem(X509* cert, EVP_PKEY* key) {
 }
 
 std::string read_file(const fs::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::ostringstream text;
-  if (!in || !(text << in.rdbuf()))
-    throw tls_error(fmt::format("cannot read {}: {}", path.string(), std::strerror(errno)));
-  return text.str();
+  try {
+    return normalize_pem(util::read_file(path), path);
+  } catch (const util::input_error& error) {
+    throw tls_error(error.what());
+  }
 }
 
 /// Writes a temporary file and renames it: after a power cut the old or the new content is there, never a
@@ -214,15 +214,6 @@ pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chro
   return to_pem(cert.get(), key.get());
 }
 
-key_ptr parse_key(const fs::path& path) {
-  const pem_pair text("", read_file(path));
-  const bio_ptr bio(BIO_new_mem_buf(text.key.data(), static_cast<int>(text.key.size())), &BIO_free);
-  key_ptr key(PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, nullptr), &EVP_PKEY_free);
-  if (!key)
-    fail_certificate(path.string() + " holds no usable private key");
-  return key;
-}
-
 constexpr std::chrono::hours ten_years{24 * 3650};
 
 } // namespace
@@ -241,7 +232,7 @@ pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key)
         fmt::format("{} exists but its key {} is missing: supply both, or neither to generate a pair",
                     cert.string(), key.string()));
   if (have_key && !have_cert) { // what a crash during the very first start leaves
-    auto made = sign_self(parse_key(key), names_of_this_host(), ten_years);
+    auto made = sign_self(read_pem_key(read_file(key), key), names_of_this_host(), ten_years);
     write_durably(cert, made.cert);
     return made;
   }
@@ -253,6 +244,7 @@ pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key)
   pem_pair loaded(read_file(cert), read_file(key));
   try { // a pair that TLS refuses must be found at start, not by the first client
     static_cast<void>(make_api_context(loaded));
+    loaded.cert = certificates_only(loaded.cert, "the certificate", corrupt_tail::ignore);
   } catch (const tls_error& error) {
     throw tls_error(fmt::format("{} with {}: {}", cert.string(), key.string(), error.what()));
   }
@@ -267,7 +259,8 @@ void write_api_certificate(const fs::path& cert, const fs::path& key, const pem_
 bool is_operator_certificate(const std::string& pem) {
   const std::unique_ptr<BIO, decltype(&BIO_free)> in(
       BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &BIO_free);
-  const x509_ptr cert(in ? PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr) : nullptr, &X509_free);
+  const x509_ptr cert(in ? PEM_read_bio_X509(in.get(), nullptr, refuse_passphrase, nullptr) : nullptr,
+                      &X509_free);
   if (!cert) {
     ERR_clear_error();
     return false;

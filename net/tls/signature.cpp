@@ -3,6 +3,7 @@
 #include "net/tls/certificate_memory.hpp"
 
 #include "net/tls/openssl_text.hpp"
+#include "net/tls/pem.hpp"
 
 #include <openssl/bio.h>
 #include <openssl/evp.h>
@@ -63,7 +64,7 @@ public_key public_key::from_pem(std::string_view pem) {
   if (pem.find("PRIVATE KEY-----") != std::string_view::npos)
     throw identity_error("it contains a private key, which only the issuer should have");
   const auto source = read_from(pem);
-  auto* read = source ? PEM_read_bio_PUBKEY(source.get(), nullptr, nullptr, nullptr) : nullptr;
+  auto* read = source ? PEM_read_bio_PUBKEY(source.get(), nullptr, refuse_passphrase, nullptr) : nullptr;
   if (read == nullptr)
     throw identity_error("it holds no public key in PEM: " + openssl_error());
   std::shared_ptr<EVP_PKEY> key(read, EVP_PKEY_free);
@@ -89,7 +90,7 @@ bool public_key::signed_this(std::string_view text, std::string_view signature) 
 
 certificate read_certificate(const std::string& pem) {
   const auto source = read_from(pem);
-  auto* read = source ? PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr) : nullptr;
+  auto* read = source ? PEM_read_bio_X509(source.get(), nullptr, refuse_passphrase, nullptr) : nullptr;
   if (read == nullptr)
     throw identity_error("not a PEM certificate: " + openssl_error());
   return certificate::adopt(std::shared_ptr<X509>(read, X509_free));

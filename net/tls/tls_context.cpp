@@ -1,6 +1,7 @@
 #include "net/tls/tls_context.hpp"
 
 #include "net/tls/openssl_text.hpp"
+#include "net/tls/pem.hpp"
 
 #include <boost/asio/ssl/context.hpp>
 #include <openssl/crypto.h>
@@ -37,24 +38,13 @@ int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size, co
 }
 
 void use_pem(SSL_CTX* context, const pem_pair& pem) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> cert_bio(
-      BIO_new_mem_buf(pem.cert.data(), static_cast<int>(pem.cert.size())), &BIO_free);
-  const std::unique_ptr<X509, decltype(&X509_free)> leaf(
-      PEM_read_bio_X509_AUX(cert_bio.get(), nullptr, nullptr, nullptr), &X509_free);
-  if (!leaf || SSL_CTX_use_certificate(context, leaf.get()) != 1)
-    throw tls_error("the certificate is not usable PEM: " + openssl_error());
-  while (X509* extra = PEM_read_bio_X509(cert_bio.get(), nullptr, nullptr, nullptr))
-    if (SSL_CTX_add0_chain_cert(context, extra) != 1) {
-      X509_free(extra);
+  const auto chain = read_pem_certificates(pem.cert, "the certificate", corrupt_tail::ignore);
+  if (SSL_CTX_use_certificate(context, chain.front().get()) != 1)
+    throw tls_error("the certificate is not usable: " + openssl_error());
+  for (std::size_t at = 1; at < chain.size(); ++at)
+    if (SSL_CTX_add1_chain_cert(context, chain[at].get()) != 1)
       throw tls_error("the certificate chain is not usable: " + openssl_error());
-    }
-  ERR_clear_error(); // the end of the PEM text leaves "no start line" behind
-  const std::unique_ptr<BIO, decltype(&BIO_free)> key_bio(
-      BIO_new_mem_buf(pem.key.data(), static_cast<int>(pem.key.size())), &BIO_free);
-  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
-      PEM_read_bio_PrivateKey(key_bio.get(), nullptr, nullptr, nullptr), &EVP_PKEY_free);
-  if (!key)
-    throw tls_error("the private key is not usable PEM: " + openssl_error());
+  const auto key = read_pem_key(pem.key, "the private key");
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
     throw tls_error("private key and certificate do not match: " + openssl_error());
 }

@@ -9,7 +9,7 @@ import re
 import sys
 import tempfile
 
-SUBPROJECTS = ["raft", "wal", "pmap"]
+SUBPROJECTS = ["raft", "wal", "pmap", "util"]
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["text"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["params", "events", "jobs", "content"],

@@ -80,11 +80,10 @@ def restricted_setup(source, scratch, files):
 def undeclared(build, files, set_name):
     """Yields a fault for each undeclared file of the system in the build's commands, or among the headers that it has read."""
     rules = (build / "build.ninja").read_text()
-    headers = (build / ".ninja_deps").read_text("latin-1") if (build / ".ninja_deps").exists() else ""
+    # The log file itself also keeps the headers of earlier builds.
+    headers = output("ninja", "-C", build, "-t", "deps") if (build / ".ninja_deps").exists() else ""
     used = set(re.findall(r"(?<=\s)/(?:usr/)?(?:s?bin|lib)/[\w/.+-]+", rules))
-    # In ninja's binary log a path follows its length and is padded to four bytes, so a checksum may follow it directly.
-    for path in re.findall(r"(?<=\0)/usr/[\w/.+-]+", headers, re.ASCII):
-        used.add(path if os.path.exists(path) else path[:len(path) // 4 * 4])
+    used.update(re.findall(r"^ +(/usr/.*)", headers, re.M))
     used.update(output("g++", f"-print-file-name=lib{name}.so").strip() for name in set(re.findall(r" -l([\w.+-]+)", rules)))
     for path in sorted({canonical(path) for path in used if os.path.isfile(path)}):
         if not is_declared(path, files):

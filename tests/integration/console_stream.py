@@ -159,7 +159,7 @@ def test_bytes_that_are_no_text(cluster):
         stream.do(Do="watch", Kinds=["log"])
         for node in (active, passive):
             node.client().call("GET", "system/consensus/id", headers={"X-Log-Token": b"caf\xe9", "X-Log-Request": "info"})
-            stream.until(lambda: stream.away() or any("caf\ufffd" in line["Text"] for line in stream.of_kind("log", Name=name_of(cluster, node))),
+            stream.until(lambda: stream.away() or any(r"caf\xe9" in line["Text"] for line in stream.of_kind("log", Name=name_of(cluster, node))),
                          "the line of the log")
         expect(not stream.of_kind("away"), stream.of_kind("away"))
 

@@ -57,8 +57,8 @@ def test_keys(workplace, issuer):
     """LIC-01: a node that was meant to ask never starts without asking."""
     damaged, missing = workplace.path / "damaged.pub", workplace.path / "missing.pub"
     damaged.write_text("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n")
-    for number, (file, text) in enumerate([(damaged, "no public key in PEM"), (missing, "cannot be read"),
-                                           (workplace.path, "cannot be read"), (issuer.key, "only the issuer should have")]):
+    for number, (file, text) in enumerate([(damaged, "no public key in PEM"), (missing, "cannot read"),
+                                           (workplace.path, "cannot read"), (issuer.key, "only the issuer should have")]):
         node = workplace.node(f"bad{number}", extra=["--entitlement-key", str(file)]).start(wait=False)
         expect(node.wait_end(20) == 1, f"{file}: {node.process.returncode}")
         last = node.log_tail(3)

@@ -1,6 +1,7 @@
 #include "tools/holdfastd/settings_table.hpp"
 
 #include "net/ip_text.hpp"
+#include "util/values.hpp"
 
 #include <array>
 #include <charconv>
@@ -10,14 +11,7 @@ namespace holdfast::daemon {
 namespace {
 
 using kind = option_row::kind;
-
-std::string lower(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
+using namespace std::chrono_literals;
 
 template <auto Field>
 std::string take_text(settings& into, const std::string& value) {
@@ -44,13 +38,10 @@ std::string take_ip(settings& into, const std::string& value) {
 
 template <auto Field>
 std::string take_flag(settings& into, const std::string& value) {
-  const auto word = lower(value);
-  if (word == "true" || word == "t" || word == "1" || word == "yes" || word == "on")
-    into.*Field = true;
-  else if (word == "false" || word == "f" || word == "0" || word == "no" || word == "off")
-    into.*Field = false;
-  else
+  const auto flag = util::parse_bool(value);
+  if (!flag)
     return "true or false";
+  into.*Field = *flag;
   return {};
 }
 
@@ -66,41 +57,26 @@ std::string take_port(settings& into, const std::string& value) {
 /// "250ms", "1s", or a bare number of milliseconds; 10 ms to 60 s.
 template <auto Field>
 std::string take_span(settings& into, const std::string& value) {
-  const std::string wanted = "a duration from 10ms to 60s, such as 250ms or 2s";
-  long number = 0;
-  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
-  if (code != std::errc() || number < 0 || number > 60000 || (unit != "" && unit != "ms" && unit != "s"))
-    return wanted;
-  const std::chrono::milliseconds span(unit == "s" ? number * 1000 : number);
-  if (span.count() < 10 || span.count() > 60000)
-    return wanted;
-  into.*Field = span;
+  const auto span = util::parse_duration(value, 1ms);
+  if (!span || *span < 10ms || *span > 60s)
+    return "a duration from 10ms to 60s, such as 250ms or 2s";
+  into.*Field = std::chrono::round<std::chrono::milliseconds>(*span);
   return {};
 }
 
 /// "30d", "12h", "90m" or "5s"; 5 s to ten years.
 template <auto Field>
 std::string take_long_span(settings& into, const std::string& value) {
-  const std::string wanted = "a duration from 5s to 3650d, such as 90m, 12h or 30d";
-  std::int64_t number = 0;
-  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
-  const std::int64_t seconds = unit == "s"   ? 1
-                               : unit == "m" ? 60
-                               : unit == "h" ? 3600
-                               : unit == "d" ? 86400
-                                             : 0;
-  constexpr std::int64_t most = std::int64_t{3650} * 86400;
-  if (code != std::errc() || seconds == 0 || number < 0 || number > most / seconds || number * seconds < 5)
-    return wanted;
-  into.*Field = std::chrono::seconds(number * seconds);
+  const auto span = util::parse_duration(value, 0s);
+  if (!span || *span < 5s || *span > std::chrono::days(3650))
+    return "a duration from 5s to 3650d, such as 90m, 12h or 30d";
+  into.*Field = std::chrono::round<std::chrono::seconds>(*span);
   return {};
 }
 
 std::string take_threads(settings& into, const std::string& value) {
   constexpr std::size_t most_loops = 64;
-  into.core_thread = value != "none";
+  into.core_thread = !util::equal_ignoring_case(value, "none");
   into.request_loops = 1;
   const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), into.request_loops);
   const bool number = code == std::errc() && end == value.data() + value.size();
@@ -111,40 +87,25 @@ std::string take_threads(settings& into, const std::string& value) {
 /// "64MiB", "1GiB", "512KiB"; 64 KiB to 1 GiB.
 template <auto Field>
 std::string take_size(settings& into, const std::string& value) {
-  const std::string wanted = "a size from 64KiB to 1GiB, such as 512KiB or 64MiB";
-  std::uint64_t number = 0;
-  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
-  const unsigned shift = unit == "KiB" ? 10 : unit == "MiB" ? 20 : unit == "GiB" ? 30 : 0;
-  constexpr std::uint64_t most = std::uint64_t{1} << 30U;
-  if (code != std::errc() || shift == 0 || number > most >> shift ||
-      number << shift < std::uint64_t{64} << 10U)
-    return wanted;
-  into.*Field = number << shift;
+  const auto size = util::parse_size(value);
+  if (!size || *size < (64U << 10U) || *size > (1U << 30U))
+    return "a size from 64KiB to 1GiB, such as 512KiB or 64MiB";
+  into.*Field = *size;
   return {};
 }
 
 /// "500GiB", "2TiB"; 1 MiB to 1 PiB. "0": no limit.
 template <auto Field>
 std::string take_large_size(settings& into, const std::string& value) {
-  const std::string wanted = "0 for no limit, or a size from 1MiB to 1024TiB, such as 500GiB";
-  if (value == "0") {
-    into.*Field = 0;
-    return {};
-  }
-  std::uint64_t number = 0;
-  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
-  const unsigned shift = unit == "MiB" ? 20 : unit == "GiB" ? 30 : unit == "TiB" ? 40 : 0;
-  constexpr std::uint64_t most = std::uint64_t{1} << 50U;
-  if (code != std::errc() || shift == 0 || number == 0 || number > most >> shift)
-    return wanted;
-  into.*Field = number << shift;
+  const auto size = util::parse_size(value);
+  if (!size || (*size != 0 && *size < (1U << 20U)) || *size > (std::uint64_t{1} << 50U))
+    return "0 for no limit, or a size from 1MiB to 1024TiB, such as 500GiB";
+  into.*Field = *size;
   return {};
 }
 
 std::string take_level(settings& into, const std::string& value) {
-  const auto word = lower(value);
+  const auto word = util::equal_ignoring_case(value, "warning") ? "warn" : util::to_lower(value);
   for (const char* level : {"trace", "debug", "info", "warn", "error"}) {
     if (word == level) {
       into.log_level = word;
@@ -155,8 +116,8 @@ std::string take_level(settings& into, const std::string& value) {
 }
 
 std::string take_log_format(settings& into, const std::string& value) {
-  into.log_json = lower(value) == "json";
-  return into.log_json || lower(value) == "text" ? "" : "text or json";
+  into.log_json = util::to_lower(value) == "json";
+  return into.log_json || util::to_lower(value) == "text" ? "" : "text or json";
 }
 
 /// dr-provision writes "12" for 1.2. Less than 1.2 is never spoken, so a lower minimum is kept too.
@@ -205,7 +166,7 @@ std::string take_url(settings& into, const std::string& value) {
 /// Keeps it as browsers write it into Origin: in lower case, without a path or the port that https has anyway.
 std::string take_origin(settings& into, const std::string& value) {
   constexpr std::string_view scheme = "https://";
-  auto origin = lower(value);
+  auto origin = util::to_lower(value);
   if (origin.ends_with('/'))
     origin.pop_back();
   if (origin.ends_with(":443"))
@@ -219,7 +180,7 @@ std::string take_origin(settings& into, const std::string& value) {
 }
 
 std::string take_sync(settings& into, const std::string& value) {
-  const auto word = lower(value);
+  const auto word = util::to_lower(value);
   if (word != "bounded" && word != "strict")
     return "bounded or strict";
   into.ha_sync_strict = word == "strict";

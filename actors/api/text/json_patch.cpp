@@ -251,8 +251,12 @@ msg::result<std::vector<patch_step>> decode_patch(const value& body) {
   if (!body.IsArray())
     return msg::failure("a patch must be an array of operations");
   constexpr auto most = msg::limit("patch-steps");
-  if (body.Size() > most)
-    return msg::failure("a patch may have at most " + std::to_string(most) + " operations");
+  // Clients send a test before each change, which must not halve the limit.
+  const auto tests = static_cast<std::size_t>(std::count_if(
+      body.Begin(), body.End(), [](const value& step) { return json::text_at(step, "op") == "test"; }));
+  if (std::max(tests, body.Size() - tests) > most)
+    return msg::failure("a patch may have at most " + std::to_string(most) +
+                        " operations, and as many tests");
   std::vector<patch_step> steps;
   steps.reserve(body.Size());
   for (const auto& raw : body.GetArray()) {

@@ -74,4 +74,11 @@ void set_member(value& object, std::string_view name, value&& v, allocator& memo
 /// Go's word for the kind of a value, for decoder-like error texts.
 [[nodiscard]] std::string_view kind_word(const value& v);
 
+/// A number without rounding: a long double holds every 64-bit integer.
+[[nodiscard]] inline long double exact_number(const value& v) {
+  if (v.IsDouble())
+    return v.GetDouble();
+  return v.IsInt64() ? static_cast<long double>(v.GetInt64()) : static_cast<long double>(v.GetUint64());
+}
+
 } // namespace holdfast::api::json

@@ -1,6 +1,4 @@
-// The client's way of writing a span of time (contract §1.2): a number with an optional fraction and an
-// optional unit ns us ms s m h d w mo y (mo = 30 days, y = 365 days), or `never` (100 years). Bare numbers
-// take a default unit. Pure; any thread. Bounded and fuzzed.
+// Durations in requests (contract §1.2): util::parse_duration, up to 100 years. Pure; any thread.
 #pragma once
 
 #include <chrono>

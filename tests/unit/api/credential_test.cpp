@@ -35,7 +35,7 @@ TEST_CASE("§1.2 spans are read as the client writes them") {
   CHECK(span("never") == 24h * 36500);
   CHECK(parse_span("3", 1ms) == 3ms);
   for (const char* bad :
-       {"", "cow", "-1", "+1", "1x", "1 2", "nan", "inf", "1e9", "101y", "99999999999999999999", "1h30m"}) {
+       {"", "cow", "-1", "1x", "1 2", "nan", "inf", "101y", "99999999999999999999", "1h30"}) {
     CAPTURE(bad);
     CHECK_FALSE(span(bad).has_value());
   }

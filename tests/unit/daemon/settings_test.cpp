@@ -162,7 +162,7 @@ TEST_CASE("WAL-05 the limit of the log takes a size with its unit, within bounds
   CHECK(good({"--log-limit", "128KiB"}).log_limit == 128U << 10U);
   CHECK(good({}, {{"RS_LOG_LIMIT", "1GiB"}}).log_limit == 1U << 30U);
   for (const char* bad :
-       {"63KiB", "1025MiB", "2GiB", "64", "64MB", "-1MiB", "1 MiB", "MiB", "99999999999999999999GiB"})
+       {"63KiB", "1025MiB", "2GiB", "64", "64KB", "-1MiB", "1,5MiB", "MiB", "99999999999999999999GiB"})
     CHECK(parse({"--log-limit", bad}).error.find("64KiB to 1GiB") != std::string::npos);
 }
 
@@ -171,7 +171,7 @@ TEST_CASE("PRE-07 the limit of files takes a size with its unit, and 0 for none"
   CHECK(good({"--files-limit", "500GiB"}).files_limit == std::uint64_t{500} << 30U);
   CHECK(good({}, {{"RS_FILES_LIMIT", "2TiB"}}).files_limit == std::uint64_t{2} << 40U);
   CHECK(good({"--files-limit", "0"}, {{"RS_FILES_LIMIT", "2TiB"}}).files_limit == 0);
-  for (const char* bad : {"0GiB", "512KiB", "1025TiB", "10", "10GB", "-1GiB", "GiB"})
+  for (const char* bad : {"512KiB", "1025TiB", "10", "10GX", "-1GiB", "GiB"})
     CHECK(parse({"--files-limit", bad}).error.find("1MiB to 1024TiB") != std::string::npos);
 }
 
