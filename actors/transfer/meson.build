@@ -8,6 +8,6 @@ transfer_sources = files(
   'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp', 'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_drawer.cpp',
   'tree/tree_keeper.cpp', 'tree/tree_owners.cpp', 'tree/tree_plan.cpp', 'tree/tree_reader.cpp',
   'unpack/archive_intake.cpp', 'unpack/archive_names.cpp', 'unpack/archive_reader.cpp', 'unpack/archive_rules.cpp',
-  'unpack/explode_child.cpp', 'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')
+  'unpack/archive_source.cpp', 'unpack/explode_child.cpp', 'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')
 # holdfastd-unsafe puts its own in place of these.
 transfer_faulty_sources = files('blobs/posix_disk.cpp', 'blobs/sweep_rules.cpp', 'links/upload_rules.cpp')

@@ -249,6 +249,7 @@ awaitable<msg::upload_state> upload_book::state_of(std::string id) {
   co_await prefer_part(id);
   if (const auto done = finished_.find(id); done != finished_.end()) {
     out.wish = done->second.wish;
+    out.whole = done->second.what;
     out.offset = done->second.what.size; // whoever goes on from there gets its name, or the answer he missed
     co_return out;
   }

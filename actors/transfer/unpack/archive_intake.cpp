@@ -89,6 +89,10 @@ void archive_intake::take_entry(archive_entry entry) {
     names_.add_directory(std::move(*key));
   else if (entry.what == entry_kind::link)
     names_.add_link(std::move(*key), std::move(entry.target));
+  else if (entry.what == entry_kind::hard_link)
+    names_.add_hard_link(std::move(*key), std::move(entry.target));
+  else if (entry.what == entry_kind::skipped)
+    names_.add_skipped(*key, std::move(entry.target));
   else
     key_ = std::move(*key);
 }
@@ -163,7 +167,7 @@ void archive_intake::finish() {
   const auto cut = image_bytes_ > 0 ? size_defect(image_bytes_, unpacked_) : std::string();
   if (!cut.empty())
     return refuse(422, cut);
-  result_.why = names_.finish(result_.files);
+  result_.why = names_.finish(result_.files, &result_.warnings);
   if (result_.why)
     result_.files.clear();
   from_ = nullptr;

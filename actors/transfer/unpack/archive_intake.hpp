@@ -25,6 +25,9 @@ public:
   /// `image_bytes`: size of an ISO image; 0: it is another archive.
   archive_intake(blob_store& into, entry_source from, std::uint64_t image_bytes);
 
+  /// Keeps this content pinned as long as the extracted files are.
+  void pin(const msg::blob_id& id) { made_.push_back(id); }
+
   void step();
   [[nodiscard]] bool ended() const { return from_ == nullptr; }
   /// Once it ended: what came out, synced and pinned here, or why not (422, 507).

@@ -16,18 +16,24 @@ public:
   // Keys as entry_key() makes them. The same key again: the last one counts, as in tar.
   void add_file(std::string key, const msg::blob& content);
   void add_directory(std::string key);
+  /// `target` starts at the archive's root, and may contain ".." and other links.
   void add_link(std::string key, std::string target);
+  /// Takes the content that `target` has at this point of the archive.
+  void add_hard_link(std::string key, std::string target);
+  void add_skipped(const std::string& key, std::string cause);
 
-  /// All files and directories by key. Links have become the file they mean; those to a directory, or to nothing, are left
-  /// out. 422 when a file is where a directory must be.
-  [[nodiscard]] msg::file_refusal finish(std::vector<msg::unpacked_file>& out) const;
+  /// All files and directories by key, with links replaced by what they lead to. `warnings` gets what is left out.
+  /// 422 when a file is where a directory must be, or the links expand beyond the limits of an archive.
+  [[nodiscard]] msg::file_refusal finish(std::vector<msg::unpacked_file>& out,
+                                         std::vector<std::string>* warnings = nullptr) const;
 
 private:
-  [[nodiscard]] const msg::blob* follow(const std::string& target) const;
+  class expansion;
 
   std::map<std::string, msg::blob> files_;
   std::set<std::string> directories_;
   std::map<std::string, std::string> links_;
+  std::map<std::string, std::string> skipped_; ///< causes by key
 };
 
 } // namespace holdfast::transfer

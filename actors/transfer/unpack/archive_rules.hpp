@@ -23,13 +23,15 @@ struct archive_entry {
     file = 1,
     data, ///< the next bytes of the file named last
     directory,
-    link, ///< hard or symbolic: this path is the file at `target`
+    link, ///< symbolic
+    hard_link,
+    skipped, ///< cannot be stored; `target` is the cause
     end,
     failure,
   };
   kind what = kind::file;
   std::string path;
-  std::string target; ///< of a link: a key in the archive; of a failure: the reason
+  std::string target; ///< of a link: a path from the archive's root; of a failure: the reason
   std::uint64_t size = 0;
   bool operator==(const archive_entry&) const = default;
 };

@@ -62,7 +62,9 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
   const auto child = std::make_shared<explode_child>(file);
   auto read = [held, child] { return child->read(); };
   const auto image_bytes = is_iso_image(*start) ? archive.size : 0;
-  return {std::make_shared<archive_intake>(blobs, std::move(read), image_bytes), {}};
+  const auto intake = std::make_shared<archive_intake>(blobs, std::move(read), image_bytes);
+  intake->pin(archive.id); // it gets its name together with its files
+  return {intake, {}};
 }
 
 } // namespace
@@ -89,7 +91,7 @@ awaitable<msg::unpacked> unpacker::unpack(msg::unpack_wish_ptr wish) {
     co_return out;
   }
   links_.send(frames::unpack{wish->archive}); // to those that did not hear it
-  std::vector<msg::blob_id> ids;
+  std::vector<msg::blob_id> ids{wish->archive.id};
   for (const auto& file : out.files) {
     if (!file.path.ends_with('/'))
       ids.push_back(file.content.id);

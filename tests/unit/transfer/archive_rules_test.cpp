@@ -82,7 +82,8 @@ TEST_CASE("links become the file they mean, wherever it stands; those to nothing
   names.add_link("folder", "a");
   names.add_file("a/file", numbered(7));
   names.add_directory("empty/");
-  CHECK(paths_of(names) == std::vector<std::string>{"a/file 7", "first 7", "second 7", "empty/ 0"});
+  CHECK(paths_of(names) == std::vector<std::string>{"a/file 7", "first 7", "folder/file 7", "second 7",
+                                                    "empty/ 0", "folder/ 0"});
   names.add_file("a/file", numbered(8)); // the last one counts
   CHECK(paths_of(names).front() == "a/file 8");
 }
