@@ -848,7 +848,7 @@ paths:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
     post:
-      summary: "{Verb, Path}: this member reads its content now and mends it (verify), or the active one gives names to files that somebody put into its folder (adopt). 409 with the reason. Superusers alone."
+      summary: "{Verb, Path}: this member reads its content now and repairs it (verify), or the active one gives names to files that somebody put into its folder (adopt). 409 with the reason. Superusers alone."
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
       responses:
         "202": {description: The work takes longer than 10 minutes and goes on., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
@@ -953,6 +953,13 @@ paths:
       summary: "Get the log index that a current backup must reach, and the secrets encrypted for the recovery key."
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/validation:
+    get:
+      summary: "List stored objects that break a newer validation rule, one page at a time. Superusers only."
+      parameters: [{name: from, in: query, description: "Next of the previous page.", schema: {type: string}}]
+      responses:
+        "200": {description: "Defects (Model, Key, Message) and Next, which is empty on the last page.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/backup/key:
     put:

@@ -9,6 +9,7 @@
 #include "actors/api/params/param_routes.hpp"
 #include "actors/api/system/absent_routes.hpp"
 #include "actors/api/system/interfaces.hpp"
+#include "actors/api/system/validation_routes.hpp"
 
 namespace holdfast::api {
 
@@ -17,6 +18,7 @@ void add_all_routes(router& routes, event_hub& hub, std::shared_ptr<log_ring> ri
   add_content_routes(routes);
   add_interface_routes(routes);
   add_absent_routes(routes);
+  add_validation_routes(routes);
   add_file_routes(routes);
   add_upload_routes(routes);
   add_provider_routes(routes);

@@ -68,7 +68,7 @@ void add_boot_files(const json::value& boot, std::string_view iso,
 }
 
 void check_template_systems(const json::value& task, texts& out) {
-  constexpr std::array<std::string_view, 8> systems = {"any",    "darwin",  "freebsd", "linux",
+  constexpr std::array<std::string_view, 9> systems = {"any",    "darwin",  "esxi",    "freebsd", "linux",
                                                        "netbsd", "openbsd", "solaris", "windows"};
   std::size_t at = 0;
   for (const auto& entry : json::member(task, "Templates")->GetArray()) {
@@ -76,7 +76,7 @@ void check_template_systems(const json::value& task, texts& out) {
       if (std::find(systems.begin(), systems.end(), system) != systems.end())
         continue;
       out.push_back("Template[" + std::to_string(at) + "]: Invalid OS `" + std::string(system) +
-                    "`: use any, darwin, freebsd, linux, netbsd, openbsd, solaris or windows");
+                    "`: use any, darwin, esxi, freebsd, linux, netbsd, openbsd, solaris or windows");
       break;
     }
     ++at;
@@ -162,6 +162,11 @@ texts param_defects(std::string_view, const json::value& object, const transacti
     if (auto why = schema_defect(*schema))
       out.push_back("Invalid Schema: " + *why);
   return out;
+}
+
+texts param_warnings(const json::value& object, const transaction_draft&) {
+  const auto* schema = json::member(object, "Schema");
+  return schema ? schema_warnings(*schema) : texts();
 }
 
 texts plugin_defects(std::string_view, const json::value& object, const transaction_draft&) {

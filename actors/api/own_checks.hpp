@@ -24,6 +24,8 @@ namespace holdfast::api {
                                                        const transaction_draft& draft);
 [[nodiscard]] std::vector<std::string> param_defects(std::string_view key, const json::value& object,
                                                      const transaction_draft& draft);
+[[nodiscard]] std::vector<std::string> param_warnings(const json::value& object,
+                                                      const transaction_draft& draft);
 [[nodiscard]] std::vector<std::string> plugin_defects(std::string_view key, const json::value& object,
                                                       const transaction_draft& draft);
 [[nodiscard]] std::vector<std::string> tenant_defects(std::string_view key, const json::value& object,

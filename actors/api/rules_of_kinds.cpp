@@ -9,6 +9,7 @@
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/network/network_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/own_checks.hpp"
 
 #include <map>
@@ -36,12 +37,21 @@ rules_table special_rules() {
         .defects = machine_defects,
         .deleting = end_current_job,
         .actions = {"updateTaskList", "token", "whoami"}}},
-      {"params", {.defects = param_defects}},
+      {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.defects = plugin_defects}},
-      {"reservations", {.written = check_reservation, .complete = complete_reservation}},
+      {"reservations",
+       {.written = check_reservation,
+        .complete = complete_reservation,
+        .warnings = reservation_warnings,
+        .audit = reservation_defects}},
       {"roles", {.check_delete = refuse_used_role}},
       {"stages", {.fill = fill_new_stage, .check_delete = refuse_preferred_stage}},
-      {"subnets", {.written = check_subnet, .complete = complete_subnet, .check_delete = refuse_used_subnet}},
+      {"subnets",
+       {.fill = fill_new_subnet,
+        .written = check_subnet,
+        .complete = complete_subnet,
+        .audit = subnet_defects,
+        .check_delete = refuse_used_subnet}},
       {"tasks", {.complete = add_feature_flags, .defects = task_defects}},
       {"tenants", {.defects = tenant_defects, .check_delete = refuse_used_tenant}},
       {"users", {.fill = fill_new_user, .actions = {"token", "password"}}},

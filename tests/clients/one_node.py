@@ -131,8 +131,8 @@ def test_08_prerequisites_warn(api, cli):
     same(warnings(), ["Layer upper prerequisite test on lower failed"])
     api.call("PUT", "contents/lower", pack("lower", "BasicStore: >=3.12", "v2.0.1-rc1"))
     same(warnings(), [])
-    api.refused(422, "Version `1.2.foo` does not parse", "PUT", "contents/lower", pack("lower", version="1.2.foo"))
-    api.refused(422, "`>=3.12.foo`", "PUT", "contents/lower", pack("lower", "BasicStore: >=3.12.foo"))
+    for text, odd in (("`1.2.foo`", pack("lower", version="1.2.foo")), ("`>=3.12.foo`", pack("lower", "BasicStore: >=3.12.foo"))):
+        same(text in api.call("PUT", "contents/lower", odd)["Warnings"][-1], True)
 
 
 def test_09_tenants_of_interfaces_and_providers(api, cli):

@@ -98,7 +98,7 @@ def test_strangers(place, holdfast, library):
     brief, lasting = (active.client().call("GET", f"users/{USER}/token?ttl={ttl}")["Token"] for ttl in ("1800", "3y"))
     clock.set(HOUR)
     between = Eavesdropper(active, place.path)
-    refusals = {"other-id": (words(active, ha_id="another"), "'another'", "'pair'"),
+    refusals = {"other-id": (words(active, ha_id="another"), "'another'", "--ha-id"),
                 "other-token": (words(active, token="x" * 30), "another --ha-token"),
                 "expired": (words(active, token=brief), "has expired"),
                 "overheard-text": (words(between), "being intercepted"),

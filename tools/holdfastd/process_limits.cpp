@@ -1,6 +1,7 @@
 #include "tools/holdfastd/process_limits.hpp"
 
 #include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -41,6 +42,10 @@ std::uint64_t usable_memory(const std::filesystem::path& root) {
   for (const auto& group : own_cgroups(root))
     if (std::uint64_t most = 0; std::ifstream(group / "memory.max") >> most)
       bytes = std::min(bytes, most);
+  // These limits count address space, which the allocator keeps after use: about three times the memory.
+  for (const auto resource : {RLIMIT_DATA, RLIMIT_AS})
+    if (rlimit limit{}; ::getrlimit(resource, &limit) == 0)
+      bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur / 3);
   return bytes;
 }
 

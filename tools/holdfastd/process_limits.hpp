@@ -7,7 +7,7 @@
 
 namespace holdfast::daemon {
 
-/// Bytes: the host's memory, or the lowest `memory.max` of the process's cgroup (version 2) and those above it.
+/// Bytes: the least of the host's memory, a third of the rlimits, and `memory.max` of its cgroup (version 2) and those above.
 /// `root` is where `proc` and `sys` are.
 [[nodiscard]] std::uint64_t usable_memory(const std::filesystem::path& root = "/");
 

@@ -8,6 +8,7 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "messages/work_meter.hpp"
@@ -100,14 +101,14 @@ std::optional<covered> covered_object(const transaction_draft& draft, const kind
   return out;
 }
 
-void check_features(pack& p, const content_request& request, std::vector<std::string>& why) {
+void check_features(pack& p, std::span<const std::string_view> features, std::vector<std::string>& why) {
   auto wanted = json::text_at(p.meta(), "RequiredFeatures");
   while (!wanted.empty()) {
-    const auto end = std::min(wanted.find_first_of(", "), wanted.size());
+    const auto end = std::min(wanted.find_first_of(", \t\r\n"), wanted.size());
     const auto feature = wanted.substr(0, end);
-    if (!feature.empty() &&
-        std::find(request.features.begin(), request.features.end(), feature) == request.features.end())
-      why.push_back("Missing required feature " + std::string(feature));
+    if (!feature.empty() && std::find(features.begin(), features.end(), feature) == features.end())
+      why.push_back("Missing required feature " + std::string(feature) +
+                    ": content that relies on it will not work here");
     wanted.remove_prefix(std::min(end + 1, wanted.size()));
   }
 }
@@ -261,7 +262,36 @@ void insert(transaction_draft& draft, pack& p, const content_request& request,
   });
 }
 
-std::string summary(pack& p, stored_versions& versions) {
+/// What the pack asks for and this server does not provide.
+std::vector<std::string> unsupported_parts(pack& p, std::span<const std::string_view> features) {
+  std::vector<std::string> out;
+  check_features(p, features, out);
+  check_versions(p, out);
+  if (auto* params = json::member(p.sections(), "params"))
+    for (auto& [name, param] : params->GetObject())
+      if (const auto* schema = json::member_folded(param, "Schema"))
+        for (const auto& text : schema_warnings(*schema))
+          out.push_back("params:" + std::string(json::text(name)) + ": " + text);
+  return out;
+}
+
+/// Only additions count, so that a larger pack from an earlier release can be replaced and deleted.
+void check_added_objects(const transaction_draft& draft, const content_request& request,
+                         const std::string& name) {
+  constexpr auto most = msg::limit("changes-a-write");
+  std::size_t added = 0;
+  draft.each_change([&](std::string_view prefix, std::string_view key, bool present) {
+    added += present && !draft.base().get(prefix, key) ? 1U : 0U;
+  });
+  if (added > most)
+    refuse(name, request.method,
+           {"The pack adds more than " + std::to_string(most) +
+            " objects and references, the limit for one write; nothing was changed. Split it into several "
+            "packs"},
+           http_status::content_too_large);
+}
+
+std::string summary(pack& p, stored_versions& versions, std::span<const std::string_view> features) {
   json::document out(rapidjson::kObjectType);
   auto& memory = out.GetAllocator();
   value meta, counts(rapidjson::kObjectType), warnings(rapidjson::kArrayType);
@@ -275,6 +305,8 @@ std::string summary(pack& p, stored_versions& versions) {
           memory);
   }
   warn_of_prerequisites(p, versions, warnings, memory);
+  for (const auto& text : unsupported_parts(p, features))
+    warnings.PushBack(json::make_text(text, memory), memory);
   out.AddMember("meta", meta, memory);
   out.AddMember("Counts", counts, memory);
   out.AddMember("Warnings", warnings, memory);
@@ -312,21 +344,20 @@ write_plan plan_content_put(const msg::view_ptr& view, const content_request& re
   transaction_draft draft(view);
   check_name(draft, request, name);
   std::vector<std::string> why;
-  check_features(p, request, why);
-  check_versions(p, why);
   // The old version leaves first, so that objects which the new one does not have are gone.
   if (auto before = stored_pack(draft, name))
     withdraw(draft, *before, request, "update");
   insert(draft, p, request, why);
   if (!why.empty())
     refuse(name, request.method, std::move(why), http_status::unprocessable_content);
+  check_added_objects(draft, request, name);
   draft.put(contents_prefix, name, json::compact(p.doc));
   settle_users(draft);
   settle_references(draft);
   write_plan plan;
   plan.status = request.name.empty() ? http_status::created : http_status::ok;
   stored_versions versions(*view);
-  plan.body = summary(p, versions);
+  plan.body = summary(p, versions, request.features);
   plan.tx = draft.take();
   return plan;
 }
@@ -350,12 +381,13 @@ write_plan plan_content_delete(const msg::view_ptr& view, const content_request&
   return plan;
 }
 
-std::string content_summaries(const msg::object_view& view, std::string_view backing) {
+std::string content_summaries(const msg::object_view& view, std::string_view backing,
+                              std::span<const std::string_view> features) {
   std::string out = "[" + std::string(backing);
   stored_versions versions(view);
   view.scan(contents_prefix, "", [&](std::string_view, const msg::object_ref& object) {
     if (auto p = read_pack(object->json))
-      out += "," + summary(*p, versions);
+      out += "," + summary(*p, versions, features);
     return true;
   });
   return out + "]";

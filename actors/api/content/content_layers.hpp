@@ -28,7 +28,7 @@ struct content_request {
   std::string method;
   std::string body;
   bool replace_writable = false;
-  std::span<const std::string_view> features; ///< what RequiredFeatures may name
+  std::span<const std::string_view> features; ///< RequiredFeatures beyond these give a warning
   bool by_server = false;                     ///< built-in packs may be written by the server alone
   /// Called before the pack creates, updates or deletes a user, a role or a tenant; throws to refuse. It gets
   /// "*" three times when the pack needs every right. Empty: nothing is checked.
@@ -41,7 +41,8 @@ struct content_request {
 [[nodiscard]] write_plan plan_content_delete(const msg::view_ptr& view, const content_request& request);
 
 /// JSON array of summaries, that of BackingStore (backing_store.hpp) first, then by name.
-[[nodiscard]] std::string content_summaries(const msg::object_view& view, std::string_view backing);
+[[nodiscard]] std::string content_summaries(const msg::object_view& view, std::string_view backing,
+                                            std::span<const std::string_view> features = {});
 /// The text of a pack as `who` may see it: of users and machines in it the `Secret` with `getSecure` alone.
 [[nodiscard]] std::string shown_pack(const identity& who, const std::string& text);
 /// The whole content of a pack, or nothing.

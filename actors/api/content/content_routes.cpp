@@ -3,7 +3,9 @@
 #include "actors/api/content/backing_store.hpp"
 #include "actors/api/content/content_layers.hpp"
 #include "actors/api/content/features.hpp"
+#include "actors/api/http/etag.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "messages/transaction_codec.hpp"
 #include "net/http/http_status.hpp"
 
 namespace holdfast::api {
@@ -23,7 +25,7 @@ awaitable<http_response> list_contents(request_context& ctx) {
     backing_counts writable(view);
     while (!writable.step(pack_objects_a_step)) {
     }
-    return content_summaries(*view, writable.summary());
+    return content_summaries(*view, writable.summary(), claimed_features());
   };
   co_return json_response(co_await ctx.made(std::move(sum)));
 }
@@ -48,10 +50,13 @@ awaitable<http_response> get_content(request_context& ctx) {
                      {"No such content store"},
                      http_status::not_found});
   auto show = [&] { return shown_pack(*ctx.who, *text); };
-  co_return json_response(co_await ctx.made(std::move(show)));
+  auto response = json_response(co_await ctx.made(std::move(show)));
+  response.headers.emplace_back("ETag", etag_of(view->get(contents_prefix, name)->rev));
+  co_return response;
 }
 
-content_request request_of(const request_context& ctx) {
+content_request request_of(request_context& ctx) {
+  ctx.most_changes = msg::transaction_limits{}.operations; // a pack cannot be changed in steps
   content_request out;
   out.name = ctx.param("name");
   out.method = ctx.head().method_name;

@@ -18,6 +18,9 @@ using net::http_response;
 constexpr int most_waiting_lines = 1000;
 
 awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
+  if (!ctx.head().wants_websocket)
+    throw api_error(
+        undecodable(ctx.head().method_name, "This route is a WebSocket: send an Upgrade request"));
   const auto socket = co_await ctx.exchange->upgrade();
   if (!socket)
     co_return;

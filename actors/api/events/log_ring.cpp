@@ -2,6 +2,7 @@
 
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
+#include "messages/json_text.hpp"
 
 #include <algorithm>
 
@@ -31,7 +32,7 @@ std::string to_json(const log_entry& entry) {
   return "{\"Group\":0,\"Seq\":" + std::to_string(entry.seq) + ",\"Time\":\"" + to_text(entry.time) +
          "\",\"File\":" + json::quoted(entry.file) + ",\"Line\":" + std::to_string(entry.line) +
          ",\"Level\":" + json::quoted(entry.level) + ",\"Service\":" + json::quoted(entry.service) +
-         ",\"Principal\":\"\",\"Message\":" + json::quoted(entry.message) +
+         ",\"Principal\":\"\",\"Message\":" + msg::json_string(entry.message) +
          ",\"Data\":[],\"IgnorePublish\":false}";
 }
 

@@ -48,6 +48,13 @@ std::string directory_of(std::string_view path) {
   return std::string(path.substr(0, slash == std::string_view::npos ? 0 : slash + 1));
 }
 
+/// HTTP dates have whole seconds, and If-Range and If-Modified-Since need each version to have its own. A file that changes
+/// many times a second runs at most a minute ahead of the clock.
+msg::log_time time_after(msg::log_time previous, msg::log_time now) {
+  const auto next_second = (previous.ms / 1000 + 1) * 1000;
+  return {std::max({now.ms, previous.ms + 1, std::min(next_second, now.ms + 60'000)})};
+}
+
 /// The transaction of one commit in the making.
 class naming {
 public:
@@ -70,7 +77,8 @@ public:
       return;
     }
     draft_.expect_unchanged(store_, same_directory);
-    draft_.put(store_, path, msg::to_json(msg::file_record{content, now_}));
+    draft_.put(store_, path,
+               msg::to_json(msg::file_record{content, before ? time_after(before->time, now_) : now_}));
   }
 
   /// Takes the name away. Its directory stays, and is written again with its last entry gone: who adds a file to it or
@@ -117,7 +125,7 @@ void check_conditions(const file_commit& commit, const msg::object_view& view) {
   const auto& path = commit.names.front().path;
   const auto there = find_file(view, commit.prefix, path);
   const auto tag = there ? file_etag(there->content.id) : std::string();
-  const bool fits = commit.if_match.empty() || (there && etag_matches(commit.if_match, tag));
+  const bool fits = commit.if_match.empty() || (there && etag_matches_strongly(commit.if_match, tag));
   const bool free = commit.if_none_match.empty() || !there || !etag_matches(commit.if_none_match, tag);
   if (!fits)
     refuse_name(commit.prefix, path, "If-Match failed: the file has changed",

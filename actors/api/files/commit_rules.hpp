@@ -33,7 +33,7 @@ struct file_commit {
   std::vector<named_content> names;
   std::vector<std::string> holders; ///< raft ids
   std::optional<std::string> body;  ///< decoded
-  std::string if_match;             ///< as the client sent them
+  std::string if_match;             ///< both apply to the first name
   std::string if_none_match;
   std::string from;
   bool move = false;

@@ -136,8 +136,8 @@ file_commit decode_commit(std::string_view text) {
   for (const auto& one : names->GetArray())
     out.names.push_back(decode_name(one, out));
   const bool one_alone = out.names.size() == 1 && !out.names.front().path.ends_with('/');
-  if (!one_alone && !(out.from.empty() && out.if_match.empty() && out.if_none_match.empty()))
-    undecodable_commit("From and conditions require exactly one name");
+  if (!one_alone && !out.from.empty())
+    undecodable_commit("From requires exactly one name");
   if (out.move && out.from.empty())
     undecodable_commit("Move needs From");
   if (const auto* holders = list_member(*object, "Holders")) {

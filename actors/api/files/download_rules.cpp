@@ -62,7 +62,7 @@ std::optional<byte_range> parse_range(std::string_view text, std::uint64_t size)
 unsigned judge_conditions(const net::http_head& request, const std::string& tag, std::int64_t changed_s) {
   const auto since = [&request](std::string_view name) { return parse_http_date(request.header(name)); };
   if (const auto match = request.header("if-match"); !match.empty()) {
-    if (!etag_matches(match, tag))
+    if (!etag_matches_strongly(match, tag))
       return http_status::precondition_failed;
   } else if (const auto then = since("if-unmodified-since"); then && changed_s > then->ms / ms_a_second) {
     return http_status::precondition_failed;
@@ -116,10 +116,6 @@ std::optional<msg::log_time> parse_http_date(std::string_view text) {
   const msg::log_time out{static_cast<std::int64_t>(timegm(&parts)) * ms_a_second};
   // Whatever is not spelled as it must be is another text when it is written again.
   return http_date_of(out) == text ? std::optional(out) : std::nullopt;
-}
-
-std::string file_etag(const msg::blob_id& id) {
-  return "\"SHA256:" + to_string(id) + '"';
 }
 
 download_plan plan_download(const net::http_head& request, const msg::file_record& file) {

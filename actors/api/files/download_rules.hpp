@@ -2,6 +2,7 @@
 // Pure; any thread; fuzzed.
 #pragma once
 
+#include "actors/api/http/etag.hpp"
 #include "messages/file_records.hpp"
 #include "net/http/http_exchange.hpp"
 
@@ -29,8 +30,5 @@ struct download_plan {
 [[nodiscard]] std::string http_date_of(msg::log_time time);
 /// Nothing for any other spelling, also for the two that are obsolete.
 [[nodiscard]] std::optional<msg::log_time> parse_http_date(std::string_view text);
-
-/// "SHA256:<64 hex>", with the quotes.
-[[nodiscard]] std::string file_etag(const msg::blob_id& id);
 
 } // namespace holdfast::api

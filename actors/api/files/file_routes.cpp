@@ -3,6 +3,7 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
+#include "actors/api/files/upload_conditions.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "messages/file_path.hpp"
@@ -65,13 +66,17 @@ awaitable<void> name_again(request_context& ctx, const std::string& prefix, cons
                            std::string_view from) {
   while (from.starts_with('/'))
     from.remove_prefix(1);
+  if (from.empty() || ctx.query_flag("explode") || !ctx.head().header("x-drp-sha256sum").empty())
+    throw api_error(
+        undecodable("POST", "from must name a file, and cannot be combined with explode or a digest"));
+  const auto conditions = co_await resolve_upload_conditions(ctx, prefix, path);
   file_commit commit;
   commit.prefix = prefix;
   commit.names.push_back({path, {}});
-  commit.if_match = ctx.head().header("if-match");
-  commit.if_none_match = ctx.head().header("if-none-match");
+  commit.if_match = conditions.if_match;
+  commit.if_none_match = conditions.if_none_match;
   commit.from = from;
-  commit.move = ctx.head().query_value("move") == "true";
+  commit.move = ctx.query_flag("move");
   auto key = ctx.idempotency_key();
   if (key.empty())
     key = "upload-" + net::random_text(24);
@@ -90,8 +95,8 @@ awaitable<void> post_file(request_context& ctx) {
   }
   require_files(ctx, prefix, path);
   const auto from = head.query_value("from");
-  if (from && !from->empty()) {
-    co_await name_again(ctx, prefix, path, *from);
+  if ((from && (!from->empty() || head.content_length.value_or(0) == 0)) || ctx.query_flag("move")) {
+    co_await name_again(ctx, prefix, path, from.value_or(""));
     co_return;
   }
   const bool explode = ctx.query_flag("explode");

@@ -1,13 +1,14 @@
 #include "actors/api/files/receive_body.hpp"
 
+#include "actors/api/files/archive_commit.hpp"
 #include "actors/api/files/file_lists.hpp"
+#include "actors/api/files/upload_body.hpp"
+#include "actors/api/files/upload_conditions.hpp"
 #include "messages/file_path.hpp"
 #include "net/digest.hpp"
-#include "net/random.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -68,15 +69,45 @@ struct incoming {
   received_upload what;
   upload_headers said;
   std::string id;
-  std::uint64_t offset = 0; ///< what arrived so far
+  upload_body body;
+  preconditions conditions{};
+  std::uint64_t offset = 0;              ///< what arrived so far
+  std::optional<std::uint64_t> length{}; ///< of the whole file, if announced
   [[nodiscard]] bool whole() const { return said.complete.value_or(true); }
 };
 
+/// `reached` bytes of the file have been sent or announced; `final`: no more will follow.
+void check_length(const request_context& ctx, const incoming& upload, std::uint64_t reached, bool final) {
+  if (upload.length && (final ? reached != *upload.length : reached > *upload.length))
+    throw api_error(file_error(
+        {http_status::bad_request, "The upload was announced with " + std::to_string(*upload.length) +
+                                       " bytes, but this request makes it " + std::to_string(reached) +
+                                       "; the file was not changed"},
+        upload.what.prefix, upload.what.path, ctx.head().method_name));
+}
+
+/// Takes the length from the request's headers, which must agree with each other and with earlier requests.
+void learn_length(const request_context& ctx, incoming& upload) {
+  if (upload.said.length) {
+    check_length(ctx, upload, *upload.said.length, true);
+    upload.length = upload.said.length;
+  }
+  if (const auto sent = ctx.head().content_length; sent && !upload.body.is_form()) {
+    check_length(ctx, upload, upload.offset + *sent, upload.whole());
+    if (upload.whole())
+      upload.length = upload.offset + *sent;
+  }
+}
+
 /// `piece`: what was read before. Throws what the room refuses.
 awaitable<body_end> stream_into(request_context& ctx, msg::landing& to, incoming& upload, std::string piece) {
+  // A form's decoder also returns what it held back from the previous piece.
+  const auto most = upload.body.is_form() ? upload_piece / 2 : upload_piece;
   auto end = body_end::more;
   while (end == body_end::more) {
-    end = co_await fill_piece(*ctx.exchange, piece, upload_piece, piece_patience);
+    end = co_await fill_piece(*ctx.exchange, piece, most, piece_patience);
+    upload.body.decode(piece, end == body_end::ended);
+    check_length(ctx, upload, upload.offset + piece.size(), end == body_end::ended && upload.whole());
     if (piece.empty())
       continue;
     upload.offset += piece.size();
@@ -87,12 +118,12 @@ awaitable<body_end> stream_into(request_context& ctx, msg::landing& to, incoming
   co_return end;
 }
 
-file_commit commit_for(const request_context& ctx, const received_upload& what, const msg::blob& content) {
+file_commit commit_for(const incoming& upload, const msg::blob& content) {
   file_commit out;
-  out.prefix = what.prefix;
-  out.names.push_back({what.path, content});
-  out.if_match = ctx.head().header("if-match");
-  out.if_none_match = ctx.head().header("if-none-match");
+  out.prefix = upload.what.prefix;
+  out.names.push_back({upload.what.path, content});
+  out.if_match = upload.conditions.if_match;
+  out.if_none_match = upload.conditions.if_none_match;
   return out;
 }
 
@@ -111,87 +142,23 @@ awaitable<void> name_small(request_context& ctx, const incoming& upload, std::st
                                     to_string(*upload.said.expected) + ": nothing was changed"};
     throw api_error(file_error(why, upload.what.prefix, upload.what.path, ctx.head().method_name));
   }
-  auto commit = commit_for(ctx, upload.what, content);
+  auto commit = commit_for(upload, content);
   commit.body = std::move(body);
   auto answer = co_await commit_on_active(ctx, commit, key_of_commit(ctx, upload.id));
+  if (upload.said.complete)
+    answer.headers.emplace_back("Upload-Complete", "?1");
   co_await ctx.exchange->respond(std::move(answer));
-}
-
-/// Collects names for one commit, as many as one transaction takes.
-class commit_batch {
-public:
-  explicit commit_batch(file_commit empty) : commit_(std::move(empty)) {}
-  void add(std::string path, const msg::blob& content) {
-    constexpr std::size_t of_a_record = 200;
-    constexpr std::size_t changes_a_name = 3; // its mutation, and what must hold for it
-    auto directories = msg::directories_above(path);
-    if (path.ends_with('/'))
-      directories.push_back(path);
-    for (auto& one : directories) {
-      bytes_ += one.size();
-      changes_ += directories_.insert(std::move(one)).second ? changes_a_name : 0;
-    }
-    bytes_ += 2 * path.size() + of_a_record;
-    changes_ += changes_a_name;
-    commit_.names.push_back({std::move(path), content});
-  }
-  [[nodiscard]] bool full() const {
-    constexpr std::size_t most_bytes = std::size_t{6} << 20;
-    constexpr std::size_t most_changes = 60'000; // a path brings at most a few hundred more
-    return commit_.names.size() >= most_committed_names || bytes_ > most_bytes || changes_ > most_changes;
-  }
-  [[nodiscard]] const file_commit& commit() const { return commit_; }
-  void clear() {
-    commit_.names.clear();
-    directories_.clear();
-    bytes_ = changes_ = 0;
-  }
-
-private:
-  file_commit commit_;
-  std::set<std::string> directories_;
-  std::size_t bytes_ = 0;
-  std::size_t changes_ = 0;
-};
-
-/// Names the content of an archive beside it. `done`: the answer so far, replaced by a refusal.
-awaitable<void> name_unpacked(request_context& ctx, const incoming& upload, msg::blob archive,
-                              net::http_response& done) {
-  const auto& what = upload.what;
-  const auto directory = what.path.substr(0, what.path.rfind('/') + 1);
-  msg::unpack_wish wish{archive, what.path.substr(directory.size())};
-  const auto content = co_await ctx.shared->files->unpack(std::move(wish));
-  if (content->why)
-    throw api_error(file_error(content->why, what.prefix, what.path, ctx.head().method_name));
-  file_commit empty;
-  empty.prefix = what.prefix;
-  empty.holders = content->holders;
-  commit_batch batch(std::move(empty));
-  std::size_t part = 0;
-  for (std::size_t i = 0; i < content->files.size(); ++i) {
-    const auto& one = content->files[i];
-    batch.add(directory + one.path, one.content);
-    if (!batch.full() && i + 1 < content->files.size())
-      continue;
-    auto key = "upload-" + upload.id + "-" + std::to_string(++part);
-    auto answer = co_await commit_on_active(ctx, batch.commit(), std::move(key));
-    if (http_status::is_error(answer.status)) {
-      done = std::move(answer);
-      co_return;
-    }
-    batch.clear();
-  }
 }
 
 awaitable<void> finish_and_name(request_context& ctx, const incoming& upload, msg::landing& to) {
   const auto arrived = co_await finish_upload(to);
   if (arrived.why)
     throw api_error(file_error(arrived.why, upload.what.prefix, upload.what.path, ctx.head().method_name));
-  auto commit = commit_for(ctx, upload.what, arrived.what);
+  auto commit = commit_for(upload, arrived.what);
   commit.holders = arrived.holders;
-  auto answer = co_await commit_on_active(ctx, commit, key_of_commit(ctx, upload.id));
-  if (upload.what.explode && http_status::is_success(answer.status))
-    co_await name_unpacked(ctx, upload, arrived.what, answer);
+  const auto key = key_of_commit(ctx, upload.id);
+  auto publish = upload.what.explode ? commit_archive(ctx, commit, key) : commit_on_active(ctx, commit, key);
+  auto answer = co_await std::move(publish);
   if (upload.said.complete)
     answer.headers.emplace_back("Upload-Complete", "?1");
   co_await ctx.exchange->respond(std::move(answer));
@@ -213,7 +180,19 @@ awaitable<void> answer_part(request_context& ctx, const incoming& upload, msg::l
 /// The rest of an upload, from the first byte that its landing gets.
 awaitable<void> take_upload(request_context& ctx, incoming upload, msg::landing_ptr to, std::string begin,
                             unsigned status_of_part) {
-  const auto end = co_await stream_into(ctx, *to, upload, std::move(begin));
+  auto end = body_end::lost;
+  std::exception_ptr corrupt;
+  try {
+    end = co_await stream_into(ctx, *to, upload, std::move(begin));
+  } catch (const api_error& error) {
+    if (error.body().code != http_status::unprocessable_content)
+      throw;
+    corrupt = std::current_exception();
+  }
+  if (corrupt) { // nobody may resume from bytes that failed their digest
+    co_await ctx.shared->files->abandon(upload.id);
+    std::rethrow_exception(corrupt);
+  }
   if (end == body_end::lost) {
     if (upload.said.complete) // whoever goes on with it is told what is synced
       co_await pause_upload(*to);
@@ -286,7 +265,13 @@ awaitable<void> receive_upload(request_context& ctx, received_upload what) {
   require_new_members(ctx, what.prefix, what.path);
   const auto& head = ctx.head();
   static_cast<void>(ctx.scoped_idempotency_key()); // a bad one is refused now, and not when all has arrived
-  incoming upload{std::move(what), read_upload_headers(head), net::random_text(24)};
+  incoming upload{std::move(what), read_upload_headers(head), {}, upload_body(head)};
+  if (upload.said.offset.value_or(0) != 0)
+    throw api_error(
+        undecodable(head.method_name, "Upload-Offset belongs in a PATCH of the upload's Location"));
+  learn_length(ctx, upload);
+  upload.conditions = co_await resolve_upload_conditions(ctx, upload.what.prefix, upload.what.path);
+  upload.id = make_upload_id({upload.conditions, upload.what.explode});
   std::string begin;
   if (upload.whole() && !upload.what.explode && head.content_length.value_or(0) <= msg::small_body) {
     const auto length = static_cast<std::size_t>(head.content_length.value_or(msg::small_body));
@@ -294,6 +279,8 @@ awaitable<void> receive_upload(request_context& ctx, received_upload what) {
     if (end == body_end::lost)
       co_return;
     if (end == body_end::ended) {
+      upload.body.decode(begin, true);
+      check_length(ctx, upload, begin.size(), true);
       co_await name_small(ctx, upload, std::move(begin));
       co_return;
     }
@@ -304,7 +291,7 @@ awaitable<void> receive_upload(request_context& ctx, received_upload what) {
   wish.superuser = ctx.who->superuser();
   wish.prefix = msg::store_prefix(upload.what.prefix);
   wish.key = upload.what.path;
-  wish.length = upload.whole() ? head.content_length : std::nullopt;
+  wish.length = upload.length;
   wish.expected = upload.said.expected;
   wish.resumable = upload.said.complete.has_value();
   const auto opened = co_await ctx.shared->files->receive(std::move(wish));
@@ -325,15 +312,30 @@ awaitable<void> resume_upload(request_context& ctx, std::string id) {
   auto wish = std::move(state.wish);
   // He who began it may have lost the right since.
   ctx.require(prefix, wish.prefix == msg::providers_prefix ? "create" : "post", shown_key(prefix, wish.key));
-  incoming upload{
-      {std::string(prefix), wish.key, head.query_value("explode") == "true"}, said, id, *said.offset};
+  const auto first = options_of_upload(id);
+  incoming upload{{std::string(prefix), wish.key, ctx.query_flag("explode") || first.explode},
+                  said,
+                  id,
+                  upload_body(head),
+                  {},
+                  *said.offset,
+                  wish.length};
+  if (upload.offset == state.offset) // a wrong offset gets 409 below
+    learn_length(ctx, upload);
+  if (said.expected && wish.expected && said.expected != wish.expected)
+    throw api_error(
+        undecodable(head.method_name, "The digest differs from the one that the upload began with"));
+  upload.conditions = co_await resolve_upload_conditions(ctx, upload.what.prefix, upload.what.path);
+  if (upload.conditions.if_match.empty() || first.conditions.if_match.size() > 1) // a tag is stricter than *
+    upload.conditions.if_match = first.conditions.if_match;
+  if (!first.conditions.if_none_match.empty())
+    upload.conditions.if_none_match = first.conditions.if_none_match;
   wish.principal = ctx.who->name();
   wish.superuser = ctx.who->superuser();
   wish.offset = *said.offset;
   if (said.expected)
     wish.expected = said.expected;
-  if (upload.whole() && head.content_length)
-    wish.length = *said.offset + *head.content_length;
+  wish.length = upload.length;
   const auto opened = co_await ctx.shared->files->receive(std::move(wish));
   if (opened.why) {
     auto refusal =

@@ -58,11 +58,14 @@ upload_headers read_upload_headers(const net::http_head& head) {
   upload_headers out;
   out.complete = read_flag(head, "upload-complete");
   out.offset = read_count(head, "upload-offset");
+  out.length = read_count(head, "upload-length");
   out.speaks_draft = head.header("upload-draft-interop-version") == std::to_string(upload_interop_version);
   const auto sum = head.header("x-drp-sha256sum");
   out.expected = sum.empty() ? read_digest(head) : msg::parse_blob_id(sum);
   if (!sum.empty() && !out.expected)
     refuse_upload_header(head, "X-DRP-SHA256SUM", "64 hexadecimal digits");
+  if (const auto second = read_digest(head); second && second != out.expected)
+    refuse_upload_header(head, "Repr-Digest", "the same digest as X-DRP-SHA256SUM");
   return out;
 }
 
@@ -70,6 +73,8 @@ std::vector<std::pair<std::string, std::string>> describe_upload(const msg::uplo
                                                                  std::uint64_t most_bytes) {
   std::vector<std::pair<std::string, std::string>> out = {{"Upload-Offset", std::to_string(upload.offset)},
                                                           {"Upload-Complete", upload.whole ? "?1" : "?0"}};
+  if (upload.wish.length)
+    out.emplace_back("Upload-Length", std::to_string(*upload.wish.length));
   if (most_bytes != 0)
     out.emplace_back("Upload-Limit", "max-size=" + std::to_string(most_bytes));
   return out;

@@ -21,6 +21,7 @@ struct upload_headers {
   std::optional<std::uint64_t> offset;
   bool speaks_draft = false;            ///< of our interop version: it understands 104
   std::optional<msg::blob_id> expected; ///< X-DRP-SHA256SUM or Repr-Digest
+  std::optional<std::uint64_t> length{}; ///< Upload-Length
 };
 [[nodiscard]] upload_headers read_upload_headers(const net::http_head& head);
 

@@ -49,29 +49,6 @@ std::optional<msg::file_record> record_in(const net::http_response& answer) {
   return msg::file_record{{*id, size}, time.value_or(msg::log_time{})};
 }
 
-awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string& prefix,
-                                         const std::string& path) {
-  inner_request request;
-  request.method = "HEAD";
-  const bool provider = msg::store_prefix(prefix) == msg::providers_prefix;
-  request.target = net::encode_path("/api/v3/" + prefix + '/' + path + (provider ? "/binary" : ""));
-  if (const auto signature = link_signature(ctx.head()))
-    request.target += "?signature=" + net::encode_query(*signature);
-  const auto answer = co_await ctx.shared->ask_active(ctx.head(), std::move(request));
-  const auto found = record_in(answer);
-  if (found)
-    co_return *found;
-  if (answer.status == http_status::not_found)
-    refuse_no_file(ctx, prefix, path);
-  if (answer.status == http_status::forbidden)
-    throw api_error(claim_missing(ctx.head().target, prefix, "get", shown_key(prefix, path)));
-  const msg::file_refusal silent{http_status::service_unavailable,
-                                 "The active node did not report the current version of the file (status " +
-                                     std::to_string(answer.status) +
-                                     "); use ?consistency=local to read this node's copy"};
-  throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
-}
-
 /// A current view on the active node; null elsewhere, and when this node is active no more.
 awaitable<msg::view_ptr> read_as_active(services& shared) {
   if (!shared.routing()->active)
@@ -163,6 +140,29 @@ net::http_response refused_condition(const request_context& ctx, const std::stri
 }
 
 } // namespace
+
+awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string& prefix,
+                                         const std::string& path) {
+  inner_request request;
+  request.method = "HEAD";
+  const bool provider = msg::store_prefix(prefix) == msg::providers_prefix;
+  request.target = net::encode_path("/api/v3/" + prefix + '/' + path + (provider ? "/binary" : ""));
+  if (const auto signature = link_signature(ctx.head()))
+    request.target += "?signature=" + net::encode_query(*signature);
+  const auto answer = co_await ctx.shared->ask_active(ctx.head(), std::move(request));
+  const auto found = record_in(answer);
+  if (found)
+    co_return *found;
+  if (answer.status == http_status::not_found)
+    refuse_no_file(ctx, prefix, path);
+  if (answer.status == http_status::forbidden)
+    throw api_error(claim_missing(ctx.head().target, prefix, "get", shown_key(prefix, path)));
+  const msg::file_refusal silent{http_status::service_unavailable,
+                                 "The active node did not report the current version of the file (status " +
+                                     std::to_string(answer.status) +
+                                     "); use ?consistency=local to read this node's copy"};
+  throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
+}
 
 bool stands_alone(const services& shared) {
   const auto stand = shared.routing ? shared.routing() : nullptr;

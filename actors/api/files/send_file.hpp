@@ -16,4 +16,8 @@ namespace holdfast::api {
 /// anything was sent.
 boost::asio::awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path);
 
+/// The file as the active node has it now, read with the client's permissions. Throws api_error 403, 404 or 503.
+boost::asio::awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string& prefix,
+                                                      const std::string& path);
+
 } // namespace holdfast::api

@@ -128,7 +128,14 @@ awaitable<http_response> post_commit(request_context& ctx) {
 
 /// The draft asks by HEAD, which the router answers as a GET without its body.
 awaitable<http_response> get_upload(request_context& ctx) {
-  const auto state = co_await find_upload(ctx, std::string(ctx.param("id")));
+  auto state = co_await find_upload(ctx, std::string(ctx.param("id")));
+  if (state.whole) { // all bytes have arrived, but the upload is complete only once it is committed
+    const auto view = co_await ctx.view(msg::consistency::local);
+    const auto file = find_file(*view, msg::public_name(state.wish.prefix), state.wish.key);
+    state.wish.length = state.whole->size;
+    if (!file || file->content != state.whole)
+      state.whole.reset();
+  }
   const auto room = co_await ctx.shared->files->status();
   auto answer = empty_response();
   answer.headers = describe_upload(state, room ? state.offset + room->own.free_bytes : 0);

@@ -45,6 +45,12 @@ bool etag_matches(std::string_view if_none_match, std::string_view etag) {
   return found;
 }
 
+bool etag_matches_strongly(std::string_view if_match, std::string_view etag) {
+  bool found = false;
+  each_part(if_match, [&](std::string_view part) { found = found || part == "*" || part == etag; });
+  return found;
+}
+
 bool valid_if_none_match(std::string_view text) {
   bool good = true;
   const auto whole = trimmed(text, " \t");
@@ -67,6 +73,10 @@ wait_preference preferred_wait(std::string_view prefer) {
                           std::chrono::milliseconds(longest_wait));
   });
   return out;
+}
+
+std::string file_etag(const msg::blob_id& id) {
+  return "\"SHA256:" + to_string(id) + '"';
 }
 
 } // namespace holdfast::api

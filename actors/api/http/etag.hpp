@@ -1,6 +1,7 @@
 // ETags and long polling (contract §3.7, RFC 9110 §8.8.3, RFC 7240). Pure.
 #pragma once
 
+#include "messages/file_records.hpp"
 #include "messages/transaction.hpp"
 
 #include <chrono>
@@ -18,6 +19,9 @@ inline constexpr std::chrono::minutes longest_wait{10};
 /// True when an If-None-Match value names the tag; knows lists, weak tags and `*`.
 [[nodiscard]] bool etag_matches(std::string_view if_none_match, std::string_view etag);
 
+/// The same for If-Match, where a weak tag matches nothing.
+[[nodiscard]] bool etag_matches_strongly(std::string_view if_match, std::string_view etag);
+
 /// Empty, `*`, or a list of entity tags in quotes, each perhaps weak: what If-None-Match may hold.
 [[nodiscard]] bool valid_if_none_match(std::string_view text);
 
@@ -28,5 +32,8 @@ struct wait_preference {
   bool unreadable = false;                       ///< there is a `wait`, but no time in it
 };
 [[nodiscard]] wait_preference preferred_wait(std::string_view prefer);
+
+/// "SHA256:<64 hex>", with the quotes.
+[[nodiscard]] std::string file_etag(const msg::blob_id& id);
 
 } // namespace holdfast::api

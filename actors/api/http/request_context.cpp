@@ -3,8 +3,11 @@
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/http/write_book.hpp"
+#include "messages/transaction_codec.hpp"
 #include "net/digest.hpp"
 #include "net/http/http_status.hpp"
+#include "util/unicode.hpp"
+#include "util/values.hpp"
 
 #include <algorithm>
 
@@ -115,8 +118,15 @@ std::string_view path_params::get(std::string_view name) const {
 }
 
 bool request_context::query_flag(std::string_view name) const {
-  const auto value = head().query_value(name);
-  return value == "true" || value == "True";
+  for (const auto& [key, text] : head().query) {
+    if (!util::equal_ignoring_case(key, name))
+      continue;
+    if (const auto flag = util::parse_bool(text))
+      return *flag;
+    if (!text.empty() || head().target.find(key + '=') == std::string::npos)
+      throw api_error(undecodable(head().method_name, key + " must be true or false, not '" + text + "'"));
+  }
+  return false;
 }
 
 std::string request_context::idempotency_key() const {
@@ -238,6 +248,13 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
   } catch (const msg::work_exceeded&) {
     shared->costly.note_costly(kind(), std::chrono::steady_clock::now());
     throw api_error(too_costly(head().method_name, msg::limit("worker-work")));
+  } catch (const std::bad_alloc&) {
+    throw api_error({"",
+                     "",
+                     head().method_name,
+                     {"The request needs more memory than this server can give it: use smaller objects, or "
+                      "give the server more memory"},
+                     http_status::content_too_large});
   } catch (const msg::work_cancelled&) {
     throw api_error(unavailable(head().method_name, "The client disconnected"));
   }
@@ -296,10 +313,7 @@ boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how
 namespace {
 
 void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
-  std::size_t bytes = tx.answer.body.size();
-  for (const auto& mutation : tx.mutations)
-    bytes += mutation.prefix.size() + mutation.key.size() + (mutation.json ? mutation.json->size() : 0);
-  if (bytes > most_written)
+  if (written_bytes(tx) > most_written)
     throw api_error({"",
                      "",
                      ctx.head().method_name,
@@ -307,7 +321,9 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
                       " bytes, the limit for one write; nothing was changed"},
                      http_status::content_too_large});
   const auto most = ctx.most_changes;
-  if (tx.mutations.size() + tx.preconditions.size() > most)
+  // A reference is one mutation, with preconditions on itself and on its target.
+  if (tx.mutations.size() > most ||
+      tx.preconditions.size() > std::min(2 * most, msg::transaction_limits{}.operations))
     throw api_error({"",
                      "",
                      ctx.head().method_name,
@@ -404,6 +420,21 @@ net::http_response empty_response(unsigned status) {
   net::http_response out;
   out.status = status;
   return out;
+}
+
+std::size_t written_bytes(const msg::transaction& tx) {
+  std::size_t bytes = 0;
+  for (const auto& mutation : tx.mutations)
+    bytes += mutation.prefix.size() + mutation.key.size() + (mutation.json ? mutation.json->size() : 0);
+  return bytes;
+}
+
+void add_warning(net::http_response& response, std::string_view text) {
+  constexpr std::size_t longest = 300;
+  auto safe = util::escape_controls(text.substr(0, longest));
+  std::ranges::replace(safe, '"', '\'');
+  std::ranges::replace(safe, '\\', '/');
+  response.headers.emplace_back("Warning", "299 - \"" + safe + '"');
 }
 
 } // namespace holdfast::api

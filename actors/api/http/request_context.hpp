@@ -213,7 +213,7 @@ struct request_context {
 
   [[nodiscard]] const net::http_head& head() const { return exchange->head(); }
   [[nodiscard]] std::string_view param(std::string_view name) const { return params.get(name); }
-  /// `?NAME=true`, also as Python spells it: `True`.
+  /// `?NAME=true` in any spelling of util::parse_bool. Absent or `NAME=` is false; anything else is api_error 400.
   [[nodiscard]] bool query_flag(std::string_view name) const;
   [[nodiscard]] bool force() const { return query_flag("force"); }
   /// Idempotency-Key, checked: at most 200 printable ASCII characters, else api_error 400. "" when absent.
@@ -312,5 +312,10 @@ private:
 [[nodiscard]] net::http_response json_response(std::string body, unsigned status = http_status::ok);
 /// A success without a body that still says application/json.
 [[nodiscard]] net::http_response empty_response(unsigned status = http_status::no_content);
+
+/// What counts against most_written.
+[[nodiscard]] std::size_t written_bytes(const msg::transaction& tx);
+/// Adds a Warning header with the code 299, as Kubernetes does, for a part of a successful request that has no effect.
+void add_warning(net::http_response& response, std::string_view text);
 
 } // namespace holdfast::api

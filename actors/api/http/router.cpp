@@ -37,6 +37,17 @@ void note_if_written(const request_context& ctx, std::int64_t received_ns, net::
     answer.headers.emplace_back(written_at_header, std::to_string(ctx.written_at));
 }
 
+std::string allowed_methods(const router& routes, std::string_view path) {
+  using enum net::http_method;
+  const std::pair<net::http_method, const char*> methods[] = {
+      {get, "GET"}, {head, "HEAD"}, {post, "POST"}, {put, "PUT"}, {patch, "PATCH"}, {del, "DELETE"}};
+  std::string out;
+  for (const auto& [method, name] : methods)
+    if (routes.find(method, path).found != nullptr)
+      out.append(out.empty() ? "" : ", ").append(name);
+  return out;
+}
+
 } // namespace
 
 // The text stays in the log: it may hold what the client must not see.
@@ -261,6 +272,8 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     note_if_written(ctx, received_ns, answer);
   } catch (const api_error& refusal) {
     answer = to_response(refusal.body());
+    if (answer.status == http_status::method_not_allowed)
+      answer.headers.emplace_back("Allow", allowed_methods(*this, head.path));
     if (asked_by_script(head))
       std::erase_if(answer.headers, [](const auto& header) { return header.first == "WWW-Authenticate"; });
   } catch (const std::exception& failure) {

@@ -1,6 +1,7 @@
 #include "actors/api/http/work_pool.hpp"
 
 #include "actors/api/http/error_body.hpp"
+#include "messages/json_memory.hpp"
 #include "messages/limits.hpp"
 #include "messages/work_meter.hpp"
 
@@ -19,6 +20,8 @@ namespace {
 
 namespace asio = boost::asio;
 using std::chrono::steady_clock;
+
+std::atomic<std::uint64_t> process_memory{UINT64_MAX};
 
 struct outcome {
   std::chrono::nanoseconds used{};
@@ -40,6 +43,7 @@ asio::awaitable<outcome> perform(std::function<void()> work, std::shared_ptr<con
   const auto began = msg::thread_cpu_time();
   try {
     const msg::work_meter meter(budget, gone.get());
+    const msg::json_memory_budget memory(process_memory / 4);
     work();
   } catch (...) {
     out.thrown = std::current_exception();
@@ -93,6 +97,10 @@ work_pool::work_pool(unsigned threads) : queue_(threads), threads_(threads) {}
 
 work_pool::~work_pool() {
   threads_.join();
+}
+
+void work_pool::set_process_memory(std::uint64_t bytes) {
+  process_memory = bytes;
 }
 
 unsigned work_pool::usual_threads() {

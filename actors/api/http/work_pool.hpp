@@ -31,6 +31,9 @@ public:
   boost::asio::awaitable<void> run(std::string_view user, std::shared_ptr<net::http_exchange> client,
                                    std::chrono::nanoseconds& spent, std::function<void()> work);
 
+  /// Each piece of work may hold a quarter of this as JSON, and gets std::bad_alloc beyond. The default is no limit.
+  static void set_process_memory(std::uint64_t bytes);
+
   [[nodiscard]] std::uint64_t pieces() const { return pieces_; } ///< run so far
 
 private:

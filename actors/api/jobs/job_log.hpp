@@ -36,7 +36,7 @@ inline constexpr std::size_t most_logged_by_all = std::size_t{128} << 20;
 inline constexpr std::size_t job_log_piece_cost = 256;
 /// A last piece with a shorter text is written again, together with the next bytes.
 inline constexpr std::size_t job_log_short = std::size_t{4} << 10;
-/// Most pieces that one write removes: each counts twice in changes-a-write; the rest is for jobs and heads.
+/// Most pieces that one write removes: half of changes-a-write, which leaves room for jobs and heads.
 inline constexpr std::size_t most_pieces_removed = msg::limit("changes-a-write") / 2 - 300;
 /// A client that lost its answer in a failover sends a PUT again within about 20 s (contract §0.10).
 inline constexpr std::chrono::milliseconds repeat_window{60'000};

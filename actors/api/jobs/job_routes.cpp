@@ -1,6 +1,7 @@
 #include "actors/api/jobs/job_routes.hpp"
 
 #include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/files/upload_body.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/jobs/job_actions.hpp"
 #include "actors/api/jobs/job_log.hpp"
@@ -84,7 +85,9 @@ awaitable<http_response> put_log(request_context& ctx) {
     const auto view = co_await ctx.view(msg::consistency::local);
     check_job(ctx, *view, "log", key);
   }
-  const auto bytes = co_await ctx.body(most_appended);
+  upload_body body(head);
+  auto bytes = co_await ctx.body(most_appended);
+  body.decode(bytes, true);
   co_await wait_for_log_room(ctx, key, bytes.size());
   const log_writer by{ctx.shared->instance, ctx.shared->now()};
   planner plan = [&](const msg::view_ptr& view) {

@@ -279,9 +279,10 @@ void follow_job_state(transaction_draft& draft, const write_request& request, co
   } else {
     const auto* tasks = json::member(std::as_const(*machine), "Tasks");
     const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
-    if (!stands_at(*machine, after) || number_at(after, "NextIndex") < size)
+    if (!stands_at(*machine, after) || number_at(after, "CurrentIndex") < size - 1)
       return;
     json::set_member(*machine, "WorkflowComplete", json::value(true), machine->GetAllocator());
+    json::set_member(*machine, "CurrentTask", json::value(size), machine->GetAllocator());
   }
   follow_pool_status(draft.base(), *machine, machine->GetAllocator());
   put_plain(draft, "machines", machine_key, *machine);

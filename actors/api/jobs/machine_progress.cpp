@@ -40,7 +40,13 @@ task_sources sources_in(transaction_draft& draft) {
     const auto doc = json::parse_stored(draft.get("workflows", name));
     return doc ? std::optional(json::texts_at(*doc, "Stages")) : std::nullopt;
   };
-  return {stage, stages_of};
+  const auto prerequisites_of = [&draft](const std::string& name) {
+    const auto text = draft.get("tasks", name);
+    const bool none = !text || text->find("\"Prerequisites\":[]") != std::string_view::npos;
+    const auto doc = json::parse_stored(none ? std::nullopt : text);
+    return doc ? json::texts_at(*doc, "Prerequisites") : std::vector<std::string>();
+  };
+  return {stage, stages_of, prerequisites_of};
 }
 
 } // namespace

@@ -1,8 +1,11 @@
 #include "actors/api/jobs/task_list.hpp"
 
 #include "messages/limits.hpp"
+#include "messages/work_meter.hpp"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace holdfast::api {
 namespace {
@@ -82,6 +85,55 @@ list_refusal reopen_list(list_change& c) {
   return {};
 }
 
+/// Whether going back would run a task in another bootenv than the one the list chose for it.
+bool rewinds_past_boot_env(const list_change& c) {
+  if (c.force || c.is.current < 0 || c.is.current >= c.was.current)
+    return false;
+  std::string_view needed = c.is.boot_env;
+  std::int64_t at = 0;
+  for (const std::string_view entry : c.is.tasks) {
+    const bool ahead = at++ >= c.is.current;
+    if (entry.starts_with("bootenv:"))
+      needed = ahead ? std::string_view(c.is.boot_env) : entry.substr(entry.find(':') + 1);
+    else if (ahead && entry.find(':') == std::string_view::npos)
+      break;
+  }
+  return needed != c.is.boot_env;
+}
+
+/// Puts before each task that has not begun those prerequisites that have not run in its bootenv by then.
+list_refusal add_prerequisites(list_change& c) {
+  constexpr auto most = msg::limit("records");
+  struct pending {
+    std::string task;
+    std::vector<std::string> needs;
+    std::size_t next = 0;
+  };
+  std::vector<std::string> out;
+  std::set<std::string> scheduled; // also ends a cycle that an earlier release stored
+  std::string boot_env = "bootenv:" + c.is.boot_env;
+  for (const auto& entry : c.is.tasks) {
+    if (entry.starts_with("bootenv:") && std::exchange(boot_env, entry) != entry)
+      scheduled.clear();
+    scheduled.insert(entry);
+    std::vector<pending> open{
+        {entry, out.size() < c.begun() ? std::vector<std::string>() : c.sources.prerequisites_of(entry)}};
+    while (!open.empty()) {
+      msg::work_meter::spend(16);
+      if (auto& top = open.back(); top.next == top.needs.size()) {
+        out.push_back(std::move(top.task));
+        open.pop_back();
+      } else if (const auto need = top.needs[top.next++]; scheduled.insert(need).second) {
+        open.push_back({need, c.sources.prerequisites_of(need)});
+      }
+    }
+    if (out.size() > c.is.tasks.size() + most)
+      return "The tasks have more than " + std::to_string(most) + " prerequisites";
+  }
+  c.is.tasks = std::move(out);
+  return {};
+}
+
 struct list_rule {
   bool (*applies)(const list_change& c);
   list_refusal (*effect)(list_change& c);
@@ -110,6 +162,8 @@ constexpr list_rule list_rules[] = {
     {[](seen_change c) { return c.is.current > c.was.current; }, refuse_advance},
     {[](seen_change c) { return c.is.current < -1 && c.is.current != c.was.current; }, nullptr,
      "CurrentTask cannot be less than -1"},
+    {rewinds_past_boot_env, nullptr,
+     "Cannot move CurrentTask back past a bootenv change: set it to -1, or use force"},
     // The tasks that ran or run
     {[](seen_change c) { return c.is.tasks.size() < c.begun(); }, nullptr,
      "Cannot remove tasks that have already executed or are already executing"},
@@ -135,6 +189,9 @@ task_list_verdict change_task_list(const task_list* before, task_list wanted, bo
     refusal = rule.effect ? rule.effect(change) : rule.refusal;
     break;
   }
+  if (refusal.empty() && sources.prerequisites_of &&
+      (wanted.tasks != change.was.tasks || wanted.current < change.was.current))
+    refusal = add_prerequisites(change);
   return {std::move(wanted), std::move(refusal)};
 }
 

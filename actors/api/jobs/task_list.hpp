@@ -31,6 +31,7 @@ struct stage_content {
 struct task_sources {
   std::function<std::optional<stage_content>(const std::string& stage)> stage;
   std::function<std::optional<std::vector<std::string>>(const std::string& workflow)> stages_of;
+  std::function<std::vector<std::string>(const std::string& task)> prerequisites_of{};
 };
 
 struct task_list_verdict {

@@ -2,7 +2,9 @@
 
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/machines/pool_moves.hpp"
+#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/text/json_texts.hpp"
+#include "util/values.hpp"
 
 #include <algorithm>
 #include <set>
@@ -16,11 +18,11 @@ constexpr std::size_t points_of_its_uuid = 1000;
 constexpr std::pair<std::string_view, std::size_t> points_of_ids[] = {
     {"SSNHash", 25}, {"CSNHash", 25}, {"SystemUUID", 50}, {"CloudInstanceID", 500}};
 
-std::set<std::string> set_at(const json::value& object, std::string_view name, bool fold_case) {
+std::set<std::string> set_at(const json::value& object, std::string_view name, bool mac_addresses) {
   std::set<std::string> out;
   for (auto& text : json::texts_at(object, name)) {
-    for (auto& c : text)
-      c = fold_case && c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
+    if (mac_addresses)
+      text = normal_hardware_address(text);
     if (!text.empty())
       out.insert(std::move(text));
   }
@@ -49,9 +51,10 @@ std::string whoami_json(const msg::object_view& view, std::string_view body, con
   std::string found;
   each_machine_for(view, asker, "whoami", [&](std::string_view key, json::document& machine) {
     const auto& stored = *json::member(machine, "Fingerprint");
-    auto points = points_of_parts(set_at(stored, "MemoryIds", false), memory_ids) +
-                  points_of_parts(set_at(machine, "HardwareAddrs", true), links) +
-                  (json::text_at(*asked, "OnDiskUUID") == key ? points_of_its_uuid : 0);
+    auto points =
+        points_of_parts(set_at(stored, "MemoryIds", false), memory_ids) +
+        points_of_parts(set_at(machine, "HardwareAddrs", true), links) +
+        (util::equal_ignoring_case(json::text_at(*asked, "OnDiskUUID"), key) ? points_of_its_uuid : 0);
     for (const auto& [name, worth] : points_of_ids)
       if (const auto id = json::text_at(print, name); !id.empty() && id == json::text_at(stored, name))
         points += worth;

@@ -89,6 +89,7 @@ private:
     auto query = parse_list_query(*request_.desc, pairs, request_.method);
     if (!query)
       throw api_error(query.error());
+    refuse_misspelled_filters(*request_.desc, query->filters, draft_.base(), request_.method);
     return std::move(query->filters);
   }
 

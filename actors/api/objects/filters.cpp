@@ -2,10 +2,13 @@
 
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/network/network_rules.hpp"
+#include "actors/api/objects/object_records.hpp"
 #include "messages/limits.hpp"
 #include "messages/uuid.hpp"
 #include "messages/work_meter.hpp"
 #include "net/http/http_status.hpp"
+#include "util/timestamp.hpp"
+#include "util/values.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,13 +17,6 @@
 
 namespace holdfast::api {
 namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return out;
-}
 
 std::vector<std::string> split(std::string_view text, char at) {
   std::vector<std::string> out;
@@ -45,7 +41,7 @@ std::optional<filter_op> op_named(std::string_view name) {
        {"except", filter_op::except},
        {"in", filter_op::in},
        {"nin", filter_op::nin}}};
-  const auto wanted = lower(name);
+  const auto wanted = util::to_lower(name);
   for (const auto& [known, op] : names)
     if (known == wanted)
       return op;
@@ -64,15 +60,15 @@ msg::failure<error_body> refused(const kind& desc, std::string_view method, std:
 /// Reads one argument as the index's type wants it; an error is the text of the refusal.
 msg::result<filter_value> typed(const index_desc& index, const std::string& text) {
   if (index.type == "boolean") {
-    const auto word = lower(text);
-    if (word != "true" && word != "false")
+    const auto flag = util::parse_bool(text);
+    if (!flag)
       return msg::failure(std::string(index.name) + " must be true or false");
-    return filter_value(word == "true");
+    return filter_value(*flag);
   }
   if (index.type == "UUID string") {
     if (!msg::is_uuid(text))
       return msg::failure("Invalid UUID: " + text);
-    return filter_value(lower(text));
+    return filter_value(util::to_lower(text));
   }
   if (index.type == "IP Address") {
     if (!is_address(text))
@@ -82,19 +78,19 @@ msg::result<filter_value> typed(const index_desc& index, const std::string& text
   if (index.type == "CIDR Address" && !parse_ipv4_network(text))
     return msg::failure("Invalid subnet CIDR: " + text);
   if (index.type == "dateTime" || index.type == "Date/Time string") {
-    const auto time = parse_time(text);
-    if (!time)
+    const auto time = util::parse_timestamp(text);
+    if (!time || !time->has_zone)
       return msg::failure("Invalid time: " + text);
-    return filter_value(*time);
+    return filter_value(instant{time->seconds, time->nanoseconds});
   }
-  return filter_value(text);
+  return filter_value(index.path == "HardwareAddrs" ? normal_hardware_address(text) : text);
 }
 
 filter_value param_value(const json::value& v) {
   if (v.IsBool())
     return v.GetBool();
   if (v.IsNumber())
-    return v.GetDouble();
+    return json::exact_number(v);
   if (v.IsString())
     return std::string(json::text(v));
   return json::compact(v);
@@ -132,6 +128,8 @@ msg::result<filter> build_filter(const index_desc* index, std::string_view name,
   for (const auto& arg : call.args) {
     if (!index) {
       out.args.push_back(loose(arg));
+      const auto* unquoted = arg.starts_with('"') ? std::get_if<std::string>(&out.args.back()) : nullptr;
+      out.texts.push_back(unquoted ? *unquoted : arg);
       continue;
     }
     auto one = typed(*index, arg);
@@ -157,12 +155,13 @@ bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, 
       why = "Not an index: " + std::string(wanted);
     else if (key == "sort" ? out.sort->unordered : out.sort->type == "list")
       why = "Not sortable: " + std::string(wanted);
-  } else if (key == "reverse") {
-    out.reverse = lower(wanted) == "true";
-  } else if (key == "reduced") {
-    out.reduced = lower(wanted) == "true";
-  } else if (key == "range-only") {
-    out.counts_only = lower(wanted) == "true";
+  } else if (key == "reverse" || key == "reduced" || key == "range-only") {
+    const auto flag = util::parse_bool(wanted);
+    if (!flag && !wanted.empty())
+      why = std::string(key) + " must be true or false";
+    (key == "reverse"   ? out.reverse
+     : key == "reduced" ? out.reduced
+                        : out.counts_only) = flag.value_or(false);
   } else if (key == "offset" || key == "limit") {
     const bool limit = key == "limit";
     const auto n = whole_number(wanted);
@@ -175,7 +174,10 @@ bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, 
     else
       out.offset = static_cast<std::size_t>(*n);
   } else if (key == "slim") {
-    for (const auto& part : split(lower(wanted), ',')) {
+    for (const auto& entry : split(util::to_lower(wanted), ',')) {
+      const auto part = util::trim(entry);
+      if (!part.empty() && part != "meta" && part != "params")
+        why = "slim takes Meta and Params, not " + entry;
       out.slim_meta = out.slim_meta || part == "meta";
       out.slim_params = out.slim_params || part == "params";
     }
@@ -245,7 +247,7 @@ bool matches_one(const filter& f, filter_op op, const filter_value& v) {
   if (op != filter_op::re)
     return ordered_match(op, f.args, v);
   const auto* text = std::get_if<std::string>(&v);
-  return text && text->size() <= 4096 && f.pattern->found_in(*text);
+  return text && f.pattern->found_in(*text);
 }
 
 /// A list matches when any element does; Eq wants all of its values there (API-12). Negative operators say the
@@ -256,7 +258,9 @@ bool matches_list(const filter& f, const json::value* found) {
   std::vector<filter_value> elements;
   if (found && found->IsArray())
     for (const auto& item : found->GetArray())
-      elements.emplace_back(std::string(json::text(item)));
+      elements.emplace_back(f.index && f.index->path == "HardwareAddrs"
+                                ? normal_hardware_address(json::text(item))
+                                : std::string(json::text(item)));
   if (found && found->IsObject())
     for (auto m = found->MemberBegin(); m != found->MemberEnd(); ++m)
       elements.emplace_back(std::string(json::text(m->name)));
@@ -287,11 +291,46 @@ bool matches_range(const filter& f, const json::value& object) {
   return matches_one(f, f.op, inside == f.args.end() ? filter_value(*first) : *inside);
 }
 
+/// The arguments are read as the type of the stored value. Values of different types are unequal and have no order.
+bool matches_by_stored_type(const filter& f, const json::value& stored) {
+  const auto v = param_value(stored);
+  if (f.op == filter_op::re)
+    return matches_one(f, f.op, v);
+  msg::work_meter::spend(f.args.size());
+  std::vector<filter_value> args;
+  for (std::size_t at = 0; at < f.args.size(); ++at) {
+    if (stored.IsString())
+      args.emplace_back(f.texts[at]);
+    else if (const auto flag = stored.IsBool() ? util::parse_bool(f.texts[at]) : std::nullopt)
+      args.emplace_back(*flag);
+    else if (f.args[at].index() == v.index())
+      args.push_back(f.args[at]);
+    else if (f.op != filter_op::in && f.op != filter_op::nin)
+      return negative(f.op);
+  }
+  return ordered_match(f.op, args, v);
+}
+
+/// The path of the field that a filter names, or an empty string. A filter on Secret would let clients guess it.
+std::string filtered_field(const kind& desc, const std::string& name) {
+  if (name.starts_with("Meta."))
+    return "Meta/" + name.substr(name.find('.') + 1);
+  const bool own =
+      name != "Secret" && std::ranges::find(desc.fields, name, &field::name) != desc.fields.end();
+  return own || name == "Validated" || name == "Errors" ? name : std::string();
+}
+
 bool matches(const filter& f, const json::value& object) {
   if (!f.index) {
     const auto* params = json::member(object, "Params");
     const auto* found = params ? json::member(*params, f.param) : nullptr;
-    return found ? matches_one(f, f.op, param_value(*found)) : negative(f.op);
+    if (!found && !f.field.empty()) {
+      const auto* meta = f.field.starts_with("Meta/") ? json::member(object, "Meta") : &object;
+      found = meta ? json::member(*meta, std::string_view(f.field).substr(f.field.find('/') + 1)) : nullptr;
+      if (found && found->IsArray())
+        return matches_list(f, found);
+    }
+    return found ? matches_by_stored_type(f, *found) : negative(f.op);
   }
   if (!f.index->range_end.empty())
     return matches_range(f, object);
@@ -336,12 +375,28 @@ msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pai
     auto made = build_filter(index, key.starts_with(of_params) ? key.substr(of_params.size()) : key, value);
     if (!made)
       return refused(desc, method, made.error());
+    if (!index && !key.starts_with(of_params)) {
+      made->field = filtered_field(desc, key);
+      made->may_be_misspelled = made->field.empty();
+    }
     out.filters.push_back(std::move(*made));
     constexpr auto most = msg::limit("pattern-filters");
     if (out.filters.back().pattern && ++patterns > most)
       return refused(desc, method, "At most " + std::to_string(most) + " filters may use Re");
   }
   return out;
+}
+
+void refuse_misspelled_filters(const kind& desc, const std::vector<filter>& filters,
+                               const msg::object_view& view, std::string_view method) {
+  const auto stop = [](const kind&, std::string_view, json::document&) { return false; };
+  for (const auto& one : filters)
+    if (one.may_be_misspelled && negative(one.op) && !view.get("params", one.param) &&
+        each_param_holder(view, one.param, stop))
+      throw api_error(
+          refused(desc, method,
+                  "Filter not found: " + one.param + ". Check its spelling, or write Params." + one.param)
+              .why);
 }
 
 bool passes(const std::vector<filter>& filters, const json::value& object) {
@@ -356,7 +411,7 @@ filter_value index_value(const index_desc& index, const json::value& object) {
   if (!found)
     return std::string();
   if (found->IsNumber())
-    return found->GetDouble();
+    return json::exact_number(*found);
   const std::string text(json::text(*found));
   if (index.type == "dateTime" || index.type == "Date/Time string")
     return parse_time(text).value_or(*parse_time(zero_time));

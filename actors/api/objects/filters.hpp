@@ -7,6 +7,7 @@
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/text_pattern.hpp"
+#include "messages/object_view.hpp"
 #include "messages/result.hpp"
 
 #include <functional>
@@ -31,7 +32,7 @@ struct filter_call {
 [[nodiscard]] filter_call parse_filter_value(std::string_view text);
 
 /// What an index compares: booleans, numbers and addresses in order, text by bytes.
-using filter_value = std::variant<std::monostate, bool, double, instant, std::string>;
+using filter_value = std::variant<std::monostate, bool, long double, instant, std::string>;
 
 struct filter {
   const index_desc* index = nullptr; ///< null: a param's value
@@ -39,6 +40,9 @@ struct filter {
   filter_op op = filter_op::eq;
   std::vector<filter_value> args;
   std::optional<text_pattern> pattern; ///< of Re
+  std::vector<std::string> texts{};    ///< the arguments of a param filter as text, for stored strings
+  std::string field{};                 ///< path of the field that counts where the object has no such param
+  bool may_be_misspelled = false;      ///< the name is no index, no field, and lacks "Params."
 };
 
 struct list_query {
@@ -66,6 +70,10 @@ using query_pairs = std::span<const std::pair<std::string, std::string>>;
 /// error, because a misspelt filter must not list everything.
 [[nodiscard]] msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pairs query,
                                                                    std::string_view method);
+
+/// Throws api_error 406 if a filter would match objects because nothing at all has its name.
+void refuse_misspelled_filters(const kind& desc, const std::vector<filter>& filters,
+                               const msg::object_view& view, std::string_view method);
 
 /// True when the object passes every filter.
 [[nodiscard]] bool passes(const std::vector<filter>& filters, const json::value& object);

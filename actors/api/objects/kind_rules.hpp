@@ -49,6 +49,11 @@ struct kind_rules {
   /// Finds mistakes in the object that its description cannot express. Any text refuses the write.
   std::vector<std::string> (*defects)(std::string_view key, const json::value& object,
                                       const transaction_draft& draft) = nullptr;
+  /// Parts of the object that are stored but have no effect, or not the expected one.
+  std::vector<std::string> (*warnings)(const json::value& object, const transaction_draft& draft) = nullptr;
+  /// What `written` would refuse in a stored object if it were new.
+  std::vector<std::string> (*audit)(std::string_view key, const json::value& object,
+                                    const transaction_draft& draft) = nullptr;
   /// The files that the object needs. It is Available when all files of one of the sets are there, or when
   /// there is no set.
   std::vector<std::vector<needed_file>> (*files)(const json::value& object) = nullptr;

@@ -1,6 +1,7 @@
 #include "actors/api/objects/name_rules.hpp"
 
 #include "messages/uuid.hpp"
+#include "util/values.hpp"
 
 #include <arpa/inet.h>
 #include <rapidjson/encodings.h>
@@ -95,6 +96,17 @@ std::string stored_key(const kind& desc, std::string_view asked) {
     for (auto& c : key)
       c = c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
   return key;
+}
+
+std::string normal_hardware_address(std::string_view text) {
+  auto digits = util::to_lower(util::trim(text));
+  std::erase_if(digits, [](char c) { return c == ':' || c == '-' || c == '.'; });
+  if (digits.size() % 2 != 0 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)
+    return std::string(text);
+  std::string out;
+  for (std::size_t at = 0; at < digits.size(); at += 2)
+    out.append(at == 0 ? "" : ":").append(digits, at, 2);
+  return out;
 }
 
 } // namespace holdfast::api

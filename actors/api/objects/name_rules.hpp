@@ -20,4 +20,7 @@ namespace holdfast::api {
 /// The key under which the store holds what the client calls `asked`.
 [[nodiscard]] std::string stored_key(const kind& desc, std::string_view asked);
 
+/// Lower case with colons, for a MAC address written with colons, dashes, dots or nothing. Other text is unchanged.
+[[nodiscard]] std::string normal_hardware_address(std::string_view text);
+
 } // namespace holdfast::api

@@ -16,8 +16,11 @@ void fill_text(json::value& object, std::string_view name, std::string_view text
 
 void fill_new_machine(json::value& object, json::allocator& memory, const fresh_values& fresh,
                       const msg::object_view& view) {
-  if (json::text_at(object, "Stage").empty() && json::member(object, "Tasks")->Empty())
-    fill_text(object, "Workflow", pref_value(view, "defaultWorkflow", ""), memory);
+  // Release 0.1.0 accepted a default workflow that does not exist.
+  const auto workflow = pref_value(view, "defaultWorkflow", "");
+  if (json::text_at(object, "Stage").empty() && json::member(object, "Tasks")->Empty() &&
+      view.get("workflows", workflow))
+    fill_text(object, "Workflow", workflow, memory);
   fill_text(object, "Secret", fresh.secret, memory);
   fill_text(object, "Arch", "amd64", memory);
   fill_text(object, "Stage", pref_value(view, "defaultStage", "none"), memory);

@@ -12,6 +12,7 @@
 #include "net/http/http_status.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <deque>
 #include <set>
 
@@ -117,8 +118,8 @@ void put(transaction_draft& draft, const kind& desc, std::string_view key, json:
          "ValidationError",
          {std::string(key) + ": nested more than " + std::to_string(json::limits{}.depth) + " deep"},
          http_status::unprocessable_content});
-  const auto judged = validate(desc, key, object, draft);
-  if (!judged.refused.empty())
+  const auto judged = validate_change(desc, key, object, draft);
+  if (!judged.refused.empty() && !judged.refusals_inherited)
     throw api_error({std::string(desc.name), std::string(key), "ValidationError", judged.refused,
                      http_status::unprocessable_content});
   rely(draft, judged);
@@ -173,7 +174,7 @@ bool judge_again(transaction_draft& draft, const name_pair& who) {
   auto doc = json::parse_stored(text);
   if (!desc || !doc)
     return false;
-  const auto judged = validate(*desc, who.key, *doc, draft);
+  const auto judged = validate_change(*desc, who.key, *doc, draft);
   const std::string before(*text);
   store(draft, *desc, who.key, *doc, doc->GetAllocator(), judged, get_server_fields(*doc));
   if (*draft.get(who.prefix, who.key) != before) {
@@ -291,6 +292,27 @@ std::optional<std::vector<std::string>> keys_by_index(const kind& desc, const in
     return row.starts_with(head);
   });
   return keys;
+}
+
+bool each_param_holder(const msg::object_view& view, std::string_view param,
+                       const std::function<bool(const kind&, std::string_view key, json::document&)>& visit) {
+  const auto member_text = json::quoted(param) + ':';
+  bool go_on = true;
+  for (const auto& desc : all_kinds()) {
+    if (!desc.has_params || !go_on)
+      continue;
+    view.scan(desc.name, "", [&](std::string_view key, const msg::object_ref& stored) {
+      msg::work_meter::spend(1 + stored->json.size() / 32);
+      if (::memmem(stored->json.data(), stored->json.size(), member_text.data(), member_text.size()) ==
+          nullptr)
+        return true;
+      auto object = json::parse(stored->json);
+      const auto* params = object ? json::member(*object, "Params") : nullptr;
+      go_on = !params || !json::member(*params, param) || visit(desc, key, *object);
+      return go_on;
+    });
+  }
+  return go_on;
 }
 
 } // namespace holdfast::api

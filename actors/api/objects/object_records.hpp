@@ -51,4 +51,8 @@ void remove_object(transaction_draft& draft, const kind& desc, std::string_view 
 /// Judges every object again that refers to something the draft changes, until nothing changes any more.
 void settle_references(transaction_draft& draft);
 
+/// Visits the objects of all kinds that have a value for `param`, while the visitor returns true. False if it stopped.
+bool each_param_holder(const msg::object_view& view, std::string_view param,
+                       const std::function<bool(const kind&, std::string_view key, json::document&)>& visit);
+
 } // namespace holdfast::api

@@ -13,6 +13,7 @@
 #include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
+#include "util/values.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -34,6 +35,7 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
   auto decoded = parse_list_query(desc, pairs, ctx.head().method_name);
   if (!decoded)
     throw api_error(decoded.error());
+  refuse_misspelled_filters(desc, decoded->filters, view, ctx.head().method_name);
   if (desc.has_params && ctx.query_flag("decode"))
     decoded->decode = [&desc, who = ctx.who, opener = value_opener(view)](json::value& object,
                                                                           json::allocator& memory) {
@@ -42,6 +44,13 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
         opener.open_all(desc, object, memory);
     };
   return std::move(*decoded);
+}
+
+/// Newer clients send these options, so they cannot be refused.
+void warn_of_unsupported_options(const request_context& ctx, http_response& response) {
+  for (const std::string_view name : {"aggregate", "expand", "commented", "exclude-self"})
+    if (const auto text = ctx.head().query_value(name); text && util::parse_bool(*text).value_or(true))
+      add_warning(response, std::string(name) + " is not supported on this route and has no effect");
 }
 
 std::function<bool(std::string_view)> visibility(const request_context& ctx, const kind& desc) {
@@ -90,6 +99,7 @@ awaitable<void> list_objects(request_context& ctx) {
   auto list = co_await make_list(ctx, head);
   const auto size = list.body.size();
   auto answer = json_response({});
+  warn_of_unsupported_options(ctx, answer);
   answer.headers.emplace_back("X-DRP-LIST-COUNT", std::to_string(list.returned));
   answer.headers.emplace_back("X-DRP-LIST-FILTER-COUNT", std::to_string(list.matched));
   answer.headers.emplace_back("X-DRP-LIST-TOTAL-COUNT", std::to_string(list.total));
@@ -138,6 +148,7 @@ awaitable<http_response> get_object(request_context& ctx) {
     answer = json_response(co_await ctx.made(std::move(present)));
   }
   answer.headers.emplace_back("ETag", etag);
+  warn_of_unsupported_options(ctx, answer);
   co_return answer;
 }
 

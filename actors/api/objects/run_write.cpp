@@ -1,6 +1,9 @@
 #include "actors/api/objects/run_write.hpp"
 
+#include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/objects/proposed/proposed_writes.hpp"
+#include "messages/json_text.hpp"
+#include "net/digest.hpp"
 #include "net/http/http_status.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -44,7 +47,9 @@ error_body with_key_as_asked(const request_context& ctx, error_body refusal) {
 
 attempt try_plan(const request_context& ctx, const planner& plan, const msg::view_ptr& view) {
   try {
-    return plan(view);
+    auto made = plan(view);
+    enforce_preconditions(ctx, *view, made.tx);
+    return made;
   } catch (const api_error& refused) {
     return with_key_as_asked(ctx, refused.body());
   }
@@ -56,6 +61,46 @@ write_plan remembered_refusal(const error_body& refused) {
   plan.status = refused.code;
   plan.body = to_json(refused);
   return plan;
+}
+
+net::http_response response_of(write_plan& plan) {
+  constexpr std::size_t most_warnings = 8; // proxies limit the size of headers
+  auto response = json_response(std::move(plan.body), plan.status);
+  for (std::size_t at = 0; at < std::min(plan.warnings.size(), most_warnings); ++at)
+    add_warning(response, plan.warnings[at]);
+  return response;
+}
+
+/// A log entry has room for a response of this size beyond most_written.
+constexpr std::size_t always_stored_bytes = std::size_t{16} << 10;
+/// Responses are compact JSON, so no value that a client chose can begin with this.
+constexpr char abridged_start = ' ';
+
+std::string metered_sha256(std::string_view text) {
+  msg::work_meter::spend(text.size() / 4);
+  return net::sha256_hex(text);
+}
+
+/// Stored under the idempotency key when the change and its response do not fit into one log entry together.
+std::string abridged_response(const write_plan& plan) {
+  const auto& changes = plan.tx.mutations;
+  const auto same = std::ranges::find_if(changes, [&plan](const auto& one) { return one.json == plan.body; });
+  return abridged_start +
+         msg::json_object()
+             .flag("Partial", true)
+             .text("Sha256", metered_sha256(plan.body))
+             .text("Model", same == changes.end() ? "" : same->prefix)
+             .text("Key", same == changes.end() ? "" : same->key)
+             .raw("Messages", R"(["The first response to this request was too large to keep"])")
+             .take();
+}
+
+/// The first response, if it was an object that has not changed since.
+std::string restored_response(const std::string& abridged, const msg::object_view& view) {
+  const auto doc = json::parse(abridged);
+  const auto stored = doc ? view.get(json::text_at(*doc, "Model"), json::text_at(*doc, "Key")) : nullptr;
+  return stored && metered_sha256(stored->json) == json::text_at(*doc, "Sha256") ? std::string(stored->json)
+                                                                                 : abridged;
 }
 
 /// Takes a write out of the table when its request goes on, however it does.
@@ -140,10 +185,14 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::try_once() 
     tried = remembered_refusal(*refused);
   auto& made = std::get<write_plan>(tried);
   if (needs_no_entry(tried))
-    co_return json_response(std::move(made.body), made.status);
+    co_return response_of(made);
   if (!idempotency_.empty()) {
     made.tx.idempotency_key = idempotency_;
     made.tx.answer = {static_cast<std::uint16_t>(made.status), made.body};
+    if (made.body.size() > always_stored_bytes && written_bytes(made.tx) + made.body.size() > most_written) {
+      auto abridge = [&made] { return abridged_response(made); };
+      made.tx.answer.body = co_await ctx_.made(std::move(abridge));
+    }
   }
   if (!fits_this_loop(made.tx))
     throw needs_first_loop();
@@ -196,10 +245,15 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::submit(writ
     if (result.status == msg::write_status::conflict)
       note_loss(*mine.write->tx);
   }
+  if (result.status == msg::write_status::repeated && result.answer.body.starts_with(abridged_start)) {
+    const auto view = co_await ctx_.view(msg::consistency::local);
+    auto restore = [&] { return restored_response(result.answer.body, *view); };
+    result.answer.body = co_await ctx_.made(std::move(restore));
+  }
   if (result.status == msg::write_status::repeated)
     co_return json_response(std::move(result.answer.body), result.answer.status);
   if (result.status == msg::write_status::applied)
-    co_return json_response(std::move(made.body), made.status);
+    co_return response_of(made);
   co_await wait_for_all(seen); // those of an earlier term may still be undecided
   co_return std::nullopt;
 }

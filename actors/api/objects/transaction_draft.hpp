@@ -45,6 +45,7 @@ public:
                 const std::function<void(std::string_view key)>& visit) const;
 
   [[nodiscard]] const msg::object_view& base() const { return *base_; }
+  [[nodiscard]] transaction_draft without_changes() const { return transaction_draft(base_); }
   [[nodiscard]] std::size_t changes() const { return changed_.size(); }
   /// The transaction: preconditions and mutations in key order. Principal, time and answer are left unset.
   [[nodiscard]] msg::transaction take();

@@ -4,6 +4,7 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/objects/scopes.hpp"
+#include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "messages/file_records.hpp"
 #include "messages/work_meter.hpp"
@@ -58,7 +59,10 @@ public:
   }
 
 private:
-  void refuse(std::string text) { out_.refused.push_back(prefixed(key_, std::move(text))); }
+  void refuse(std::string text) {
+    out_.refused.push_back(prefixed(key_, std::move(text)));
+    out_.rule_violations.push_back(out_.refused.back());
+  }
 
   void check_key() {
     const bool named = !desc_.name_field.empty();
@@ -141,8 +145,10 @@ private:
       one_is_whole = one_is_whole || lacking.size() == lacked;
     }
     if (!one_is_whole)
-      for (auto& text : lacking)
+      for (auto& text : lacking) {
+        out_.rule_violations.push_back(prefixed(key_, text));
         missing(std::move(text), true);
+      }
   }
 
   void check_list(const reference& ref) {
@@ -203,6 +209,55 @@ private:
 verdict validate(const kind& desc, std::string_view key, const value& object,
                  const transaction_draft& draft) {
   return judge(desc, key, object, draft).run();
+}
+
+void subtract_texts(std::vector<std::string>& texts, const std::vector<std::string>& known) {
+  std::multiset<std::string> left(known.begin(), known.end());
+  std::erase_if(texts, [&left](const std::string& text) { return !left.extract(text).empty(); });
+}
+
+std::vector<std::string> tolerated_defects(const kind& desc, std::string_view key, const value& stored,
+                                           const transaction_draft& draft) {
+  auto found = validate(desc, key, stored, draft).rule_violations;
+  subtract_texts(found, json::texts_at(stored, "Errors"));
+  return found;
+}
+
+verdict validate_change(const kind& desc, std::string_view key, const value& object,
+                        const transaction_draft& draft) {
+  auto out = validate(desc, key, object, draft);
+  if (out.refused.empty() && out.rule_violations.empty())
+    return out;
+  const auto stored = json::parse_stored(draft.base().get(desc.name, key));
+  if (!stored)
+    return out;
+  if (!out.rule_violations.empty()) {
+    const auto tolerated = tolerated_defects(desc, key, *stored, draft.without_changes());
+    subtract_texts(out.refused, tolerated);
+    subtract_texts(out.errors, tolerated);
+  }
+  auto added = out.refused;
+  subtract_texts(added, json::texts_at(*stored, "Errors"));
+  out.refusals_inherited = added.empty();
+  return out;
+}
+
+std::vector<std::string> changed_param_violations(const value* before, const value* after,
+                                                  const transaction_draft& draft, bool allow_null) {
+  std::vector<std::string> out;
+  if (!after || !after->IsObject())
+    return out;
+  for (const auto& [key, v] : after->GetObject()) {
+    const auto name = json::text(key);
+    msg::work_meter::spend(8);
+    if ((allow_null && v.IsNull()) || !draft.exists("params", name))
+      continue;
+    if (const auto* was = before ? json::member(*before, name) : nullptr; was && json::equal(*was, v))
+      continue;
+    if (auto text = param_violation(name, v, draft); !text.empty())
+      out.push_back(std::move(text));
+  }
+  return out;
 }
 
 std::vector<std::string> referred(const reference& ref, const value& object) {

@@ -21,12 +21,34 @@ struct verdict {
   std::vector<std::string> refused; ///< the write must not happen (422 ValidationError)
   std::vector<std::string> errors;  ///< the object is saved, but not Available
   std::vector<reliance> relied;     ///< the verdict stands as long as these do
+  /// Those of `refused` and `errors` that are not about references. An earlier release may have lacked their rule.
+  std::vector<std::string> rule_violations;
+  bool refusals_inherited = false; ///< the stored object already lists all of `refused` in its Errors
 };
 
 /// Judges a full object against its prefix and against what the draft will hold. For machines a missing
 /// reference refuses the write; for all others it makes the object unavailable.
 [[nodiscard]] verdict validate(const kind& desc, std::string_view key, const json::value& object,
                                const transaction_draft& draft);
+
+/// As validate(), but a defect that the stored object already has neither refuses the write nor changes its availability.
+[[nodiscard]] verdict validate_change(const kind& desc, std::string_view key, const json::value& object,
+                                      const transaction_draft& draft);
+
+/// The rules that a stored object breaks without listing them in its Errors.
+[[nodiscard]] std::vector<std::string> tolerated_defects(const kind& desc, std::string_view key,
+                                                         const json::value& stored,
+                                                         const transaction_draft& draft);
+
+/// Removes one occurrence from `texts` for each element of `known`.
+void subtract_texts(std::vector<std::string>& texts, const std::vector<std::string>& known);
+
+/// param_violation() of each value in the map `after` that differs from the one in `before`. Either map may be null.
+/// `allow_null`: clients that send whole objects use null for a value that is not set.
+[[nodiscard]] std::vector<std::string> changed_param_violations(const json::value* before,
+                                                                const json::value* after,
+                                                                const transaction_draft& draft,
+                                                                bool allow_null);
 
 /// Names of the target's objects that `object` refers to by `ref`.
 [[nodiscard]] std::vector<std::string> referred(const reference& ref, const json::value& object);

@@ -9,6 +9,7 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "net/base64.hpp"
 #include "net/http/http_status.hpp"
@@ -56,11 +57,13 @@ void refuse_locked(const write_request& request, const found_object& found, cons
 }
 
 write_plan finish(transaction_draft& draft, const write_request& request, const std::string& key,
-                  unsigned status) {
+                  const json::value& object, unsigned status) {
   const auto& desc = *request.desc;
   settle_references(draft);
   write_plan plan;
   plan.status = status;
+  if (desc.rules->warnings)
+    plan.warnings = desc.rules->warnings(object, draft);
   std::string after(*draft.get(desc.name, key));
   // The creator has sent all that is in the object, except for its secret.
   plan.body = status == http_status::created ? shown_to(request.asker, desc.name, key, std::move(after))
@@ -85,7 +88,7 @@ write_plan put_changed(transaction_draft& draft, const write_request& request, c
   follow_write(draft, request, key, &found.doc, object, memory);
   put_over(draft, desc, key, object, memory, found.server.bundle, found.doc);
   draft.forget_if_unchanged(desc.name, key);
-  return finish(draft, request, key, http_status::ok);
+  return finish(draft, request, key, object, http_status::ok);
 }
 
 void check_patch_rights(const write_request& request, const std::string& key,
@@ -108,9 +111,12 @@ void check_patch_rights(const write_request& request, const std::string& key,
 void follow_write(transaction_draft& draft, const write_request& request, std::string_view key,
                   const json::value* before, json::value& after, json::allocator& memory) {
   const auto& desc = *request.desc;
-  if (desc.has_params)
-    check_secure_values(draft, request, key, before ? json::member(*before, "Params") : nullptr,
-                        json::member(after, "Params"));
+  if (desc.has_params) {
+    const auto* old_params = before ? json::member(*before, "Params") : nullptr;
+    const auto* params = json::member(after, "Params");
+    check_secure_values(draft, request, key, old_params, params);
+    refuse_invalid(desc, key, changed_param_violations(old_params, params, draft, true));
+  }
   if (desc.rules->written)
     desc.rules->written(draft, request, before, after, memory);
 }
@@ -167,7 +173,7 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
     return desc.rules->create(std::move(draft), request, doc);
   follow_write(draft, request, key, nullptr, doc, doc.GetAllocator());
   put_object(draft, desc, key, doc, doc.GetAllocator());
-  return finish(draft, request, key, http_status::created);
+  return finish(draft, request, key, doc, http_status::created);
 }
 
 write_plan plan_replace(const msg::view_ptr& view, const write_request& request) {

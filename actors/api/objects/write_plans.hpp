@@ -47,6 +47,7 @@ struct write_plan {
   msg::transaction tx; ///< no mutations: nothing to do, the answer is final
   unsigned status = http_status::ok;
   std::string body; ///< the answer, once applied
+  std::vector<std::string> warnings{};
 };
 
 [[nodiscard]] write_plan plan_create(const msg::view_ptr& view, const write_request& request);

@@ -2,6 +2,7 @@
 
 #include "actors/api/access/foreign_jobs.hpp"
 #include "actors/api/access/identity.hpp"
+#include "actors/api/http/etag.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/object_shape.hpp"
@@ -36,6 +37,16 @@ json::document load_object(const request_context& ctx, const kind& desc, const m
   return std::move(*doc);
 }
 
+/// Adds the ETag that a write of this sub-resource takes in If-Match. Merged values also depend on other objects, and get none.
+http_response with_object_etag(const request_context& ctx, const msg::object_view& view, std::string body) {
+  auto response = json_response(std::move(body));
+  const auto& desc = kind_of(ctx);
+  const auto stored = view.get(desc.name, locate(desc, ctx.param("key"), view).value_or(""));
+  if (stored && !ctx.query_flag("aggregate") && !ctx.query_flag("compose"))
+    response.headers.emplace_back("ETag", etag_of(stored->rev));
+  return response;
+}
+
 param_query query_of(const request_context& ctx, const kind& desc, const json::value& object) {
   param_query out;
   out.aggregate = ctx.query_flag("aggregate");
@@ -62,7 +73,7 @@ awaitable<http_response> get_params(request_context& ctx) {
     const auto object = load_object(ctx, desc, *view);
     return json::compact(params_of(*view, desc, object, query_of(ctx, desc, object), ctx.who.get()).values);
   };
-  co_return json_response(co_await ctx.made(std::move(merge)));
+  co_return with_object_etag(ctx, *view, co_await ctx.made(std::move(merge)));
 }
 
 awaitable<http_response> get_param(request_context& ctx) {
@@ -82,7 +93,7 @@ awaitable<http_response> get_param(request_context& ctx) {
     const auto* found = json::member(params.values, ctx.param("param"));
     return found ? json::compact(*found) : std::string("null");
   };
-  co_return json_response(co_await ctx.made(std::move(merge)));
+  co_return with_object_etag(ctx, *view, co_await ctx.made(std::move(merge)));
 }
 
 awaitable<http_response> change_params(request_context& ctx, param_change what) {
@@ -105,7 +116,7 @@ awaitable<http_response> get_meta(request_context& ctx) {
     const auto* meta = json::member(object, "Meta");
     return meta ? json::compact(*meta) : std::string("{}");
   };
-  co_return json_response(co_await ctx.made(std::move(read)));
+  co_return with_object_etag(ctx, *view, co_await ctx.made(std::move(read)));
 }
 
 awaitable<http_response> patch_meta(request_context& ctx) {

@@ -239,13 +239,9 @@ void patch_map(const write_request& request, target& t, std::string_view field) 
   map_of(t, field) = changed;
 }
 
-void check_values(const write_request& request, const target& t, const transaction_draft& draft) {
-  const auto* params = json::member(t.object, "Params");
-  std::vector<std::string> messages;
-  if (params && params->IsObject())
-    for (auto m = params->MemberBegin(); m != params->MemberEnd(); ++m)
-      if (auto text = param_violation(json::text(m->name), m->value, draft); !text.empty())
-        messages.push_back(std::move(text));
+void check_values(const write_request& request, const target& t, const value& before,
+                  const transaction_draft& draft) {
+  auto messages = changed_param_violations(&before, json::member(t.object, "Params"), draft, false);
   if (!messages.empty())
     throw api_error({std::string(request.desc->name), t.key, request.method, std::move(messages),
                      http_status::unprocessable_content});
@@ -323,7 +319,7 @@ write_plan plan_params(const msg::view_ptr& view, const write_request& request, 
       json::set_member(map_of(t, "Params"), param, std::move(copy), memory);
   }
   check_secure_values(draft, request, t.key, &before, &map_of(t, "Params"));
-  check_values(request, t, draft);
+  check_values(request, t, before, draft);
   return store_back(draft, request, t, std::move(answer));
 }
 

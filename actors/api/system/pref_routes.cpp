@@ -1,3 +1,4 @@
+#include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/objects/prefs.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
@@ -42,6 +43,7 @@ awaitable<net::http_response> post_prefs(request_context& ctx, system_services& 
     if (!plan.messages.empty())
       throw api_error(
           {"prefs", "", ctx.head().method_name, plan.messages, http_status::unprocessable_content});
+    enforce_preconditions(ctx, *view, plan.tx);
     if (plan.tx.mutations.empty())
       co_return json_response(prefs_json(plan.after));
     // Made before the write: what is asked for after it may fail, and it is done.

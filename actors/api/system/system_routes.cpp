@@ -7,6 +7,7 @@
 #include "messages/log_line.hpp"
 #include "net/base64.hpp"
 #include "net/http/http_status.hpp"
+#include "net/tls/pem.hpp"
 
 #include <algorithm>
 #include <map>
@@ -152,11 +153,15 @@ awaitable<void> give_to_node(request_context& ctx, system_services& with, const 
 awaitable<net::http_response> post_cert(request_context& ctx, system_services& with) {
   constexpr std::size_t largest = std::size_t{1} << 20;
   const auto body = co_await ctx.json_body(largest);
-  const auto pem = decode_cert(ctx, body);
+  auto pem = decode_cert(ctx, body);
   std::string refusal;
   net::tls_context_ptr context;
   try {
+    pem.cert = net::certificates_only(pem.cert, "the certificate");
+    pem.key = net::normalize_pem(pem.key, "the private key");
     context = with.node.check_certificate(pem);
+    if (const auto defect = net::validity_defect(pem.cert); !defect.empty() && !ctx.force())
+      refusal = defect + "; nothing was changed. Use a current certificate, or --force";
   } catch (const net::tls_error& error) {
     refusal = error.what();
   }

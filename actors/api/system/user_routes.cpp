@@ -2,6 +2,7 @@
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/files/file_lists.hpp"
+#include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/prefs.hpp"
@@ -275,6 +276,7 @@ awaitable<net::http_response> put_password(request_context& ctx, system_services
       throw api_error(not_found(ctx.head().method_name, users_prefix, name));
     std::string answer;
     auto change = password_transaction(*view, *user, hash, *ctx.who, answer);
+    enforce_preconditions(ctx, *view, change);
     const auto result = co_await ctx.write(std::move(change), view);
     if (result.status == msg::write_status::conflict)
       continue;

@@ -40,6 +40,7 @@ inline constexpr rule rule_table[] = {
     {"timing-mixed"},
     {"default-password"},
     {"job-logs-full"},
+    {"object-invalid"},
     // A member.
     {"follower-behind", an_election, an_election},
     {"member-joining", a_moment},

@@ -149,8 +149,8 @@ awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
     co_return refuse_contact(409, "This node is not the active node of a synchronous pair");
   const auto ha_id = msg::text_at(doc, "HaID");
   if (ha_id != state->ha_id)
-    co_return refuse_contact(409, "The HaID of this node is '" + state->ha_id + "', that of the other one '" +
-                                      ha_id + "': they must match");
+    co_return refuse_contact(409, "The active node's HaID is not '" + ha_id +
+                                      "': give both nodes the same --ha-id");
   const auto nonce = msg::text_at(doc, "Nonce");
   const auto node = msg::text_at(doc, "Node");
   if (nonce.size() < shortest_nonce || nonce.size() > longest_nonce || !msg::parse_node_uid(node))

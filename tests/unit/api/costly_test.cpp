@@ -365,13 +365,12 @@ TEST_CASE("limits patch-steps, pattern-filters, records and changes-a-write hold
   };
   CHECK(claims(msg::limit("records") + 1) == 400);
   CHECK(claims(msg::limit("records")) == 201);
-  // A profile that names another: the name is looked at and its reference is a row, each with what it relies
-  // on.
+  // The profile counts once, and so does each reference.
   const auto names = [&](std::size_t count) {
     return send(net::http_method::post, "POST", "profiles",
                 R"({"Name":"wide","Profiles":[)" + numbered("\"q#\"", 0, count) + "]}");
   };
-  constexpr auto fitting = (msg::limit("changes-a-write") - 2) / 3;
+  constexpr auto fitting = msg::limit("changes-a-write") - 1;
   CHECK(names(fitting + 1) == 413);
   CHECK(names(fitting) == 201);
 }

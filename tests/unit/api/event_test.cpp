@@ -154,7 +154,7 @@ TEST_CASE("contract 6: POST events publishes as given") {
           204);
   CHECK(c.socket->sent.back().find(R"("Principal":"rocketskates")") != std::string::npos);
   for (const char* type : {"users", "machines", "jobs", "log", "vip", "files", "isos", "plugin_providers",
-                           "cluster", "trust", "standby", "websocket", "_passwords"})
+                           "websocket", "_passwords"})
     CHECK(
         w.post("events", R"({"Type":")" + std::string(type) + R"(","Action":"delete","Key":"rocketskates"})")
             .status == 422);

@@ -2,8 +2,7 @@
 #include "tests/unit/api/system_world.hpp"
 
 #include "actors/api/objects/kinds.hpp"
-
-#include <yaml-cpp/yaml.h>
+#include "actors/api/system/openapi_text.hpp"
 
 #include <algorithm>
 #include <set>
@@ -57,20 +56,21 @@ std::string any_prefix(const std::string& path) {
 } // namespace
 
 TEST_CASE("docs/openapi.yaml holds every route of the server and nothing else") {
-  const auto document = YAML::LoadFile(std::string(HOLDFAST_SOURCE_ROOT) + "/docs/openapi.yaml");
+  const auto document = json::parse(openapi_json());
+  REQUIRE(document);
   const std::string base = "/api/v3/";
   std::set<std::string> told;
-  for (const auto& path : document["paths"]) {
-    auto name = path.first.as<std::string>();
+  for (const auto& path : (*document)["paths"].GetObject()) {
+    std::string name = path.name.GetString();
     if (name.starts_with(base))
       name.erase(0, base.size());
-    for (const auto& method : path.second) {
-      const auto verb = method.first.as<std::string>();
+    for (const auto& method : path.value.GetObject()) {
+      const std::string verb = method.name.GetString();
       if (verb == "parameters" || verb == "summary" || verb == "head") // HEAD is every GET without its body
         continue;
       INFO(verb << ' ' << name);
-      CHECK(method.second["summary"].IsDefined());
-      CHECK(method.second["responses"].IsDefined());
+      CHECK(method.value.HasMember("summary"));
+      CHECK(method.value.HasMember("responses"));
       CHECK(told.insert(verb + ' ' + shape(name)).second);
     }
   }

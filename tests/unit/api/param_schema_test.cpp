@@ -33,14 +33,20 @@ const std::vector<std::string> endless = {
     R"({"anyOf":[{"$ref":"#"},{"$ref":"#"}],"default":1})",
     R"({"oneOf":[{"$ref":"#"}],"default":1})",
     R"({"not":{"$ref":"#"},"default":1})",
-    R"({"items":{"$ref":"#"},"default":[[1]]})",
-    R"({"items":[{"$ref":"#"}],"additionalItems":{"$ref":"#"},"default":[[1]]})",
-    R"({"properties":{"a":{"$ref":"#"}},"default":{"a":{}}})",
-    R"({"patternProperties":{"a":{"$ref":"#"}},"default":{"a":{}}})",
-    R"({"additionalProperties":{"$ref":"#"},"default":{"a":{}}})",
     R"({"dependencies":{"a":{"$ref":"#"}},"default":{"a":1}})"};
 
 } // namespace
+
+TEST_CASE("a schema may refer to itself for a part of the value") {
+  for (const std::string keywords :
+       {R"("items":{"$ref":"#"})", R"("items":[{"$ref":"#"}],"additionalItems":{"$ref":"#"})",
+        R"("properties":{"a":{"$ref":"#"}})", R"("patternProperties":{"a":{"$ref":"#"}})",
+        R"("additionalProperties":{"$ref":"#"})"}) {
+    const auto schema = R"({"maximum":1,)" + keywords + "}";
+    CHECK(defect(schema).empty());
+    CHECK(violation(schema, "[[2]]").empty() != violation(schema, R"({"a":{"a":2}})").empty());
+  }
+}
 
 TEST_CASE("a schema whose references lead back to it is refused, and one in the store accepts everything") {
   for (const auto& schema : endless) {

@@ -17,7 +17,8 @@ TEST_CASE("§2 the refusals that belong to no prefix, exactly") {
   CHECK(world.call("POST", "prefs", "{").status == 400);
   CHECK(world.call("POST", "system/cert", R"({"Cert":"!","Key":""})").status == 422);
   CHECK(world.call("POST", "system/cert", R"({"Cert":"eA==","Key":"eA=="})").body ==
-        error_text("system", "cert", "POST", {"the certificate does not parse"}, 422));
+        error_text("system", "cert", "POST",
+                   {"the certificate is not usable PEM: it has no BEGIN CERTIFICATE line"}, 422));
 }
 
 namespace {

@@ -134,9 +134,12 @@ TEST_CASE("contract 2: refusals of contents") {
             R"({"meta":{"Name":"BarkingStore"},"sections":{"profiles":{"global":{"Name":"global"}}}})"),
       "contents", "BarkingStore", "PUT",
       {"profiles:global in layer dynamic-BarkingStore would override layer writable-BackingStore"}, 422);
-  CHECK(w.post("contents", R"({"meta":{"Name":"needy","RequiredFeatures":"no-such-thing"}})").status == 422);
-  CHECK(w.post("contents", R"({"meta":{"Name":"needy","Prerequisites":"BarkingStore: >=1.foo"}})").status ==
-        422);
+  const auto needy =
+      w.post("contents",
+             R"({"meta":{"Name":"needy","RequiredFeatures":"odd","Prerequisites":"BarkingStore: >=1.foo"}})");
+  CHECK(needy.body.find("Missing required feature odd") != std::string::npos);
+  CHECK(needy.body.find("does not parse") != std::string::npos);
+  CHECK(w.del("contents/needy").status == 204);
   CHECK(w.post("contents", R"({"meta":{"Name":"bad"},"sections":{"stages":{"x":{"Name":"y"}}}})").status ==
         422);
   CHECK(w.get("contents/bad").status == 404);

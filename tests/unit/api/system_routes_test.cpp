@@ -1,5 +1,6 @@
 // What the API says of the node itself (contract §7).
 #include "actors/api/system/system_json.hpp"
+#include "net/tls/api_certificate.hpp"
 #include "tests/unit/api/system_world.hpp"
 
 #include <set>
@@ -192,12 +193,14 @@ TEST_CASE("C-06, STA-05, STA-06 secrets are told in the introduction alone, and 
 TEST_CASE("a new certificate is the cluster's, or the node's where there is no cluster; a wrong one changes "
           "nothing") {
   system_world world;
-  const auto post = [&world](const std::string& cert) {
+  const auto good = net::make_self_signed({});
+  const auto post = [&](const std::string& cert) {
     return world.call("POST", "system/cert",
-                      R"({"Cert":")" + net::to_base64(cert) + R"(","Key":")" + net::to_base64("key") + "\"}");
+                      R"({"Cert":")" + net::to_base64(cert) + R"(","Key":")" + net::to_base64(good.key) +
+                          "\"}");
   };
-  CHECK(post("good").status == 200);
-  CHECK(world.node->own_certificate == "good");
+  CHECK(post(good.cert).status == 200);
+  CHECK(world.node->own_certificate == good.cert);
   CHECK(world.node->cluster_calls.empty());
   auto member = std::make_shared<msg::ha_state>(*world.node->state);
   member->consensus_enabled = true;
@@ -205,11 +208,11 @@ TEST_CASE("a new certificate is the cluster's, or the node's where there is no c
   world.node->own_certificate.clear();
   CHECK(post("bad").status == 422);
   CHECK(world.node->cluster_calls.empty());
-  CHECK(post("good").status == 200);
+  CHECK(post(good.cert).status == 200);
   CHECK(world.node->cluster_calls == std::vector<std::string>{"certificate"});
   CHECK(world.node->own_certificate.empty());
   world.node->cluster_says = {503, "", {"The certificate was not replaced"}};
-  CHECK(post("good").status == 503);
+  CHECK(post(good.cert).status == 503);
 }
 
 TEST_CASE("STA-08, B-04 failOverSafe waits between 50 ms and 5 s and refuses the rest") {

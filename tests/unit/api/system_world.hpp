@@ -134,9 +134,7 @@ public:
   net::http_server_stats http() const override { return {}; }
   net::pem_pair certificate() const override { return {"cert", "key"}; }
   net::tls_context_ptr check_certificate(const net::pem_pair& pem) const override {
-    if (pem.cert != "good")
-      throw net::tls_error("the certificate does not parse");
-    return nullptr;
+    return net::make_api_context(pem);
   }
   void store_certificate(const net::pem_pair&) const override {}
   void swap_certificate(const net::pem_pair& pem, net::tls_context_ptr) override {

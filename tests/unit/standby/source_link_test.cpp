@@ -177,7 +177,7 @@ TEST_CASE("CFG-05, CFG-11 another text, another HaID and somebody in the path ge
         std::string::npos);
   CHECK(active.meet("short", "pair").error.find("--ha-token") == 0);
   const auto stranger = active.meet(shared_text, "elsewhere").error;
-  CHECK(stranger.find("'pair'") != std::string::npos);
+  CHECK(stranger.find("--ha-id") != std::string::npos);
   CHECK(stranger.find("'elsewhere'") != std::string::npos);
   active.shown_instead = std::string(64, '0');
   CHECK(active.meet(shared_text, "pair").error.find("being intercepted") != std::string::npos);

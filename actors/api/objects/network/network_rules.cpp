@@ -1,10 +1,14 @@
 #include "actors/api/objects/network/network_rules.hpp"
 
+#include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/validation.hpp"
+#include "actors/api/text/json_texts.hpp"
 #include "messages/work_meter.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 
 #include <charconv>
 
@@ -65,8 +69,11 @@ void check_active_range(const json::value& subnet, ipv4_range network, std::vect
 
 void check_lease_time(const json::value& subnet, std::string_view name, int least,
                       std::vector<std::string>& why) {
-  if (json::member(subnet, name)->GetDouble() < least)
-    why.push_back(std::string(name) + " must be " + std::to_string(least) + " seconds at least");
+  // 0 stands for the default.
+  if (const auto& seconds = *json::member(subnet, name);
+      seconds.GetDouble() != 0 && seconds.GetDouble() < least)
+    why.push_back(std::string(name) + " must be " + std::to_string(least) + " seconds at least, not " +
+                  json::compact(seconds));
 }
 
 /// A token stands for one address in each subnet when it is scoped, and for one in all when it is not.
@@ -85,6 +92,20 @@ void check_token(const transaction_draft& draft, std::string_view key, const jso
       });
 }
 
+/// The defects of `after` that `before` did not have.
+std::vector<std::string> added_defects(const transaction_draft& draft, const kind& desc,
+                                       const json::value* before, const json::value& after) {
+  const auto key = key_of(desc, after);
+  auto found = desc.rules->audit(key, after, draft);
+  if (before && !found.empty()) {
+    json::document old;
+    old.CopyFrom(*before, old.GetAllocator());
+    desc.rules->complete(desc.name, old, old.GetAllocator());
+    subtract_texts(found, desc.rules->audit(key, old, draft));
+  }
+  return found;
+}
+
 } // namespace
 
 std::optional<ipv4_range> parse_ipv4_network(std::string_view text) {
@@ -101,56 +122,101 @@ std::optional<ipv4_range> parse_ipv4_network(std::string_view text) {
   return ipv4_range{*address & ~hosts, *address | hosts};
 }
 
-void check_subnet(transaction_draft& draft, const write_request& request, const json::value* before,
-                  json::value& after, json::allocator& memory) {
-  complete_subnet({}, after, memory);
-  const auto key = key_of(*request.desc, after);
+std::vector<std::string> subnet_defects(std::string_view key, const json::value& subnet,
+                                        const transaction_draft& draft) {
   std::vector<std::string> why;
-  for (const std::string_view name : {"Strategy", "Subnet"}) {
-    const auto was = before ? json::text_at(*before, name) : std::string_view();
-    if (!was.empty() && was != json::text_at(after, name))
-      why.push_back(std::string(name) + " cannot change: delete the subnet and create it again");
-  }
-  const auto text = json::text_at(after, "Subnet");
+  const auto text = json::text_at(subnet, "Subnet");
   if (const auto network = parse_ipv4_network(text)) {
     if (const auto other = subnet_within(draft, *network, key))
       why.push_back("Overlaps subnet " + other->name);
-    if (!json::flag_at(after, "OnlyReservations") && !json::flag_at(after, "Proxy"))
-      check_active_range(after, *network, why);
+    if (!json::flag_at(subnet, "OnlyReservations") && !json::flag_at(subnet, "Proxy"))
+      check_active_range(subnet, *network, why);
   } else {
     why.push_back("Invalid Subnet `" + std::string(text) + "`: write it as 10.0.0.0/24");
   }
-  if (json::flag_at(after, "Proxy") && json::flag_at(after, "Unmanaged"))
+  if (json::flag_at(subnet, "Proxy") && json::flag_at(subnet, "Unmanaged"))
     why.emplace_back("A subnet is either Proxy or Unmanaged, not both");
-  check_lease_time(after, "ActiveLeaseTime", least_active_lease_s, why);
-  check_lease_time(after, "ReservedLeaseTime", least_reserved_lease_s, why);
-  refuse_invalid(*request.desc, key, std::move(why));
+  check_lease_time(subnet, "ActiveLeaseTime", least_active_lease_s, why);
+  check_lease_time(subnet, "ReservedLeaseTime", least_reserved_lease_s, why);
+  return why;
 }
 
-void check_reservation(transaction_draft& draft, const write_request& request, const json::value*,
-                       json::value& after, json::allocator& memory) {
-  complete_reservation({}, after, memory);
-  const auto address = ipv4_number(json::text_at(after, "Addr"));
+std::vector<std::string> reservation_defects(std::string_view key, const json::value& reservation,
+                                             const transaction_draft& draft) {
+  const auto address = ipv4_number(json::text_at(reservation, "Addr"));
   if (!address) // validate() refuses such a key
-    return;
-  const auto key = key_of(*request.desc, after);
+    return {};
   const auto home = subnet_within(draft, {*address, *address});
   std::vector<std::string> why;
   if (home) {
-    draft.expect_presence("subnets", home->name);
     // Networks of one or two addresses have neither (RFC 3021).
     if (home->range.last - home->range.first > 1 &&
         (*address == home->range.first || *address == home->range.last))
       why.push_back(std::string("Addr is the ") + (*address == home->range.first ? "network" : "broadcast") +
                     " address of subnet " + home->name);
-  } else if (json::flag_at(after, "Scoped")) {
+  } else if (json::flag_at(reservation, "Scoped")) {
     why.emplace_back("A scoped reservation needs a subnet that holds its address");
   }
-  if (json::text_at(after, "Token").empty())
+  if (json::text_at(reservation, "Token").empty())
     why.emplace_back("Token is required");
   else
-    check_token(draft, key, after, home, why);
+    check_token(draft, key, reservation, home, why);
+  return why;
+}
+
+void check_subnet(transaction_draft& draft, const write_request& request, const json::value* before,
+                  json::value& after, json::allocator& memory) {
+  complete_subnet({}, after, memory);
+  const auto key = key_of(*request.desc, after);
+  auto why = added_defects(draft, *request.desc, before, after);
+  for (const std::string_view name : {"Subnet", "Strategy"}) {
+    const auto was = before ? json::text_at(*before, name) : std::string_view();
+    if (!was.empty() && was != json::text_at(after, name))
+      why.insert(why.begin(), std::string(name) + " cannot change: delete the subnet and create it again");
+  }
   refuse_invalid(*request.desc, key, std::move(why));
+}
+
+void check_reservation(transaction_draft& draft, const write_request& request, const json::value* before,
+                       json::value& after, json::allocator& memory) {
+  complete_reservation({}, after, memory);
+  if (const auto address = ipv4_number(json::text_at(after, "Addr")))
+    if (const auto home = subnet_within(draft, {*address, *address}))
+      draft.expect_presence("subnets", home->name);
+  refuse_invalid(*request.desc, key_of(*request.desc, after),
+                 added_defects(draft, *request.desc, before, after));
+}
+
+std::vector<std::string> reservation_warnings(const json::value& reservation,
+                                              const transaction_draft& draft) {
+  const auto token = json::text_at(reservation, "Token");
+  std::vector<std::string> out;
+  each_with_text(draft, "reservations", json::quoted(token), [&](std::string_view, const json::value& other) {
+    if (json::text_at(other, "Token") == token &&
+        json::flag_at(other, "Scoped") != json::flag_at(reservation, "Scoped"))
+      out.push_back("Reservation " + std::string(json::text_at(other, "Addr")) +
+                    " has the same Token, and only one of the two is scoped");
+  });
+  return out;
+}
+
+void fill_new_subnet(json::value& subnet, json::allocator& memory, const fresh_values&,
+                     const msg::object_view&) {
+  constexpr int netmask_code = 1, broadcast_code = 28; // RFC 2132
+  const auto network = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+  auto& options = *json::member(subnet, "Options");
+  if (!network || !options.Empty())
+    return;
+  for (const auto& [code, address] : {std::pair(netmask_code, ~(network->first ^ network->last)),
+                                      std::pair(broadcast_code, network->last)}) {
+    json::value option(rapidjson::kObjectType);
+    option.AddMember("Code", code, memory);
+    json::set_text(option, "Value",
+                   fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
+                               address & 255U),
+                   memory);
+    options.PushBack(option, memory);
+  }
 }
 
 void refuse_used_subnet(const transaction_draft& draft, const kind& desc, std::string_view key,

@@ -33,4 +33,16 @@ void check_reservation(transaction_draft& draft, const write_request& request, c
 void refuse_used_subnet(const transaction_draft& draft, const kind& desc, std::string_view key,
                         const json::value& subnet);
 
+/// kind_rules::fill: a subnet without options gets its netmask and broadcast address as DHCP options.
+void fill_new_subnet(json::value& subnet, json::allocator& memory, const fresh_values& fresh,
+                     const msg::object_view& view);
+
+// kind_rules::audit and kind_rules::warnings.
+[[nodiscard]] std::vector<std::string> subnet_defects(std::string_view key, const json::value& subnet,
+                                                      const transaction_draft& draft);
+[[nodiscard]] std::vector<std::string>
+reservation_defects(std::string_view key, const json::value& reservation, const transaction_draft& draft);
+[[nodiscard]] std::vector<std::string> reservation_warnings(const json::value& reservation,
+                                                            const transaction_draft& draft);
+
 } // namespace holdfast::api

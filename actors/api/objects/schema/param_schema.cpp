@@ -1,5 +1,6 @@
 #include "actors/api/objects/schema/param_schema.hpp"
 
+#include "actors/api/objects/schema/string_formats.hpp"
 #include "actors/api/text/text_pattern.hpp"
 #include "messages/limits.hpp"
 #include "messages/work_meter.hpp"
@@ -7,6 +8,7 @@
 #include <rapidjson/pointer.h>
 
 #include <algorithm>
+#include <cmath>
 #include <initializer_list>
 #include <vector>
 
@@ -42,6 +44,48 @@ reason pattern_defect(std::string_view text) {
   return made ? std::nullopt : reason("not a usable regular expression: " + made.error());
 }
 
+bool is_annotation(std::string_view keyword) {
+  return keyword.starts_with("x-") ||
+         one_of(keyword, {"$schema", "$id", "id", "$comment", "title", "description", "default", "examples",
+                          "readOnly", "writeOnly", "deprecated", "definitions", "$defs"});
+}
+
+/// Whether the schemas under this keyword apply to the same value as the schema that has it.
+bool applies_in_place(std::string_view keyword) {
+  return one_of(keyword, {"$ref", "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "dependencies"});
+}
+
+bool is_name_list(const value& v) {
+  return v.IsArray() && std::all_of(v.Begin(), v.End(), [](const value& name) { return name.IsString(); });
+}
+
+struct operand_check {
+  bool valid;
+  std::string_view expected;
+};
+
+/// For the keywords whose value is not a schema; nothing for others.
+std::optional<operand_check> check_operand(std::string_view keyword, const value& v) {
+  if (one_of(keyword, {"minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties"}))
+    return operand_check{v.IsNumber() && v.GetDouble() == std::floor(std::abs(v.GetDouble())),
+                         "a whole number, 0 or more"};
+  if (one_of(keyword, {"minimum", "maximum"}))
+    return operand_check{v.IsNumber(), "a number"};
+  if (one_of(keyword, {"exclusiveMinimum", "exclusiveMaximum"}))
+    return operand_check{v.IsNumber() || v.IsBool(), "a number or a boolean"};
+  if (keyword == "multipleOf")
+    return operand_check{v.IsNumber() && v.GetDouble() > 0, "a number above 0"};
+  if (keyword == "uniqueItems")
+    return operand_check{v.IsBool(), "a boolean"};
+  if (keyword == "required")
+    return operand_check{is_name_list(v), "a list of property names"};
+  if (keyword == "enum")
+    return operand_check{v.IsArray(), "an array"};
+  if (keyword == "format")
+    return operand_check{v.IsString(), "a string"};
+  return std::nullopt;
+}
+
 /// A schema inside another one; `name` is empty for a keyword that holds just one.
 struct part {
   std::string_view keyword{};
@@ -70,6 +114,8 @@ public:
     return std::nullopt;
   }
 
+  std::vector<std::string> warnings;
+
 private:
   struct opened {
     part self;
@@ -86,16 +132,27 @@ private:
 
   reason enter() {
     const auto& schema = *open_.back().self.schema;
+    if (schema.IsBool() && open_.size() > 1)
+      return std::nullopt;
     if (!schema.IsObject())
       return "a schema must be an object";
-    if (std::any_of(open_.begin(), open_.end() - 1, [&](const auto& o) { return o.self.schema == &schema; }))
-      return "a schema may not refer to itself";
+    const auto outer =
+        std::find_if(open_.begin(), open_.end(), [&](const auto& o) { return o.self.schema == &schema; });
+    if (outer + 1 != open_.end()) { // recursion ends if it descends into the value on the way
+      const bool endless =
+          std::all_of(outer + 1, open_.end(), [](const auto& o) { return applies_in_place(o.self.keyword); });
+      return endless ? reason("a schema may not refer to itself for the same value") : reason();
+    }
     if (open_.size() > most_nested)
       return "more than " + std::to_string(most_nested) + " schemas inside each other";
     if (++seen_ > most_schemas)
       return "more than " + std::to_string(most_schemas) + " parts, references followed";
-    if (const auto* to = json::member(schema, "$ref"))
+    if (const auto* to = json::member(schema, "$ref")) {
+      for (const auto& sibling : schema.GetObject())
+        if (&sibling.value != to && !is_annotation(json::text(sibling.name)))
+          warn(std::string(json::text(sibling.name)) + " beside $ref");
       return follow(*to);
+    }
     for (auto m = schema.MemberBegin(); m != schema.MemberEnd(); ++m)
       if (auto why = look_at(json::text(m->name), m->value))
         return why;
@@ -113,6 +170,13 @@ private:
     return std::nullopt;
   }
 
+  void warn(const std::string& what) {
+    constexpr std::size_t most_warnings = 100;
+    msg::work_meter::spend();
+    if (warnings.size() < most_warnings)
+      warnings.push_back("Schema: " + located(what + " is not supported and has no effect"));
+  }
+
   void add(part inner) {
     msg::work_meter::spend();
     open_.back().parts.push_back(inner);
@@ -126,13 +190,19 @@ private:
   reason look_at(std::string_view keyword, const value& v) {
     if (keyword == "type")
       return type_defect(v);
-    if (keyword == "enum" && !v.IsArray())
-      return "enum: must be an array";
+    if (keyword == "format" && !matches_format(json::text(v), "").has_value())
+      warn("format " + std::string(json::text(v)));
+    if (const auto operand = check_operand(keyword, v))
+      return operand->valid ? reason()
+                            : reason(std::string(keyword) + ": must be " + std::string(operand->expected));
+    if (one_of(keyword, {"prefixItems", "minContains", "maxContains", "dependentRequired", "dependentSchemas",
+                         "unevaluatedItems", "unevaluatedProperties", "$dynamicRef", "$recursiveRef"}))
+      return std::string(keyword) + ": unsupported keyword; use those of JSON Schema draft 7";
     if (keyword == "pattern") {
       auto why = v.IsString() ? pattern_defect(json::text(v)) : reason("must be a string");
       return why ? "pattern: " + *why : why;
     }
-    if (one_of(keyword, {"properties", "definitions", "patternProperties", "dependencies"}))
+    if (one_of(keyword, {"properties", "definitions", "$defs", "patternProperties", "dependencies"}))
       return look_at_map(keyword, v);
     if (one_of(keyword, {"allOf", "anyOf", "oneOf"})) {
       if (!v.IsArray() || v.Empty())
@@ -140,9 +210,11 @@ private:
       add_all(keyword, v);
     } else if (keyword == "items" && v.IsArray()) {
       add_all(keyword, v);
-    } else if (keyword == "not" ||
-               (v.IsObject() && one_of(keyword, {"items", "additionalItems", "additionalProperties"}))) {
+    } else if (one_of(keyword, {"not", "items", "additionalItems", "additionalProperties", "contains",
+                                "propertyNames", "if", "then", "else"})) {
       add({keyword, {}, &v});
+    } else if (keyword != "const" && !is_annotation(keyword)) {
+      warn("keyword " + std::string(keyword));
     }
     return std::nullopt;
   }
@@ -155,7 +227,7 @@ private:
       if (keyword == "patternProperties")
         if (auto why = pattern_defect(name))
           return "patternProperties." + std::string(name) + ": " + *why;
-      if (keyword != "dependencies" || !m->value.IsArray())
+      if (keyword != "dependencies" || !is_name_list(m->value))
         add({keyword, name, &m->value});
     }
     return std::nullopt;
@@ -191,6 +263,13 @@ std::optional<std::string> schema_defect(const value& schema) {
   if (const auto* fallback = json::member(schema, "default"))
     return schema_violation(schema, *fallback);
   return std::nullopt;
+}
+
+std::vector<std::string> schema_warnings(const value& schema) {
+  inspection walk(schema);
+  if (auto why = walk.run(); why && !schema.IsNull())
+    walk.warnings.push_back("Schema: " + *why);
+  return std::move(walk.warnings);
 }
 
 } // namespace holdfast::api

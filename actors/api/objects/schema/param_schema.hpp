@@ -1,4 +1,4 @@
-// Params and their JSON Schemas (draft 4). Our own evaluation: that of RapidJSON follows `$ref` without end,
+// Params and their JSON Schemas (drafts 4 to 7). Our own evaluation: that of RapidJSON follows `$ref` without end,
 // compares each property with each other one and cannot be stopped. Pure: any thread.
 #pragma once
 
@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace holdfast::api {
 
@@ -16,9 +17,13 @@ namespace holdfast::api {
 [[nodiscard]] std::optional<std::string> schema_violation(const json::value& schema, const json::value& v);
 
 /// Why `schema` cannot be used: not an object (null is fine), an unknown type word, a pattern that is no
-/// pattern, a reference that leads nowhere or back to itself, more than the limits schema-depth and
+/// pattern, a reference that leads nowhere or to itself for the same value, an unsupported or malformed constraint,
+/// more than the limits schema-depth and
 /// schema-size, a default that breaks it.
 [[nodiscard]] std::optional<std::string> schema_defect(const json::value& schema);
+
+/// The keywords and formats in `schema` that constrain nothing, such as misspelled ones.
+[[nodiscard]] std::vector<std::string> schema_warnings(const json::value& schema);
 
 /// What the reference `to` ("#/definitions/x") names inside `root`, or null.
 [[nodiscard]] const json::value* schema_at(const json::value& root, std::string_view to);

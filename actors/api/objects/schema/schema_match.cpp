@@ -1,13 +1,19 @@
-// Evaluation of a JSON Schema (draft 4) over a value. It recurses along the schema. References can make that
+// Evaluation of a JSON Schema (drafts 4 to 7) over a value. It recurses along the schema. References can make that
 // deeper than the value is, hence the limit schema-depth.
 #include "actors/api/objects/schema/param_schema.hpp"
+#include "actors/api/objects/schema/string_formats.hpp"
 #include "actors/api/text/text_pattern.hpp"
 #include "messages/limits.hpp"
 #include "messages/work_meter.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <cmath>
 #include <functional>
+#include <map>
+#include <numeric>
+#include <utility>
 #include <vector>
 
 namespace holdfast::api {
@@ -24,9 +30,10 @@ using finding = std::optional<breach>;
 
 /// Thrown when a schema's references have no end.
 struct endless_schema {};
+struct nested_too_deeply {};
 
 std::string_view schema_type_word(const value& v) {
-  if (v.IsInt64() || v.IsUint64())
+  if (v.IsNumber() && v.GetDouble() == std::floor(v.GetDouble()))
     return "integer";
   if (v.IsBool())
     return "boolean";
@@ -45,9 +52,30 @@ finding broken_unless(bool good, std::string_view keyword) {
 }
 
 int compare(const value& a, const value& b) {
-  if (a.IsInt64() && b.IsInt64())
-    return a.GetInt64() < b.GetInt64() ? -1 : a.GetInt64() > b.GetInt64();
-  return a.GetDouble() < b.GetDouble() ? -1 : a.GetDouble() > b.GetDouble();
+  return json::exact_number(a) < json::exact_number(b) ? -1 : json::exact_number(a) > json::exact_number(b);
+}
+
+/// The magnitude of a number as digits × 10^exponent. For a double these are the shortest digits that read back as it.
+std::pair<std::uint64_t, int> as_decimal(const value& v) {
+  if (!v.IsDouble())
+    return {static_cast<std::uint64_t>(std::abs(json::exact_number(v))), 0};
+  std::array<char, 32> buffer{};
+  std::to_chars(buffer.begin(), buffer.end(), std::abs(v.GetDouble()), std::chars_format::scientific);
+  std::string text(buffer.data());
+  std::erase(text, '.');
+  const auto digits = text.find('e');
+  return {std::stoull(text), std::stoi(text.substr(digits + 1)) - static_cast<int>(digits - 1)};
+}
+
+/// In decimal, where 0.3 is a multiple of 0.1. `step` is above 0.
+bool is_multiple(const value& v, const value& step) {
+  auto [digits, exponent] = as_decimal(v);
+  auto [divisor, step_exponent] = as_decimal(step);
+  for (; exponent < step_exponent && digits % 10 == 0; ++exponent)
+    digits /= 10;
+  for (; exponent > step_exponent; --exponent)
+    divisor /= std::gcd(divisor, 10U);
+  return exponent == step_exponent && digits % divisor == 0;
 }
 
 /// The same for equal values.
@@ -92,9 +120,9 @@ std::size_t letters(std::string_view text) {
 finding check_count(const value& schema, std::size_t count, std::string_view least, std::string_view most) {
   const auto* low = json::member(schema, least);
   const auto* high = json::member(schema, most);
-  if (low && low->IsUint64() && count < low->GetUint64())
+  if (low && low->IsNumber() && count < json::exact_number(*low))
     return broken(least);
-  return broken_unless(!high || !high->IsUint64() || count <= high->GetUint64(), most);
+  return broken_unless(!high || !high->IsNumber() || count <= json::exact_number(*high), most);
 }
 
 finding check_number(const value& schema, const value& v) {
@@ -105,21 +133,14 @@ finding check_number(const value& schema, const value& v) {
     return broken("minimum");
   if (high && high->IsNumber() && compare(v, *high) > (json::flag_at(schema, "exclusiveMaximum") ? -1 : 0))
     return broken("maximum");
-  if (!step || !step->IsNumber() || step->GetDouble() <= 0)
-    return std::nullopt;
-  constexpr double tolerance = 1e-9; // 0.3 is a multiple of 0.1, though not in binary
-  const double ratio = v.GetDouble() / step->GetDouble();
-  return broken_unless(std::abs(ratio - std::round(ratio)) <= tolerance, "multipleOf");
-}
-
-finding check_text(const value& schema, std::string_view text) {
-  if (auto found = check_count(schema, letters(text), "minLength", "maxLength"))
-    return found;
-  const auto* pattern = json::member(schema, "pattern");
-  if (!pattern || !pattern->IsString())
-    return std::nullopt;
-  const auto made = text_pattern::compile(json::text(*pattern));
-  return broken_unless(!made || made->found_in(text), "pattern");
+  if (const auto* above = json::member(schema, "exclusiveMinimum");
+      above && above->IsNumber() && compare(v, *above) <= 0)
+    return broken("exclusiveMinimum");
+  if (const auto* below = json::member(schema, "exclusiveMaximum");
+      below && below->IsNumber() && compare(v, *below) >= 0)
+    return broken("exclusiveMaximum");
+  return broken_unless(!step || !step->IsNumber() || step->GetDouble() <= 0 || is_multiple(v, *step),
+                       "multipleOf");
 }
 
 class evaluation {
@@ -128,18 +149,22 @@ public:
 
   finding match(const value& schema, const value& v) {
     msg::work_meter::spend();
-    if (depth_ == msg::limit("schema-depth"))
+    constexpr std::size_t most_frames = 512; // bounds the stack
+    const auto outer = position_;
+    position_ = {&v, outer.subject == &v ? outer.in_place + 1 : 1, outer.frames + 1};
+    if (position_.in_place > msg::limit("schema-depth"))
       throw endless_schema{};
-    ++depth_;
+    if (position_.frames > most_frames)
+      throw nested_too_deeply{};
     auto found = match_here(schema, v);
-    --depth_;
+    position_ = outer;
     return found;
   }
 
 private:
   finding match_here(const value& schema, const value& v) {
     if (!schema.IsObject())
-      return std::nullopt;
+      return broken_unless(!schema.IsFalse(), "the schema false");
     // What stands beside a reference does not count (draft 4).
     if (const auto* to = json::member(schema, "$ref")) {
       const auto* target = schema_at(root_, json::text(*to));
@@ -152,7 +177,36 @@ private:
     if (const auto* list = json::member(schema, "enum"); list && list->IsArray())
       if (std::none_of(list->Begin(), list->End(), [&](const value& one) { return json::equal(one, v); }))
         return broken("enum");
+    if (const auto* only = json::member(schema, "const"); only && !json::equal(*only, v))
+      return broken("const");
+    if (const auto* condition = json::member(schema, "if"))
+      if (const auto* branch = json::member(schema, fits(*condition, v) ? "then" : "else"))
+        if (auto found = match(*branch, v))
+          return found;
     return check_combined(schema, v);
+  }
+
+  /// Compiled once for all items of a list.
+  msg::result<text_pattern> compiled(std::string_view pattern) {
+    constexpr std::size_t most_kept = 16;
+    if (const auto known = patterns_.find(pattern); known != patterns_.end())
+      return known->second;
+    if (patterns_.size() == most_kept)
+      patterns_.clear();
+    return patterns_.emplace(pattern, text_pattern::compile(pattern)).first->second;
+  }
+
+  finding check_text(const value& schema, std::string_view text) {
+    if (auto found = check_count(schema, letters(text), "minLength", "maxLength"))
+      return found;
+    if (const auto format = json::text_at(schema, "format");
+        !format.empty() && !matches_format(format, text).value_or(true))
+      return broken("format " + std::string(format));
+    const auto* pattern = json::member(schema, "pattern");
+    if (!pattern || !pattern->IsString())
+      return std::nullopt;
+    const auto made = compiled(json::text(*pattern));
+    return broken_unless(!made || made->found_in(text), "pattern");
   }
 
   static finding check_type(const value& schema, const value& v) {
@@ -225,6 +279,9 @@ private:
         if (auto found = match_at(*rule, v[i], std::to_string(i)))
           return found;
     }
+    if (const auto* wanted = json::member(schema, "contains"))
+      if (std::none_of(v.Begin(), v.End(), [&](const value& item) { return fits(*wanted, item); }))
+        return broken("contains");
     if (auto found = check_count(schema, v.Size(), "minItems", "maxItems"))
       return found;
     return broken_unless(!json::flag_at(schema, "uniqueItems") || all_differ(v), "uniqueItems");
@@ -232,11 +289,11 @@ private:
 
   using rules = std::vector<std::pair<text_pattern, const value*>>;
 
-  static rules pattern_rules(const value& schema) {
+  rules pattern_rules(const value& schema) {
     rules out;
     if (const auto* map = json::member(schema, "patternProperties"); map && map->IsObject())
       for (auto m = map->MemberBegin(); m != map->MemberEnd(); ++m)
-        if (auto made = text_pattern::compile(json::text(m->name)))
+        if (auto made = compiled(json::text(m->name)))
           out.emplace_back(std::move(*made), &m->value);
     return out;
   }
@@ -281,19 +338,28 @@ private:
   finding check_names(const value& schema, const value& v) {
     if (const auto* required = json::member(schema, "required"); required && !has_all(v, *required))
       return broken("required");
+    if (const auto* names = json::member(schema, "propertyNames"))
+      for (const auto& one : v.GetObject())
+        if (!fits(*names, one.name))
+          return broken("propertyNames");
     const auto* map = json::member(schema, "dependencies");
     if (map && map->IsObject())
       for (auto m = map->MemberBegin(); m != map->MemberEnd(); ++m) {
         if (!json::member(v, json::text(m->name)))
           continue;
-        if (!has_all(v, m->value) || (m->value.IsObject() && !fits(m->value, v)))
+        if (!has_all(v, m->value) || !fits(m->value, v))
           return broken("dependencies");
       }
     return std::nullopt;
   }
 
   const value& root_;
-  std::size_t depth_ = 0;
+  struct {
+    const value* subject = nullptr;
+    std::size_t in_place = 0; ///< open schemas that apply to `subject`
+    std::size_t frames = 0;   ///< all open schemas
+  } position_;
+  std::map<std::string_view, msg::result<text_pattern>> patterns_;
 };
 
 } // namespace
@@ -302,6 +368,8 @@ std::optional<std::string> schema_violation(const value& schema, const value& v)
   finding found;
   try {
     found = evaluation(schema).match(schema, v);
+  } catch (const nested_too_deeply&) {
+    return "(root): Nested too deeply for its schema";
   } catch (const endless_schema&) {
     // An earlier version may have stored such a schema. It accepts everything.
     return std::nullopt;

@@ -1,11 +1,14 @@
 #include "actors/api/objects/secure/secure_values.hpp"
 
 #include "actors/api/access/identity.hpp"
+#include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "messages/param_secret.hpp"
+#include "messages/system_secrets.hpp"
 #include "messages/work_meter.hpp"
+#include "net/random.hpp"
 #include "net/sealed_value.hpp"
 
 namespace holdfast::api {
@@ -38,6 +41,18 @@ std::optional<json::document> unsealed(std::string_view secret, std::string_view
       net::box_keys(secret, key_name(prefix, key)).open({part("Key"), part("Nonce"), part("Payload")});
   auto doc = text ? json::parse(*text) : msg::failure("sealed for another key");
   return doc ? std::optional(std::move(*doc)) : std::nullopt;
+}
+
+/// Creates the secret in this draft if the store has none.
+std::string secret_for_sealing(transaction_draft& draft, std::string_view method) {
+  constexpr std::size_t secret_size = 32;
+  if (!draft.exists(secrets_prefix, msg::secure_param_secret))
+    draft.put(secrets_prefix, msg::secure_param_secret, msg::secret_json(net::random_text(secret_size)));
+  draft.expect_unchanged(secrets_prefix, msg::secure_param_secret);
+  const auto doc = json::parse_stored(draft.get(secrets_prefix, msg::secure_param_secret));
+  if (!doc || json::text_at(*doc, "Val").empty())
+    throw api_error(unavailable(method, "The secret for secure params is not available yet; try again"));
+  return std::string(json::text_at(*doc, "Val"));
 }
 
 } // namespace
@@ -110,6 +125,37 @@ void value_opener::open_all(const kind& desc, json::value& object, json::allocat
   if (auto* params = json::member(object, "Params"))
     for (auto& [name, v] : params->GetObject())
       open(desc.name, key, json::text(name), v, memory);
+}
+
+void seal_existing_values(transaction_draft& draft, const write_request& request, const json::value* before,
+                          json::value& after, json::allocator&) {
+  if (!json::flag_at(after, "Secure") || (before && json::flag_at(*before, "Secure")))
+    return;
+  const auto name = json::text_at(after, "Name");
+  each_param_holder(draft.base(), name, [&](const kind& desc, std::string_view key, json::document& object) {
+    auto& plain = *json::member(*json::member(object, "Params"), name);
+    if (plain.IsNull() || is_sealed(plain) || json::flag_at(object, "ReadOnly"))
+      return true;
+    if (request.asker &&
+        (!request.asker->may(desc.name, "updateSecure", key) || request.asker->hidden(desc.name, key)))
+      throw api_error(
+          claim_missing("the existing values of " + std::string(name), desc.name, "updateSecure", "*"));
+    msg::work_meter::spend(std::chrono::microseconds(200) / msg::work_meter::unit);
+    const auto public_key = public_key_of(secret_for_sealing(draft, request.method), desc.name, key);
+    plain.CopyFrom(*json::parse(net::seal_value(public_key, json::compact(plain)).value().json()),
+                   object.GetAllocator());
+    draft.put(desc.name, key, json::compact(object));
+    return true;
+  });
+}
+
+std::vector<std::string> unsealed_params(const msg::object_view& view, const json::value& object) {
+  std::vector<std::string> out;
+  if (const auto* params = json::member(object, "Params"); params && params->IsObject())
+    for (const auto& [name, v] : params->GetObject())
+      if (!v.IsNull() && !is_sealed(v) && secure_param(view, json::text(name)))
+        out.emplace_back(json::text(name));
+  return out;
 }
 
 } // namespace holdfast::api

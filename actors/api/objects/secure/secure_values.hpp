@@ -49,4 +49,13 @@ private:
 /// True for a value of the form {Key, Nonce, Payload}.
 [[nodiscard]] bool is_sealed(const json::value& v);
 
+/// kind_rules::written of params: when a param becomes secure, seals the values that writable objects have for it.
+/// The client needs `updateSecure` on each of these objects.
+void seal_existing_values(transaction_draft& draft, const write_request& request, const json::value* before,
+                          json::value& after, json::allocator& memory);
+
+/// The secure params whose values this object holds in the clear.
+[[nodiscard]] std::vector<std::string> unsealed_params(const msg::object_view& view,
+                                                       const json::value& object);
+
 } // namespace holdfast::api

@@ -1,0 +1,150 @@
+#include "actors/api/files/archive_commit.hpp"
+
+#include "actors/api/files/file_client.hpp"
+#include "actors/api/files/file_lists.hpp"
+#include "actors/api/files/receive_body.hpp"
+#include "actors/api/text/json_texts.hpp"
+#include "messages/file_path.hpp"
+#include "messages/work_meter.hpp"
+#include "net/digest.hpp"
+#include "util/values.hpp"
+
+#include <set>
+
+namespace holdfast::api {
+
+namespace {
+
+/// Collects names for one commit, as many as one transaction takes.
+class commit_batch {
+public:
+  explicit commit_batch(file_commit first) : commit_(std::move(first)) { commit_.names.clear(); }
+  void add(std::string path, const msg::blob& content) {
+    constexpr std::size_t of_a_record = 200;
+    constexpr std::size_t changes_a_name = 3; // its mutation, and what must hold for it
+    auto directories = msg::directories_above(path);
+    if (path.ends_with('/'))
+      directories.push_back(path);
+    for (auto& one : directories) {
+      bytes_ += one.size();
+      changes_ += directories_.insert(std::move(one)).second ? changes_a_name : 0;
+    }
+    bytes_ += 2 * path.size() + of_a_record;
+    changes_ += changes_a_name;
+    commit_.names.push_back({std::move(path), content});
+  }
+  [[nodiscard]] bool full() const {
+    constexpr std::size_t most_bytes = std::size_t{6} << 20;
+    constexpr std::size_t most_changes = 60'000; // a path brings at most a few hundred more
+    return commit_.names.size() >= most_committed_names || bytes_ > most_bytes || changes_ > most_changes;
+  }
+  [[nodiscard]] const file_commit& commit() const { return commit_; }
+  void clear() {
+    commit_.names.clear();
+    commit_.if_match.clear();
+    commit_.if_none_match.clear();
+    directories_.clear();
+    bytes_ = changes_ = 0;
+  }
+
+private:
+  file_commit commit_;
+  std::set<std::string> directories_;
+  std::size_t bytes_ = 0;
+  std::size_t changes_ = 0;
+};
+
+/// Finds before the first commit what would make a later one fail.
+void check_extracted_name(const request_context& ctx, const msg::object_view& view, const std::string& prefix,
+                          const std::string& path, std::set<std::string>& checked) {
+  const auto refuse = [&](unsigned status, const std::string& cause) {
+    throw api_error(
+        file_error({status, cause + "; nothing was stored"}, prefix, path, ctx.head().method_name));
+  };
+  msg::work_meter::spend(100);
+  ctx.require(prefix, "post", shown_key(prefix, path));
+  if (const auto defect = path.ends_with('/') ? msg::directory_defect(path) : msg::path_defect(path);
+      !defect.empty())
+    refuse(http_status::unprocessable_content, "Invalid file path: " + defect);
+  const auto store = msg::store_prefix(prefix);
+  if (view.get(store, path + '/'))
+    refuse(http_status::conflict, "A directory has that name");
+  auto parent = path;
+  for (auto slash = parent.rfind('/'); slash != std::string::npos; slash = parent.rfind('/')) {
+    parent.resize(slash);
+    if (!checked.insert(parent).second)
+      break;
+    if (view.get(store, parent))
+      refuse(http_status::conflict, parent + " is a file, and the archive needs a directory there");
+  }
+}
+
+/// Appends texts to a list in the JSON body of a response.
+void append_to_body(net::http_response& response, std::string_view list,
+                    const std::vector<std::string>& added) {
+  auto body = json::parse(response.body);
+  if (added.empty() || !body || !body->IsObject())
+    return;
+  auto all = json::texts_at(*body, list);
+  all.insert(all.end(), added.begin(), added.end());
+  json::set_member(*body, list, json::make_texts(all, body->GetAllocator()), body->GetAllocator());
+  response.body = json::compact(*body);
+}
+
+} // namespace
+
+boost::asio::awaitable<net::http_response> commit_archive(request_context& ctx, const file_commit& archive,
+                                                          const std::string& key) {
+  const auto& own = archive.names.front();
+  const auto directory = own.path.substr(0, own.path.rfind('/') + 1);
+  msg::unpack_wish wish{own.content, own.path.substr(directory.size())};
+  const auto content = co_await ctx.shared->files->unpack(std::move(wish));
+  if (content->why)
+    throw api_error(file_error(content->why, archive.prefix, own.path, ctx.head().method_name));
+  auto view = co_await ctx.view(msg::consistency::local);
+  auto warnings = content->warnings;
+  auto plan = [&] {
+    auto first = archive;
+    first.holders = content->holders;
+    commit_batch batch(std::move(first));
+    batch.add(own.path, own.content);
+    std::vector<file_commit> out;
+    std::set<std::string> checked;
+    warnings.resize(content->warnings.size());
+    for (const auto& file : content->files) {
+      const auto path = directory + file.path;
+      check_extracted_name(ctx, *view, archive.prefix, path, checked);
+      if (path == own.path) {
+        warnings.push_back(file.path + " was left out: it would replace the archive");
+        continue;
+      }
+      if (batch.full()) {
+        out.push_back(batch.commit());
+        batch.clear();
+      }
+      batch.add(path, file.content);
+    }
+    out.push_back(batch.commit());
+    return out;
+  };
+  const auto commits = co_await ctx.made(std::move(plan));
+  view.reset();
+  auto response = co_await commit_on_active(ctx, commits.front(), key);
+  if (http_status::is_error(response.status))
+    co_return response;
+  for (std::size_t part = 1; part < commits.size(); ++part) {
+    auto part_key = net::sha256_hex(key + '/' + std::to_string(part)).substr(0, 32);
+    auto next = co_await commit_on_active(ctx, commits[part], std::move(part_key));
+    if (http_status::is_error(next.status)) {
+      append_to_body(next, "Messages", {"Only a part of the archive was published: upload it again"});
+      std::erase_if(next.headers, [](const auto& header) {
+        return util::equal_ignoring_case(header.first, "x-holdfast-not-done");
+      });
+      co_return next;
+    }
+  }
+  append_to_body(response, "Warnings", warnings);
+  co_return response;
+}
+
+} // namespace holdfast::api

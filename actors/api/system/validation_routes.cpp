@@ -1,0 +1,79 @@
+#include "actors/api/system/validation_routes.hpp"
+
+#include "actors/api/http/router.hpp"
+#include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/objects/validation.hpp"
+#include "messages/json_text.hpp"
+#include "messages/work_meter.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace holdfast::api {
+
+namespace {
+
+std::vector<std::string> audit_object(const kind& desc, std::string_view key, const json::value& object,
+                                      const transaction_draft& draft) {
+  auto found = tolerated_defects(desc, key, object, draft);
+  if (json::flag_at(object, "ReadOnly")) // the remaining rules do not apply to content packs
+    return found;
+  if (desc.rules->audit)
+    std::ranges::move(desc.rules->audit(key, object, draft), std::back_inserter(found));
+  for (const auto& name : unsealed_params(draft.base(), object))
+    found.push_back("the value of the secure param " + name + " is not encrypted");
+  // Values are not quoted, because this report goes into support archives.
+  if (const auto* params = json::member(object, "Params"); params && params->IsObject())
+    for (const auto& [name, v] : params->GetObject())
+      if (!v.IsNull() && !param_violation(json::text(name), v, draft).empty())
+        found.push_back("the value of the param " + std::string(json::text(name)) +
+                        " does not match its schema");
+  return found;
+}
+
+/// `from` is "kind/key". A page ends after a share of the request's CPU time, so that a store of any size can be checked.
+std::string audit_page(const msg::view_ptr& view, std::string_view from) {
+  constexpr std::size_t page_rows = 1000;
+  const auto deadline = msg::thread_cpu_time() + std::chrono::milliseconds(100);
+  const auto first_kind = from.substr(0, from.find('/'));
+  const transaction_draft draft(view);
+  std::vector<std::string> rows;
+  const auto report = [&rows](std::string_view model, std::string_view key, std::string_view message) {
+    rows.push_back(msg::json_object().text("Model", model).text("Key", key).text("Message", message).take());
+  };
+  const auto workflow = pref_value(*view, "defaultWorkflow", "");
+  if (from.empty() && !workflow.empty() && !view->get("workflows", workflow))
+    report("prefs", "defaultWorkflow", "Workflow " + workflow + " does not exist");
+  std::string next;
+  for (const auto& desc : all_kinds()) {
+    if (!desc.generic || desc.of_machine || desc.name < first_kind || !next.empty())
+      continue;
+    const auto first_key =
+        desc.name == first_kind ? from.substr(std::min(first_kind.size() + 1, from.size())) : "";
+    view->scan(desc.name, first_key, [&](std::string_view key, const msg::object_ref& stored) {
+      if (rows.size() >= page_rows || msg::thread_cpu_time() > deadline)
+        next = std::string(desc.name) + '/' + std::string(key);
+      else if (const auto object = json::parse(stored->json))
+        for (const auto& message : audit_object(desc, key, *object, draft))
+          report(desc.name, key, message);
+      return next.empty();
+    });
+  }
+  return msg::json_object().raw("Defects", msg::json_list(rows)).text("Next", next).take();
+}
+
+boost::asio::awaitable<net::http_response> get_validation(request_context& ctx) {
+  const auto view = co_await ctx.view();
+  auto audit = [&] { return audit_page(view, ctx.head().query_value("from").value_or("")); };
+  co_return json_response(co_await ctx.made(std::move(audit)));
+}
+
+} // namespace
+
+void add_validation_routes(router& routes) {
+  routes.add(net::http_method::get, "system/validation", admit::superuser(), get_validation);
+}
+
+} // namespace holdfast::api
