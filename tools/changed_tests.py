@@ -51,6 +51,7 @@ TABLE = {
     "subprojects/raft/": ["failovers of five*", "cluster_ formation*"],
     "subprojects/wal/": ["disk full*", "EIO*", "power cuts of one*"],
     "subprojects/pmap/": ["compaction*"],
+    "subprojects/util/": ["input*"],
     "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*"],
     "tools/holdfast/": ["the CLI against a daemon", "the ha verbs*", "content packs*"],
     "tools/holdfastd/": ["start-up*"],

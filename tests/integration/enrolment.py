@@ -49,7 +49,7 @@ def test_bad_words(cli, cluster, node):
     """SEL-11, SEL-12: the CLI refuses before anything is sent."""
     before = state_hash(node)
     url = url_of(node)
-    for words, text in [(("Observer", "yes"), "true or false"), (("Observer", "TRUE"), "true or false"),
+    for words, text in [(("Observer", "maybe"), "true or false"), (("Observer", "2"), "true or false"),
                         (("Observer", ""), "true or false"), (("Frob", "1"), "unknown key Frob"),
                         (("HaID",), "pairs")]:
         expect(text in cli.refused(node, "enroll", url, USER, PASSWORD, *words), f"SEL-12: {words}")

@@ -83,12 +83,13 @@ def metadata(cli):
     assert json.loads((cli.path / "m.json").read_text()) == {
         "meta": {"Name": "of-map", "Author": "of-file", "Version": "3=x"}, "sections": {"profiles": {"a": {"Name": "a"}}}}
     before = (cli.path / "m.json").read_bytes()
-    (here / "profiles" / "b.json").write_text('{"Name": "a"}')
-    assert "is the object a too" in cli.run("bundle", "../m.json", code=1, cwd=here)
+    (here / "profiles" / "b.json").write_text('{"Name": "a", "Description": "the later file"}')
+    cli.run("bundle", "../twice.json", cwd=here)
+    assert "the later file" in (cli.path / "twice.json").read_text()
     (here / "profiles" / "b.json").write_text('{"Title": "b"}')
     assert "profiles/b.json has no Name" in cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "profiles" / "b.json").write_text('{"Name": "b"')
-    assert "profiles/b.json is neither JSON nor YAML" in cli.run("bundle", "../m.json", code=1, cwd=here)
+    assert "profiles/b.json, line 1: invalid JSON" in cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "profiles" / "b.json").write_text("[" * 100000)
     cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "profiles" / "b.json").rename(here / "profiles" / "b.txt")
@@ -101,7 +102,7 @@ def metadata(cli):
     assert "Key=value" in cli.run("bundle", "../m.json", "noequals", code=1, cwd=here)
     assert "Unknown store extension" in cli.run("bundle", "../m.tar", code=1, cwd=here)
     assert "another name" in cli.run("bundle", "meta.yaml", code=1, cwd=here)
-    (here / "._Name.meta").write_text("m\n")
+    (here / "._Name.meta").write_text("m\nn")
     assert "line break" in cli.run("bundle", "../m.json", code=1, cwd=here)
     (here / "._Name.meta").unlink()
     (here / "meta.yaml").unlink()
@@ -119,7 +120,7 @@ def nothing_outside(cli):
         target = cli.path / "evil" / "target"
         pack.write_text(json.dumps({"meta": {"Name": "evil"}, "sections": {
             "params": {"first": {"Name": "first"}}, prefix: {key: {member: key, "Contents": "x"}}}}))
-        assert cli.run("unbundle", pack, "--dst", target, code=1).startswith("Error: "), key
+        assert "Error: " in cli.run("unbundle", pack, "--dst", target, code=1), key
         assert not target.exists(), f"something was written for {key!r} before it was refused"
     for key in ("../x", "a/b", ""):
         pack.write_text(json.dumps({"meta": {"Name": "evil", key: "x"}, "sections": {}}))

@@ -1,5 +1,7 @@
 test('data stored by earlier releases', python, args: [files('stored_data.py'), holdfastd_exe, holdfast_exe, clock_shift],
   suite: 'integration', timeout: 150, priority: 1)
+test('stored objects that break newer rules', python, args: [files('newer_rules.py'), holdfastd_exe, holdfast_exe],
+  suite: 'integration', timeout: 150)
 
 # Soak only: the first test that needs an earlier release builds it.
 foreach t : [

@@ -13,15 +13,26 @@ namespace holdfast::cli {
 
 namespace {
 
-/// CLI11 takes the words from the back, and would take `[1,2]` apart as a list of its own. A blank in front
-/// keeps the word whole, and means nothing in JSON and YAML.
+/// CLI11 takes the words from the back, and would split `[1,2]` into a list. A NUL in front, which no argument can
+/// contain, keeps the word whole until remove_marks() restores it.
 std::vector<std::string> prepared(const std::vector<std::string>& arguments) {
   std::vector<std::string> out{arguments.rbegin(), arguments.rend()};
   for (auto& word : out) {
     if (word.size() > 1 && word.front() == '[' && word.back() == ']')
-      word.insert(0, 1, ' ');
+      word.insert(0, 1, '\0');
   }
   return out;
+}
+
+std::string without_mark(const std::string& word) {
+  return word.substr(word.starts_with('\0') ? 1 : 0);
+}
+
+void remove_marks(CLI::App& command) {
+  for (auto* option : command.get_options())
+    option->transform(without_mark);
+  for (auto* below : command.get_subcommands([](CLI::App*) { return true; }))
+    remove_marks(*below);
 }
 
 /// The last command that was understood.
@@ -60,7 +71,10 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     add_backup_commands(app, c);
     add_support_command(app, c);
     add_completion_command(app, c);
-    app.parse(prepared(arguments));
+    auto marked = prepared(arguments);
+    if (!std::equal(marked.begin(), marked.end(), arguments.rbegin()))
+      remove_marks(app);
+    app.parse(std::move(marked));
     out.flush();
     return c.exit_code;
   } catch (const CLI::Success& asked) {
@@ -71,7 +85,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     if (unknown.empty())
       err << "Error: " << error.what() << "\n" << deepest_of(app).help();
     else
-      err << unknown_word_error(app, arguments, unknown.front());
+      err << unknown_word_error(app, arguments, without_mark(unknown.front()));
     return 1;
   } catch (const std::exception& error) {
     err << "Error: " << printable_lines(error.what()) << "\n";

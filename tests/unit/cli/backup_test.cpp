@@ -130,7 +130,7 @@ TEST_CASE("backup: a moment is read as RFC 3339 has it") {
   CHECK(read_moment("1970-01-01T02:00:00.25+02:00") == 250);
   CHECK(moment_text(1'250) == "1970-01-01T00:00:01.250Z");
   for (const auto* wrong :
-       {"", "1970-01-01", "1970-13-01T00:00:00Z", "1970-01-01T00:00:00", "1970-01-01T24:00:00Z"})
+       {"", "1970-02-30", "1970-13-01T00:00:00Z", "1970-01-01T00", "1970-01-01T24:00:00Z"})
     CHECK_FALSE(read_moment(wrong));
 }
 

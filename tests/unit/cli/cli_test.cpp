@@ -168,7 +168,7 @@ TEST_CASE("SEL-11, SEL-12 bad enrolment words are refused before anything is sen
     line.insert(line.end(), pairs.begin(), pairs.end());
     return cli(line);
   };
-  CHECK(refused({"Observer", "yes"}).err.find("must be true or false") != std::string::npos);
+  CHECK(refused({"Observer", "maybe"}).err.find("must be true or false") != std::string::npos);
   CHECK(refused({"Frob", "1"}).err.find("unknown key Frob") != std::string::npos);
   CHECK(refused({"HaID"}).code == 1);
 }

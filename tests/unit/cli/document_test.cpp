@@ -85,9 +85,9 @@ TEST_CASE("YAML that stands for too much, twice for one key, or for more than on
   }
   CHECK_THROWS_AS((void)parse_document(bomb, "bomb"), failure);
   CHECK_THROWS_WITH_AS((void)parse_document("a: 1\na: 2\n", "it"),
-                       "the YAML has the key 'a' twice in one map", failure);
+                       "it, line 2: the key 'a' appears twice in one map", failure);
   CHECK_THROWS_WITH_AS((void)parse_document("a: 1\n---\nb: 1\n", "it"),
-                       "it holds more than one YAML document", failure);
+                       "it, line 3: more than one YAML document; use one file for each", failure);
   const std::string deep = std::string(600, '[') + std::string(600, ']');
   CHECK_THROWS_WITH_AS((void)parse_json(deep, "it"), "it is nested more than 512 levels deep", failure);
   CHECK_THROWS_AS((void)parse_document(deep, "it"), failure);

@@ -187,10 +187,12 @@ restore_target read_target(const std::string& word) {
   const auto* end = word.data() + word.size();
   if (const auto read = std::from_chars(word.data(), end, index); read.ec == std::errc{} && read.ptr == end)
     return {index, std::nullopt};
-  if (const auto time = read_moment(word))
+  if (const auto time = read_moment(word);
+      time && word.find(':') != std::string::npos) // a date alone is a whole day
     return {std::nullopt, *time};
   throw failure{"'" + word +
-                "' is not a restore target: use latest, a log index, or a time such as 2027-01-31T12:00:00Z"};
+                "' is not a restore target: use latest, a log index, or a time such as 2027-01-31T12:00:00Z. "
+                "A local time needs its offset if daylight saving repeats or skips it"};
 }
 
 } // namespace holdfast::cli

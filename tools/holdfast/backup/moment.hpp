@@ -1,4 +1,4 @@
-// Moments as people write them: RFC 3339, "2027-01-31T12:00:00Z". Pure.
+// Moments as people write them: "2027-01-31T12:00:00Z", or local time without a zone.
 #pragma once
 
 #include <cstdint>

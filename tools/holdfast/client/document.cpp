@@ -1,15 +1,18 @@
 #include "tools/holdfast/client/document.hpp"
 
-#include <rapidjson/error/en.h>
+#include "messages/json_reader.hpp"
+#include "messages/utf8.hpp"
+#include "messages/utf8_repair.hpp"
+#include "tools/holdfast/input/yaml_reader.hpp"
+#include "util/text_input.hpp"
+#include "util/values.hpp"
+
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>
-#include <yaml-cpp/yaml.h>
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <iterator>
-#include <set>
 #include <sys/stat.h>
 #include <vector>
 
@@ -17,82 +20,14 @@ namespace holdfast::cli {
 
 namespace {
 
-constexpr int deepest_yaml = 64;
-constexpr int deepest_json = 512;
-/// Aliases let a few bytes of YAML stand for any number of values.
-constexpr std::size_t most_yaml_values = 1'000'000;
+constexpr unsigned deepest_json = 512;
+constexpr std::size_t largest_input = std::size_t{1} << 30;
 
-bool is_file(const std::string& path) {
-  struct stat info {};
-  return ::stat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode);
-}
-
-value text_value(const std::string& text, document::AllocatorType& alloc) {
-  return value{text.c_str(), static_cast<rapidjson::SizeType>(text.size()), alloc};
-}
-
-/// YAML 1.2 core schema: a plain scalar is JSON when it reads as JSON, a quoted one is always a string.
-value scalar_value(const YAML::Node& node, document::AllocatorType& alloc) {
-  const std::string& text = node.Scalar();
-  // The tag "!" means that the scalar was quoted.
-  if (node.Tag() == "!")
-    return text_value(text, alloc);
-  if (text.empty() || text == "~")
-    return value{};
-  document parsed{&alloc};
-  if (!parsed.Parse(text.data(), text.size()).HasParseError() && !parsed.IsString())
-    return value{static_cast<value&>(parsed), alloc};
-  return text_value(text, alloc);
-}
-
-value from_yaml(const YAML::Node& node, document::AllocatorType& alloc, int depth, std::size_t& values) {
-  if (depth > deepest_yaml)
-    throw failure{"the YAML is nested more than 64 levels deep"};
-  if (++values > most_yaml_values)
-    throw failure{"the YAML expands to more than 1,000,000 values"};
-  switch (node.Type()) {
-  case YAML::NodeType::Scalar:
-    return scalar_value(node, alloc);
-  case YAML::NodeType::Sequence: {
-    value list{rapidjson::kArrayType};
-    for (const auto& item : node)
-      list.PushBack(from_yaml(item, alloc, depth + 1, values), alloc);
-    return list;
-  }
-  case YAML::NodeType::Map: {
-    value map{rapidjson::kObjectType};
-    std::set<std::string> keys;
-    for (const auto& pair : node) {
-      const std::string& key = pair.first.Scalar();
-      if (!keys.insert(key).second)
-        throw failure{"the YAML has the key '" + key + "' twice in one map"};
-      map.AddMember(text_value(key, alloc), from_yaml(pair.second, alloc, depth + 1, values), alloc);
-    }
-    return map;
-  }
-  default:
-    return value{};
-  }
-}
-
-/// Refuses text that is nested too deeply, because later steps go down into the values by recursion.
-void check_depth(std::string_view text, std::string_view where) {
-  int depth = 0;
-  bool quoted = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    if (quoted) {
-      at += c == '\\' ? 1U : 0U;
-      quoted = c != '"';
-    } else if (c == '"') {
-      quoted = true;
-    } else if (c == '[' || c == '{') {
-      if (++depth > deepest_json)
-        throw failure{std::string{where} + " is nested more than 512 levels deep"};
-    } else if (c == ']' || c == '}') {
-      --depth;
-    }
-  }
+document require_collection(document parsed, const std::string& source) {
+  if (!parsed.IsObject() && !parsed.IsArray())
+    throw failure{source +
+                  (parsed.IsNull() ? " is empty" : " is neither JSON nor YAML with a map or a list")};
+  return parsed;
 }
 
 std::string escape_pointer(std::string_view key) {
@@ -113,7 +48,7 @@ void push_op(document& patch, const char* op, const std::string& path, const val
   auto& alloc = patch.GetAllocator();
   value entry{rapidjson::kObjectType};
   entry.AddMember("op", rapidjson::StringRef(op), alloc);
-  entry.AddMember("path", text_value(path, alloc), alloc);
+  entry.AddMember("path", string_value(path, alloc), alloc);
   entry.AddMember("from", "", alloc);
   entry.AddMember("value", operand ? value{*operand, alloc} : value{}, alloc);
   patch.PushBack(entry, alloc);
@@ -137,7 +72,7 @@ struct patch_maker {
       return;
     }
     for (const auto& member : before.GetObject()) {
-      const std::string below = path + "/" + escape_pointer(member.name.GetString());
+      const std::string below = path + "/" + escape_pointer(string_of(member.name));
       const auto found = after.FindMember(member.name);
       if (found == after.MemberEnd()) {
         test(below, member.value);
@@ -148,66 +83,101 @@ struct patch_maker {
     }
     for (const auto& member : after.GetObject()) {
       if (before.FindMember(member.name) == before.MemberEnd())
-        push_op(patch, "add", path + "/" + escape_pointer(member.name.GetString()), &member.value);
+        push_op(patch, "add", path + "/" + escape_pointer(string_of(member.name)), &member.value);
     }
   }
 };
 
 } // namespace
 
+value string_value(std::string_view text, document::AllocatorType& alloc) {
+  return {text.empty() ? "" : text.data(), static_cast<rapidjson::SizeType>(text.size()), alloc};
+}
+
+std::string string_of(const value& string) {
+  return {string.GetString(), string.GetStringLength()};
+}
+
 document parse_json(std::string_view text, std::string_view where) {
-  check_depth(text, where);
+  if (!msg::valid_utf8(text)) // earlier releases cut log lines inside a character
+    return parse_json(msg::as_utf8(text), where);
   document parsed;
-  parsed.Parse<rapidjson::kParseIterativeFlag>(text.data(), text.size());
-  if (parsed.HasParseError())
-    throw failure{std::string{where} +
-                  " is not JSON: " + rapidjson::GetParseError_En(parsed.GetParseError()) + " (at byte " +
-                  std::to_string(parsed.GetErrorOffset()) + ")"};
+  if (const auto error = msg::read_json(text, deepest_json, parsed))
+    throw failure{std::string{where} + " is " +
+                  (error->too_deep
+                       ? error->cause
+                       : "not JSON: " + error->cause + " (at byte " + std::to_string(error->offset) + ")")};
   return parsed;
 }
 
-document parse_document(const std::string& text, const std::string& where) {
+bool looks_like_json(std::string_view text) {
+  const auto first = text.find_first_not_of("{[ \t\r\n");
+  return first != std::string_view::npos && text[first] == '"' && text.find_first_of("{[") < first;
+}
+
+bool names_document(std::string_view argument) {
+  const auto name = util::to_lower(argument);
+  return name.find(": ") == std::string::npos &&
+         (name.ends_with(".json") || name.ends_with(".yaml") || name.ends_with(".yml"));
+}
+
+document parse_input(const input_text& input, const warning_sink& warn, document* as_written) {
+  if (input.is_literal && names_document(input.text))
+    throw failure{"cannot read " + input.text + ": there is no such file"};
   document parsed;
-  if (!parsed.Parse<rapidjson::kParseIterativeFlag>(text.data(), text.size()).HasParseError()) {
-    check_depth(text, where);
+  const auto error = msg::read_json(input.text, deepest_json, parsed);
+  if (!error)
     return parsed;
-  }
+  // YAML also reads JSON with a trailing comma, but it must not turn a comment or a typing error into a string.
+  const bool meant_as_json =
+      looks_like_json(input.text) && !input.source.ends_with(".yaml") && !input.source.ends_with(".yml");
   try {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(text);
-    if (documents.size() > 1)
-      throw failure{where + " holds more than one YAML document"};
-    if (documents.empty() || (!documents[0].IsMap() && !documents[0].IsSequence()))
-      throw failure{where + " is neither JSON nor YAML"};
-    document out;
-    std::size_t values = 0;
-    static_cast<value&>(out) = from_yaml(documents[0], out.GetAllocator(), 0, values);
-    return out;
-  } catch (const YAML::Exception& error) {
-    throw failure{where + " is neither JSON nor YAML: " + error.what()};
+    parsed =
+        read_yaml(input.text, input.source, meant_as_json ? yaml_scalars::json : yaml_scalars::typed, warn);
+  } catch (const failure&) {
+    if (!meant_as_json)
+      throw;
+    throw failure{util::locate_offset(input.source, input.text, error->offset) +
+                  ": invalid JSON: " + error->cause};
   }
+  if (as_written)
+    *as_written = read_yaml(input.text, input.source, yaml_scalars::as_written, [](const std::string&) {});
+  return parsed;
+}
+
+document parse_document(const std::string& text, const std::string& where, const warning_sink& warn) {
+  return require_collection(parse_input({util::decode_text(text, where), where}, warn), where);
 }
 
 std::string read_bytes(const std::string& path) {
   if (path == "-")
     return {std::istreambuf_iterator<char>{std::cin}, {}};
-  std::ifstream file{path, std::ios::binary};
-  if (!file)
-    throw failure{"cannot read " + path};
-  return {std::istreambuf_iterator<char>{file}, {}};
+  try {
+    return util::read_file(path, largest_input);
+  } catch (const util::input_error& error) {
+    throw failure{error.what()};
+  }
 }
 
-document read_argument(const std::string& argument) {
-  if (argument == "-")
-    return parse_document(read_bytes(argument), "standard input");
-  if (is_file(argument))
-    return parse_document(read_bytes(argument), "the file " + argument);
-  return parse_document(argument, "the argument");
+input_text read_input(const std::string& argument) {
+  struct stat info {};
+  const bool is_stdin = argument == "-" || argument == "/dev/stdin";
+  if (!is_stdin &&
+      (::stat(argument.c_str(), &info) != 0 || !(S_ISREG(info.st_mode) || S_ISFIFO(info.st_mode))))
+    return {argument, "the argument", true};
+  const auto source = is_stdin ? "standard input" : argument;
+  return {util::decode_text(read_bytes(is_stdin ? "-" : argument), source), source};
+}
+
+document read_argument(const std::string& argument, const warning_sink& warn) {
+  const auto input = read_input(argument);
+  return require_collection(parse_input(input, warn), input.source);
 }
 
 document word_to_json(const std::string& word) {
   document parsed;
-  if (parsed.Parse(word.data(), word.size()).HasParseError())
-    parsed.SetString(word.data(), static_cast<rapidjson::SizeType>(word.size()), parsed.GetAllocator());
+  if (msg::read_json(word, deepest_json, parsed))
+    string_value(word, parsed.GetAllocator()).Swap(parsed);
   return parsed;
 }
 

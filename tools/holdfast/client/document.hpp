@@ -6,6 +6,7 @@
 
 #include <rapidjson/document.h>
 
+#include <functional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -20,15 +21,40 @@ struct failure : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// Gets what is doubtful in an input that can still be read. Where it is empty, such input is an error.
+using warning_sink = std::function<void(const std::string&)>;
+
+[[nodiscard]] value string_value(std::string_view text, document::AllocatorType& alloc);
+[[nodiscard]] std::string string_of(const value& string);
+
+/// The text behind an argument, after util::decode_text unless it is the argument itself.
+struct input_text {
+  std::string text;
+  std::string source;      ///< for errors
+  bool is_literal = false; ///< the argument names neither a file nor standard input
+};
+
+/// `-` is standard input, and the name of a regular file or a pipe is its content.
+[[nodiscard]] input_text read_input(const std::string& argument);
+/// Whether the argument is a file name that ends in .json, .yaml or .yml.
+[[nodiscard]] bool names_document(std::string_view argument);
+/// Whether the text starts as JSON does, with a bracket and a double quote.
+[[nodiscard]] bool looks_like_json(std::string_view text);
+
+/// Any JSON or YAML value. `as_written` gets the same tree with the spelling of its scalars, or stays null for JSON.
+[[nodiscard]] document parse_input(const input_text& input, const warning_sink& warn,
+                                   document* as_written = nullptr);
+
 /// Parses JSON; `where` names the source in the error text.
 [[nodiscard]] document parse_json(std::string_view text, std::string_view where);
 
-/// Parses one document of JSON or YAML; `where` names the source in the error text.
-[[nodiscard]] document parse_document(const std::string& text, const std::string& where);
+/// Parses one map or list in JSON or YAML; `where` names the source in the error text.
+[[nodiscard]] document parse_document(const std::string& text, const std::string& where,
+                                      const warning_sink& warn = {});
 
 /// Reads an argument: `-` is standard input, the name of a readable file is its content, anything else is the
 /// text itself. The content may be JSON or YAML (contract §9).
-[[nodiscard]] document read_argument(const std::string& argument);
+[[nodiscard]] document read_argument(const std::string& argument, const warning_sink& warn = {});
 
 /// The bytes behind an argument that is a file name or `-`.
 [[nodiscard]] std::string read_bytes(const std::string& path);

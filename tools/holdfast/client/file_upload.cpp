@@ -139,7 +139,7 @@ public:
       try {
         return send();
       } catch (const no_room& full) {
-        if (!from_.size() || what_.explode) // it cannot be read again, or the archive is stored already
+        if (!from_.size() || what_.explode) // it cannot be read again, or each member must unpack it
           throw;
         if (!others)
           others = to_.other_members();
@@ -298,7 +298,7 @@ private:
 
   /// The last answer was lost, and all that was asked for is done.
   bool is_stored() {
-    if (what_.explode) // the archive has its name before what is in it
+    if (what_.explode) // the archive may be there without its files
       return false;
     const reply answer = to_.call_any(order("HEAD", what_.path));
     return !http_status::is_error(answer.status) &&

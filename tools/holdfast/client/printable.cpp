@@ -1,16 +1,10 @@
 #include "tools/holdfast/client/printable.hpp"
 
-#include <rapidjson/encodings.h>
-#include <rapidjson/memorystream.h>
+#include "util/unicode.hpp"
 
 namespace holdfast::cli {
 
 namespace {
-
-bool steers_terminal(char32_t c) {
-  return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x61c || c == 0x200e || c == 0x200f ||
-         (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
-}
 
 std::string without_controls(std::string_view text, char end_of_line) {
   std::string out;
@@ -22,7 +16,7 @@ std::string without_controls(std::string_view text, char end_of_line) {
       out += end_of_line;
     else if (c == '\t' || c == '\r')
       out += ' ';
-    else if (c == '?' || steers_terminal(c))
+    else if (c == '?' || util::is_control(c))
       out += '?';
     else
       out += before.substr(0, before.size() - text.size());
@@ -33,11 +27,7 @@ std::string without_controls(std::string_view text, char end_of_line) {
 } // namespace
 
 char32_t take_character(std::string_view& text) {
-  rapidjson::MemoryStream in{text.data(), text.size()};
-  unsigned c = 0;
-  const bool whole = rapidjson::UTF8<>::Decode(in, &c);
-  text.remove_prefix(whole ? in.Tell() : 1);
-  return whole ? c : '?';
+  return util::take_code_point(text).value_or('?');
 }
 
 std::string printable(std::string_view text) {

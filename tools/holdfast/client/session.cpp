@@ -58,6 +58,13 @@ std::string session::authorization() const {
 }
 
 void session::decorate(request& what) const {
+  if (!only_reads(what))
+    check_format(settings_.output.format); // printing must not fail after the change
+  const bool conditional =
+      what.method == "PATCH" ||
+      std::ranges::any_of(what.headers, [](const auto& header) { return header.first == "If-Match"; });
+  if (!settings_.reference.empty() && !only_reads(what) && !conditional)
+    throw failure{"this command does not take --ref; nothing was changed"};
   const bool local = settings_.read_locally && only_reads(what);
   what.one_node = what.one_node.value_or(local || concerns_one_node(what.path));
   what.repeatable = may_be_repeated(what.path);

@@ -2,6 +2,7 @@
 // remembered of the server and its members. A server that is seen for the first time is believed.
 #include "messages/wall_clock.hpp"
 #include "net/http/http_status.hpp"
+#include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
@@ -63,6 +64,11 @@ socket_target session::socket_to(const std::string& endpoint, const std::string&
 
 void session::after_answer(const std::string& address, const reply& answer) {
   answered_ = true;
+  constexpr std::string_view warning_start = "299 - \"";
+  for (const auto& [name, text] : answer.headers)
+    if (name == "warning" && text.starts_with(warning_start))
+      settings_.person.tell(
+          "warning: " + printable(text.substr(warning_start.size(), text.size() - warning_start.size() - 1)));
   honours_keys_ = answer.header("server").rfind("holdfast", 0) == 0;
   if (std::exchange(endpoint_, address) != address && address != home_)
     settings_.person.tell(home_ + " does not respond; using " + address + " instead");

@@ -1,17 +1,16 @@
 #include "tools/holdfast/client/settings.hpp"
 
 #include "tools/holdfast/client/known_node.hpp"
+#include "util/text_input.hpp"
+#include "util/values.hpp"
 
+#include <algorithm>
 #include <fstream>
 #include <sstream>
 
 namespace holdfast::cli {
 
 namespace {
-
-bool truthy(const std::string& text) {
-  return text == "true" || text == "TRUE" || text == "True" || text == "1";
-}
 
 void apply(settings& s, const environment& get) {
   const auto text = [&](const char* name, std::string& into) {
@@ -20,7 +19,7 @@ void apply(settings& s, const environment& get) {
   };
   const auto flag = [&](const char* name, bool& into) {
     if (const auto v = get(name); !v.empty())
-      into = truthy(v);
+      into = read_bool(name, v);
   };
   if (const auto v = get("RS_ENDPOINT"); !v.empty())
     s.endpoints = {v};
@@ -35,12 +34,15 @@ void apply(settings& s, const environment& get) {
   }
   text("RS_TOKEN", s.token);
   text("RS_FORMAT", s.output.format);
+  s.output.format = util::to_lower(s.output.format);
   if (const auto v = get("RS_PRINT_FIELDS"); !v.empty())
     s.output.print_fields = split_words(v, ",");
   flag("RS_NO_HEADER", s.output.no_header);
   flag("RS_NO_COLOR", s.output.no_color);
   if (const auto v = get("RS_TRUNCATE_LENGTH"); !v.empty()) {
     try {
+      if (util::trim(v).find_first_not_of("0123456789-+") != std::string::npos)
+        throw std::invalid_argument(v);
       s.output.truncate_length = std::stoul(v);
     } catch (const std::exception&) {
       throw failure{"RS_TRUNCATE_LENGTH must be a number, not '" + v + "'"};
@@ -56,6 +58,13 @@ void apply(settings& s, const environment& get) {
 }
 
 } // namespace
+
+bool read_bool(const std::string& name, const std::string& text) {
+  const auto flag = util::parse_bool(text);
+  if (!flag)
+    throw failure{name + " must be true or false, not '" + text + "'"};
+  return *flag;
+}
 
 std::vector<std::string> split_words(const std::string& text, const char* separators) {
   std::vector<std::string> words;
@@ -86,7 +95,7 @@ void set_fingerprints(settings& s, const std::string& list) {
 
 std::map<std::string, std::string> parse_rc(const std::string& text, const std::string& name) {
   std::map<std::string, std::string> found;
-  std::istringstream lines{text};
+  std::istringstream lines{util::decode_text(text, name)};
   std::string line;
   for (int number = 1; std::getline(lines, line); ++number) {
     const auto first = line.find_first_not_of(" \t");
@@ -98,13 +107,17 @@ std::map<std::string, std::string> parse_rc(const std::string& text, const std::
     const auto equals = line.find('=');
     if (equals == std::string::npos || equals == 0)
       throw failure{name + ", line " + std::to_string(number) + ": expected KEY=VALUE"};
+    auto key = line.substr(0, equals);
     std::string content = line.substr(equals + 1);
-    while (!content.empty() && (content.back() == ' ' || content.back() == '\r' || content.back() == '\t'))
-      content.pop_back();
+    content.erase(content.find_last_not_of(" \t") + 1);
+    if (key != "RS_PASSWORD") // written without spaces around =, a password may begin with one
+      content = std::string(util::trim(content));
+    std::ranges::transform(key, key.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
     if (content.size() >= 2 && (content.front() == '"' || content.front() == '\'') &&
         content.back() == content.front())
       content = content.substr(1, content.size() - 2);
-    found[line.substr(0, equals)] = content;
+    found[std::string(util::trim(key))] = content;
   }
   return found;
 }

@@ -63,4 +63,7 @@ void set_fingerprints(settings& s, const std::string& list);
 /// Blank- or comma-separated words.
 [[nodiscard]] std::vector<std::string> split_words(const std::string& text, const char* separators);
 
+/// util::parse_bool. Throws failure, naming the setting.
+[[nodiscard]] bool read_bool(const std::string& name, const std::string& text);
+
 } // namespace holdfast::cli

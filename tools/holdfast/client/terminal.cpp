@@ -1,6 +1,7 @@
 #include "tools/holdfast/client/terminal.hpp"
 
 #include "tools/holdfast/client/document.hpp"
+#include "util/text_input.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -47,7 +48,9 @@ std::string password_from(const std::string& argument, const person& who, const 
     std::string line;
     if (!std::getline(std::cin, line))
       throw failure{"standard input ended before a password was read"};
-    return line;
+    if (line.starts_with("\xfe\xff") && !std::cin.eof()) // half of the line break of big-endian UTF-16
+      line += '\n';
+    return util::decode_secret(line, "standard input");
   }
   if (!argument.empty())
     return argument;

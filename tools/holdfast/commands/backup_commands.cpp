@@ -5,9 +5,10 @@
 #include "tools/holdfast/backup/recovery_keys.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/text_input.hpp"
+#include "util/values.hpp"
 
 #include <chrono>
-#include <fstream>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -27,14 +28,6 @@ struct run_words {
   bool allow_stale = false;
   std::string hooks = "/etc/holdfast/backup.d";
 };
-
-std::string first_line_of(const std::string& path) {
-  std::ifstream file{path};
-  std::string line;
-  if (!std::getline(file, line) || line.empty())
-    throw failure{"cannot read a token from " + path};
-  return line;
-}
 
 /// The first server is the member on this host, whose turn it may be.
 void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostream& out) {
@@ -56,13 +49,15 @@ void start_backup(const run_words& words, context& c) {
   auto config = c.config;
   config.read_locally = false; // a local read would confirm nothing
   if (!words.token_file.empty())
-    config.token = first_line_of(words.token_file);
+    config.token = util::trim(util::decode_secret(read_bytes(words.token_file), words.token_file));
   const auto servers = words.from.empty() ? config.endpoints : words.from;
   if (servers.empty())
     throw failure{"no server given: use --from"};
   backup_wish wish;
   wish.folder = words.folder;
   wish.once = words.once;
+  if (util::trim(words.keep).ends_with('M'))
+    throw failure{"--keep " + words.keep + " is ambiguous: write mo for months or m for minutes"};
   if (!words.keep.empty())
     wish.keep = std::chrono::milliseconds(duration_ms(words.keep));
   wish.connect = [config, servers, make = c.make_transport](std::size_t turn) {
@@ -79,8 +74,7 @@ void start_backup(const run_words& words, context& c) {
   wish.sources = servers.size();
   wish.allow_stale = words.allow_stale;
   wish.show = config.person.show;
-  if (wish.keep.count() > 0 && wish.keep < std::chrono::hours(1) &&
-      words.keep.find_first_not_of("0123456789.") == std::string::npos) {
+  if (wish.keep.count() > 0 && wish.keep < std::chrono::hours(1) && !util::parse_duration(words.keep, {})) {
     *c.out << "warning: --keep " << words.keep << " needs a unit, such as " << words.keep
            << "d. Nothing is deleted\n";
     wish.keep = {};

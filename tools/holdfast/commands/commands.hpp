@@ -29,6 +29,10 @@ struct context {
     return *remote;
   }
   void print(const value& v);
+  /// Prints warnings on standard error.
+  [[nodiscard]] warning_sink warnings() const;
+  /// parse_object_input() of an argument.
+  [[nodiscard]] document read_object(std::string_view kind, const std::string& argument) const;
 };
 
 /// A prefix of the API as the CLI speaks of it.
@@ -96,6 +100,11 @@ void add_completion_command(CLI::App& app, context& c);
 /// Gets one object, applies `edit` to a copy and sends the difference as a patch, honouring --ref.
 [[nodiscard]] document edit_object(context& c, const std::string& path,
                                    const std::function<void(document&)>& edit);
+
+/// Sends a write of the object at `object_path`, or of its part `below`, on the condition of --ref. For a param, --ref may
+/// also be its old value, as in drpcli.
+document send_guarded(context& c, const std::string& method, const std::string& object_path,
+                      const std::string& below = {}, const std::optional<std::string>& body = {});
 
 /// A duration word (contract §1.2) in milliseconds; a bare number is seconds. Throws failure.
 [[nodiscard]] long long duration_ms(const std::string& word);

@@ -1,6 +1,10 @@
 // status, console, journal, trace: the words of the commands that read the console's stream (console/runs.hpp).
+#include "messages/wall_clock.hpp"
+#include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/console/runs.hpp"
+#include "util/values.hpp"
+#include <fmt/chrono.h>
 
 namespace holdfast::cli {
 
@@ -14,6 +18,21 @@ CLI::Option* add_duration(CLI::App& command, const std::string& name,
                           std::optional<std::chrono::milliseconds>& into, const std::string& meaning) {
   const auto take = [&into](const std::string& word) { into = std::chrono::milliseconds{duration_ms(word)}; };
   return command.add_option_function<std::string>(name, take, meaning)->type_name("TIME");
+}
+
+/// How long ago a duration, a date and time, or the last occurrence of a time of day is.
+std::chrono::milliseconds time_since(const std::string& word) {
+  if (const auto span = util::parse_duration(word, std::chrono::seconds(1)))
+    return std::chrono::duration_cast<std::chrono::milliseconds>(*span);
+  const std::int64_t now = msg::wall_ms();
+  const auto on_day = [&](std::time_t days_ago) {
+    return read_moment(fmt::format("{:%F} {}", fmt::localtime(now / 1000 - days_ago * 86400), word));
+  };
+  auto then = on_day(0) > static_cast<std::uint64_t>(now) ? on_day(1) : on_day(0);
+  then = then ? then : read_moment(word);
+  if (!then)
+    throw failure{"'" + word + "' is not a duration or a time: write 2h, 14:30 or '2027-01-31 14:30:00'"};
+  return std::chrono::milliseconds(now - static_cast<std::int64_t>(*then));
 }
 
 void add_console(CLI::App& app, context& c) {
@@ -47,8 +66,11 @@ void add_console_commands(CLI::App& app, context& c) {
   add_console(app, c);
   auto j = std::make_shared<console::journal_wish>();
   auto* journal = app.add_subcommand("journal", "show the event history of all members in time order");
-  add_duration(*journal, "--since", j->since,
-               "how far back to start, for example 2h; default: the last 200 entries");
+  journal
+      ->add_option_function<std::string>(
+          "--since", [j](const std::string& word) { j->since = time_since(word); },
+          "where to start, such as 2h, 14:30 or a date; default: the last 200 entries")
+      ->type_name("TIME");
   journal->add_flag("--follow", j->follow, "keep printing new entries");
   journal->add_flag("--json", j->json, "print one JSON object per line");
   journal->callback([j, &c] { console::run_journal(surroundings_of(c), *j); });

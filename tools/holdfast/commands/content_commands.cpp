@@ -36,7 +36,7 @@ void add_content_write(CLI::App& group, const std::string& name, context& c) {
   verb->add_option("content", w->source, "JSON, YAML, a file or -")->required();
   verb->add_flag("--replace-writable", w->flag, "take over writable objects of the same name");
   verb->callback([w, name, &c] {
-    const document content = read_argument(w->source);
+    const document content = c.read_object("contents", w->source);
     const std::string id = name_of_content(content);
     query q;
     if (w->flag)
@@ -75,10 +75,7 @@ void add_content_commands(CLI::App& app, context& c) {
   destroy->alias("delete");
   destroy->add_option("name", d->id)->required();
   destroy->callback([d, &c] {
-    request what;
-    what.method = "DELETE";
-    what.path = join("contents", d->id);
-    c.server().call(std::move(what));
+    send_guarded(c, "DELETE", join("contents", d->id));
     *c.out << "Deleted content " << d->id;
   });
   add_pack_commands(*group, c);

@@ -74,6 +74,41 @@ std::vector<examined_member> visit_all(context& c) {
   return members;
 }
 
+/// Adds the stored objects that break a newer rule. Earlier releases cannot list them, and only superusers may.
+std::vector<finding> with_object_defects(context& c, std::vector<finding> found) {
+  constexpr std::size_t most_listed = 200;
+  std::vector<finding> defects;
+  try {
+    std::string from;
+    do {
+      request what;
+      what.path = "system/validation";
+      what.parameters = {{"from", from}, {"consistency", "local"}};
+      what.one_node = false;
+      what.limit = 10s;
+      const reply answer = c.server().call_any(std::move(what));
+      if (answer.status == http_status::not_found || answer.status == http_status::forbidden)
+        break;
+      if (answer.status != http_status::ok)
+        throw failure{error_text(answer)};
+      const auto page = parse_json(answer.body, "the response");
+      for (const auto& row : page["Defects"].GetArray())
+        defects.push_back(
+            {"object-invalid", findings::severity::warning, "",
+             text(row, "Model") + "/" + text(row, "Key") + ": " + text(row, "Message"),
+             "it stays usable, but could not be created like this now: correct it or delete it"});
+      from = text(page, "Next");
+    } while (!from.empty() && defects.size() < most_listed);
+    if (!from.empty())
+      c.warnings()("more objects may be invalid: correct those listed, then run this again");
+  } catch (const failure& error) {
+    c.warnings()(std::string("stored objects were not all checked: ") + error.what());
+  }
+  found.insert(std::ranges::find(found, findings::severity::note, &finding::how), defects.begin(),
+               defects.end());
+  return found;
+}
+
 document report(const std::vector<examined_member>& members, const std::vector<finding>& findings,
                 std::uint64_t now_s) {
   document out{rapidjson::kObjectType};
@@ -115,7 +150,7 @@ void print_report(context& c, const document& whole_report) {
 document doctor_report(context& c) {
   const auto members = visit_all(c);
   const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
-  return report(members, examine(members, now_s), now_s);
+  return report(members, with_object_defects(c, examine(members, now_s)), now_s);
 }
 
 document waiting_standby(context& c) {
@@ -134,7 +169,7 @@ void add_doctor_command(CLI::App& ha, context& c) {
     c.config.looks = true;
     const auto members = visit_all(c);
     const auto now_s = static_cast<std::uint64_t>(msg::wall_ms() / 1000);
-    const auto findings = examine(members, now_s);
+    const auto findings = with_object_defects(c, examine(members, now_s));
     print_report(c, report(members, findings, now_s));
     const auto errors = std::count_if(findings.begin(), findings.end(), [](const finding& found) {
       return found.how == findings::severity::error;

@@ -41,12 +41,6 @@ struct enrol_words {
   std::vector<std::string> pairs;
 };
 
-bool truth(const std::string& key, const std::string& word) {
-  if (word != "true" && word != "false")
-    throw failure{key + " must be true or false, not '" + word + "'"};
-  return word == "true";
-}
-
 void put(document& into, const std::string& key, value v) {
   auto& alloc = into.GetAllocator();
   into.RemoveMember(key.c_str());
@@ -83,7 +77,7 @@ void check_pairs(const std::vector<std::string>& pairs) {
   for (std::size_t i = 0; i < pairs.size(); i += 2) {
     const auto& key = pairs[i];
     if (is_switch(key))
-      (void)truth(key, pairs[i + 1]);
+      (void)read_bool(key, pairs[i + 1]);
     else if (!is_key(key))
       throw failure{
           "unknown key " + key +
@@ -103,7 +97,7 @@ void apply_pairs(document& state, const std::vector<std::string>& pairs, bool cl
     if (is_global(key) && clustered)
       throw failure{key + " belongs to the whole cluster and was set when its first node was enrolled"};
     if (is_switch(key))
-      put(state, key, value{truth(key, pairs[i + 1])});
+      put(state, key, value{read_bool(key, pairs[i + 1])});
     else
       put(state, key, value{pairs[i + 1].c_str(), state.GetAllocator()});
   }

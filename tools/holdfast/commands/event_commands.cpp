@@ -34,7 +34,8 @@ void add_event_commands(CLI::App& app, context& c) {
   auto* post = events->add_subcommand("post", "publish an event");
   post->add_option("event", p->first, "JSON, YAML, a file or -")->required();
   post->callback([p, &c] {
-    const document answer = c.server().send("POST", "events", to_compact(read_argument(p->first)));
+    const document answer =
+        c.server().send("POST", "events", to_compact(read_argument(p->first, c.warnings())));
     if (!answer.IsNull())
       c.print(answer);
   });
@@ -63,7 +64,7 @@ void add_event_commands(CLI::App& app, context& c) {
   set->add_option("words", s->rest)->required();
   set->callback([s, &c] {
     if (s->rest.size() == 1) {
-      c.print(c.server().send("POST", "prefs", to_compact(read_argument(s->rest[0]))));
+      c.print(c.server().send("POST", "prefs", to_compact(c.read_object("prefs", s->rest[0]))));
       return;
     }
     if (s->rest.size() % 2 != 0)

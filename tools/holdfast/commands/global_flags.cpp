@@ -1,5 +1,6 @@
 // The global flags of the existing client (contract §9). They may stand before or after the verb.
 #include "tools/holdfast/commands/commands.hpp"
+#include "util/values.hpp"
 
 namespace holdfast::cli {
 
@@ -27,7 +28,9 @@ void add_global_flags(CLI::App& app, context& c) {
          "--consistency", [&s](const std::string& word) { s.read_locally = word == "local"; },
          "local: read from the connected node, even without quorum; may be stale")
       ->check(CLI::IsMember({"linear", "local"}));
-  app.add_option("-F,--format", s.output.format, "json, yaml, text or table")->capture_default_str();
+  app.add_option("-F,--format", s.output.format, "json, yaml, text or table")
+      ->transform(util::to_lower)
+      ->capture_default_str();
   app.add_option_function<std::string>(
       "-J,--print-fields",
       [&s](const std::string& names) { s.output.print_fields = split_words(names, ","); },

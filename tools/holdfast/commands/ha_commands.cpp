@@ -2,6 +2,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/values.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -112,29 +113,11 @@ void verify_members(context& c) {
 } // namespace
 
 long long duration_ms(const std::string& word) {
-  struct unit {
-    const char* name;
-    double ms;
-  };
-  static constexpr unit units[] = {{"", 1e3},      {"ns", 1e-6},    {"us", 1e-3},    {"ms", 1.0},
-                                   {"s", 1e3},     {"m", 6e4},      {"h", 3.6e6},    {"d", 8.64e7},
-                                   {"w", 6.048e8}, {"mo", 2.592e9}, {"y", 3.1536e10}};
-  if (word == "never")
-    return duration_ms("100y");
-  std::size_t used = 0;
-  double number = 0;
-  try {
-    number = std::stod(word, &used);
-  } catch (const std::exception&) {
+  const auto span = util::parse_duration(word, std::chrono::seconds(1));
+  if (!span)
     throw failure{"'" + word +
                   "' is not a duration: expected a number and ns, us, ms, s, m, h, d, w, mo or y"};
-  }
-  const std::string name = word.substr(used);
-  for (const auto& u : units) {
-    if (name == u.name && number >= 0 && number * u.ms < 1e16)
-      return static_cast<long long>(number * u.ms);
-  }
-  throw failure{"'" + word + "' is not a duration: expected a number and ns, us, ms, s, m, h, d, w, mo or y"};
+  return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
 }
 
 void add_ha_commands(CLI::App& ha, context& c) {

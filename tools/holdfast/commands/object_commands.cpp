@@ -1,7 +1,10 @@
 // Generic verbs: list, count, indexes, show, exists, etag, create, patch, update, destroy, wait, meta,
 // actions.
 #include "net/http/http_status.hpp"
+#include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/input/object_input.hpp"
+#include "tools/holdfast/input/param_input.hpp"
 
 #include <chrono>
 #include <ostream>
@@ -55,6 +58,14 @@ void context::print(const value& v) {
     refuse_errors(v);
 }
 
+warning_sink context::warnings() const {
+  return [tell = config.person.tell](const std::string& text) { tell("warning: " + printable(text)); };
+}
+
+document context::read_object(std::string_view kind, const std::string& argument) const {
+  return parse_object_input(kind, read_input(argument), warnings());
+}
+
 std::string join(std::string_view a, std::string_view b) {
   std::string out{a};
   while (!b.empty() && b.front() == '/')
@@ -73,17 +84,6 @@ query filters(const std::vector<std::string>& words) {
     out.emplace_back(word.substr(0, equals), word.substr(equals + 1));
   }
   return out;
-}
-
-document edit_object(context& c, const std::string& path, const std::function<void(document&)>& edit) {
-  const document before = c.server().get(path);
-  document after;
-  after.CopyFrom(before, after.GetAllocator());
-  edit(after);
-  const document patch = c.config.reference.empty()
-                             ? make_patch(before, after)
-                             : make_patch_against(read_argument(c.config.reference), before, after);
-  return c.server().send("PATCH", path, to_compact(patch));
 }
 
 namespace {
@@ -225,23 +225,26 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   const std::string key = kind.key ? kind.key : "";
   verb->callback([w, prefix, key, &c] {
-    document body;
-    try {
-      body = read_argument(w->first);
-    } catch (const failure&) {
-      // The word may be a name, where objects of this kind can be made by name alone.
-      if (key.empty())
-        throw;
-    }
-    if (!body.IsObject()) {
-      if (key.empty())
-        throw failure{"expected a JSON or YAML object"};
-      body.SetObject();
-      body.AddMember(value{key.c_str(), body.GetAllocator()}, value{w->first.c_str(), body.GetAllocator()},
-                     body.GetAllocator());
-    }
+    const auto input = read_input(w->first);
+    const bool is_name =
+        !key.empty() && input.is_literal && !names_document(input.text) && !looks_like_json(input.text) &&
+        input.text.find_first_of("{\n") == std::string::npos && input.text.find(": ") == std::string::npos;
+    auto body = is_name ? document(rapidjson::kObjectType) : parse_object_input(prefix, input, c.warnings());
+    if (auto& alloc = body.GetAllocator(); is_name)
+      body.AddMember(string_value(key, alloc), string_value(input.text, alloc), alloc);
     c.print(c.server().send("POST", prefix, to_compact(body)));
   });
+}
+
+/// A field without a value stays as it is, as in drpcli: `Params:` with only comments below must not delete all params.
+document read_changes(const context& c, const std::string& prefix, const std::string& argument) {
+  auto changes = c.read_object(prefix, argument);
+  for (auto field = changes.MemberBegin(); field != changes.MemberEnd();) {
+    if (field->value.IsNull())
+      c.warnings()(string_of(field->name) + " has no value and is not changed");
+    field = field->value.IsNull() ? changes.EraseMember(field) : field + 1;
+  }
+  return changes;
 }
 
 void add_update(CLI::App& group, const object_kind& kind, context& c) {
@@ -251,7 +254,7 @@ void add_update(CLI::App& group, const object_kind& kind, context& c) {
   verb->add_option("changes", w->first, "JSON, YAML, a file or -")->required();
   const std::string prefix = kind.prefix;
   verb->callback([w, prefix, &c] {
-    const document changes = read_argument(w->first);
+    const document changes = read_changes(c, prefix, w->first);
     c.print(edit_object(c, join(prefix, w->id),
                         [&changes](document& object) { merge(object, changes, object.GetAllocator()); }));
   });
@@ -268,8 +271,10 @@ void add_patch(CLI::App& group, const object_kind& kind, context& c) {
                           : prefix == "jobs"      ? "Uuid"
                                                   : "Name";
   verb->callback([w, prefix, key, &c] {
-    const document before = read_argument(w->first);
-    const document changes = read_argument(w->second);
+    if (!c.config.reference.empty())
+      throw failure{"patch takes the expected object as its first argument, not as --ref"};
+    const document before = c.read_object(prefix, w->first);
+    const document changes = read_changes(c, prefix, w->second);
     const bool machine = prefix == "machines" && before.IsObject() && before.HasMember("Uuid");
     const char* field = machine ? "Uuid" : key.c_str();
     if (!before.IsObject() || !before.HasMember(field) || !before[field].IsString())
@@ -290,10 +295,7 @@ void add_destroy(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   const std::string singular = kind.singular;
   verb->callback([w, prefix, singular, &c] {
-    request what;
-    what.method = "DELETE";
-    what.path = join(prefix, w->id);
-    c.server().call(std::move(what));
+    send_guarded(c, "DELETE", join(prefix, w->id));
     *c.out << "Deleted " << singular << " " << w->id << "\n";
   });
 }
@@ -379,6 +381,8 @@ void add_meta(CLI::App& group, const object_kind& kind, context& c) {
       if (s->rest.size() != wanted || s->rest[0] != "key" || (!removing && s->rest[2] != "to"))
         throw CLI::ValidationError("words",
                                    removing ? "expected: ID key KEY" : "expected: ID key KEY to VALUE");
+      if (!removing && s->rest[3] == "-")
+        s->rest[3] = string_of(read_param_value("-", true, c.warnings()));
       c.print(edit_object(c, join("meta", join(prefix, s->id)), [&s, removing](document& map) {
         auto& alloc = map.GetAllocator();
         map.RemoveMember(s->rest[1].c_str());
@@ -408,7 +412,7 @@ void add_actions(CLI::App& group, const object_kind& kind, context& c) {
   run->add_option("command", r->first)->required();
   run->add_option("params", r->second, "a JSON or YAML map");
   run->callback([r, prefix, below, &c] {
-    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second));
+    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings()));
     c.print(c.server().send("POST", join(prefix, join(r->id, join(below, r->first))), body));
   });
 }

@@ -47,9 +47,9 @@ std::pair<std::string, std::string> meta_word(const std::string& word) {
   return {word.substr(0, equals), word.substr(equals + 1)};
 }
 
-document read_pack(const std::string& file) {
+document read_pack(const context& c, const std::string& file) {
   (void)format_of(file);
-  document pack = parse_document(read_bytes(file), "the file " + file);
+  document pack = c.read_object("contents", file);
   check_pack(pack);
   if (!pack.HasMember("sections"))
     pack.AddMember("sections", value{rapidjson::kObjectType}, pack.GetAllocator());
@@ -68,34 +68,35 @@ void write_pack(const std::string& file, const value& pack) {
   write_whole_file(file, text);
 }
 
-void add_bundle(CLI::App& group) {
+void add_bundle(CLI::App& group, context& c) {
   auto w = std::make_shared<pack_words>();
   auto* verb = group.add_subcommand("bundle", "build a pack from a directory tree: FILE [Key=value ...]");
   verb->add_option("file", w->file, "the pack to write: .json, .yaml or .yml")->required();
   verb->add_option("meta", w->rest, "metadata Key=value; overrides ._Key.meta files and meta.yaml");
   verb->add_option("--src", w->folder, "the directory to read, by default the current one");
-  verb->callback([w] {
+  verb->callback([w, &c] {
     meta_words words;
     for (const auto& word : w->rest)
       words.push_back(meta_word(word));
     (void)format_of(w->file);
-    write_pack(w->file, collect(read_pack_folder(w->folder), words));
+    write_pack(w->file, collect(read_pack_folder(w->folder), words, c.warnings()));
   });
 }
 
-void add_unbundle(CLI::App& group) {
+void add_unbundle(CLI::App& group, context& c) {
   auto w = std::make_shared<pack_words>();
   auto* verb = group.add_subcommand("unbundle", "extract a pack into one directory per object type: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
   verb->add_option("--dst", w->folder, "the directory to write to, by default the current one");
-  verb->callback([w] { write_pack_folder(w->folder, explode(read_pack(w->file), format_of(w->file))); });
+  verb->callback(
+      [w, &c] { write_pack_folder(w->folder, explode(read_pack(c, w->file), format_of(w->file))); });
 }
 
 void add_document(CLI::App& group, context& c) {
   auto w = std::make_shared<pack_words>();
   auto* verb = group.add_subcommand("document", "print the documentation of a pack as Markdown: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
-  verb->callback([w, &c] { *c.out << pack_markdown(read_pack(w->file)); });
+  verb->callback([w, &c] { *c.out << pack_markdown(read_pack(c, w->file)); });
 }
 
 void add_convert(CLI::App& group, context& c) {
@@ -104,7 +105,7 @@ void add_convert(CLI::App& group, context& c) {
       group.add_subcommand("convert", "create a pack's objects on the server as writable objects: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
   verb->callback([w, &c] {
-    const document pack = read_pack(w->file);
+    const document pack = read_pack(c, w->file);
     std::size_t made = 0;
     for (const auto& prefix : ranked_sections(pack)) {
       for (const auto& entry : pack["sections"][prefix.c_str()].GetObject()) {
@@ -223,8 +224,8 @@ void add_bundlize(CLI::App& group, context& c) {
 } // namespace
 
 void add_pack_commands(CLI::App& contents, context& c) {
-  add_bundle(contents);
-  add_unbundle(contents);
+  add_bundle(contents, c);
+  add_unbundle(contents, c);
   add_document(contents, c);
   add_convert(contents, c);
   add_bundlize(contents, c);

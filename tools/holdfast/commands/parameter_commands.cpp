@@ -1,7 +1,9 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
+#include "messages/json_text.hpp"
 #include "net/http/http_status.hpp"
 #include "net/sealed_value.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/input/param_input.hpp"
 
 #include <algorithm>
 #include <ostream>
@@ -51,7 +53,8 @@ void add_params_verb(CLI::App& group, const std::string& prefix, context& c) {
     if (w->json.empty())
       c.print(c.server().get(path, shape(*w)));
     else
-      c.print(c.server().send("POST", path, to_compact(read_argument(w->json))));
+      c.print(send_guarded(c, "POST", join(prefix, w->id), "params",
+                           to_compact(read_argument(w->json, c.warnings()))));
   });
 }
 
@@ -71,14 +74,17 @@ void add_get_verb(CLI::App& group, const std::string& prefix, context& c) {
 
 /// The value that the words give; sealed for that object when the param is a secure one.
 document value_to_send(context& c, const std::string& prefix, const param_words& w) {
-  document plain = word_to_json(w.rest[3]);
   request look;
   look.path = join("params", w.rest[1]);
   const reply param = c.server().call_any(std::move(look));
-  if (param.status != http_status::ok)
-    return plain;
-  const document known = parse_json(param.body, "the response");
-  if (!known.IsObject() || !known.HasMember("Secure") || !known["Secure"].IsTrue())
+  if (http_status::is_server_error(param.status))
+    throw failure{error_text(param)};
+  const auto known = parse_json(param.status == http_status::ok ? param.body : "{}", "the response");
+  const auto schema = known.FindMember("Schema");
+  const bool wants_string = schema != known.MemberEnd() && schema->value.IsObject() &&
+                            msg::text_at(schema->value, "type") == "string";
+  auto plain = read_param_value(w.rest[3], wants_string, c.warnings());
+  if (!msg::flag_at(known, "Secure"))
     return plain;
   const document key = c.server().get(join(prefix, join(w.id, "pubkey")));
   const auto sealed = net::seal_value(key.IsString() ? key.GetString() : "", to_compact(plain));
@@ -95,8 +101,8 @@ void add_set_verbs(CLI::App& group, const std::string& prefix, context& c) {
   set->add_option("words", w->rest, "param NAME to VALUE")->required();
   set->callback([w, prefix, &c] {
     expect(*w, true);
-    const std::string path = join(prefix, join(w->id, join("params", w->rest[1])));
-    c.print(c.server().send("POST", path, to_compact(value_to_send(c, prefix, *w))));
+    c.print(send_guarded(c, "POST", join(prefix, w->id), join("params", w->rest[1]),
+                         to_compact(value_to_send(c, prefix, *w))));
   });
   auto a = std::make_shared<param_words>();
   auto* add = group.add_subcommand("add", "add a param: ID param NAME to VALUE");
@@ -122,7 +128,7 @@ void add_remove_verb(CLI::App& group, const std::string& prefix, context& c) {
   verb->add_option("words", w->rest, "param NAME")->required();
   verb->callback([w, prefix, &c] {
     expect(*w, false);
-    c.print(c.server().send("DELETE", join(prefix, join(w->id, join("params", w->rest[1]))), ""));
+    c.print(send_guarded(c, "DELETE", join(prefix, w->id), join("params", w->rest[1]), ""));
   });
 }
 

@@ -1,6 +1,7 @@
 // system: actions, active/passive, certs, upgrade; and `ha` and `vip`.
 #include "messages/json_text.hpp"
 #include "net/base64.hpp"
+#include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
@@ -37,14 +38,30 @@ void add_signurl_command(CLI::App& system, context& c) {
   });
 }
 
+/// Earlier releases also return the key inside Cert, if it was set from one file that held both.
+void remove_private_key(document& answer) {
+  answer.RemoveMember("Key");
+  const auto pem = net::from_base64(msg::text_at(answer, "Cert")).value_or("");
+  if (pem.find("PRIVATE KEY") != std::string::npos)
+    answer["Cert"] =
+        string_value(net::to_base64(net::certificates_only(pem, "the response", net::corrupt_tail::ignore)),
+                     answer.GetAllocator());
+}
+
 } // namespace
 
 void add_certificate_commands(CLI::App& group, const std::string& path, const std::string& meaning,
                               context& c) {
   auto* certs = group.add_subcommand("certs", meaning);
   certs->require_subcommand(1);
-  certs->add_subcommand("get", "show the certificate")->callback([path, &c] {
-    c.print(c.server().get(path));
+  auto* get = certs->add_subcommand("get", "show the certificate");
+  const auto with_key = std::make_shared<bool>(false);
+  get->add_flag("--show-key", *with_key, "also print the private key");
+  get->callback([path, with_key, &c] {
+    auto answer = c.server().get(path);
+    if (!*with_key)
+      remove_private_key(answer);
+    c.print(answer);
   });
   auto w = std::make_shared<system_words>();
   auto* set = certs->add_subcommand(
@@ -54,11 +71,15 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
   set->callback([w, path, &c] {
     document body{rapidjson::kObjectType};
     auto& alloc = body.GetAllocator();
-    const std::string certificate = read_bytes(w->first);
+    const auto first_file = read_bytes(w->first);
+    const auto certificate = net::certificates_only(first_file, w->first);
+    const auto key =
+        net::normalize_pem(w->second == w->first ? first_file : read_bytes(w->second), w->second);
+    static_cast<void>(net::read_pem_key(key, w->second)); // the server's error could not name the file
     body.AddMember("Cert", value{net::to_base64(certificate).c_str(), alloc}, alloc);
-    body.AddMember("Key", value{net::to_base64(read_bytes(w->second)).c_str(), alloc}, alloc);
+    body.AddMember("Key", value{net::to_base64(key).c_str(), alloc}, alloc);
     document answer = c.server().send("POST", path, to_compact(body));
-    answer.RemoveMember("Key"); // whatever is printed ends in somebody's log
+    remove_private_key(answer);
     c.server().believe(net::pem_fingerprint(certificate));
     c.print(answer);
   });
@@ -96,7 +117,7 @@ void add_system_commands(CLI::App& app, context& c) {
   run->add_option("command", r->first)->required();
   run->add_option("params", r->second, "a JSON or YAML map");
   run->callback([r, &c] {
-    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second));
+    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings()));
     c.print(c.server().send("POST", join("system/actions", r->first), body));
   });
   add_signurl_command(*system, c);

@@ -81,7 +81,8 @@ void add_job_commands(CLI::App& group, context& c) {
   auto n = std::make_shared<job_words>();
   auto* create = group.add_subcommand("create", "create a job from JSON or YAML");
   create->add_option("job", n->id, "JSON, YAML, a file or -")->required();
-  create->callback([n, &c] { c.print(c.server().send("POST", "jobs", to_compact(read_argument(n->id)))); });
+  create->callback(
+      [n, &c] { c.print(c.server().send("POST", "jobs", to_compact(c.read_object("jobs", n->id)))); });
 
   auto l = std::make_shared<job_words>();
   auto* log = group.add_subcommand("log", "print a job's log, or append a file (or -) to it");
@@ -96,8 +97,17 @@ void add_job_commands(CLI::App& group, context& c) {
     }
     what.method = "PUT";
     what.content_type = "application/octet-stream";
-    what.body = read_bytes(l->log);
-    c.server().call(std::move(what));
+    constexpr std::size_t largest_append = std::size_t{1} << 20;
+    const auto bytes = read_bytes(l->log);
+    for (std::size_t at = 0; at == 0 || at < bytes.size(); at += largest_append) {
+      what.body = bytes.substr(at, largest_append);
+      try {
+        c.server().call(what);
+      } catch (const failure& error) {
+        throw failure{error.what() +
+                      (at == 0 ? "" : "\nThe first " + std::to_string(at) + " bytes were appended")};
+      }
+    }
     *c.out << "Success\n";
   });
 

@@ -1,4 +1,5 @@
 #include "tools/holdfast/packs/pack.hpp"
+#include "util/values.hpp"
 
 #include <arpa/inet.h>
 
@@ -119,7 +120,7 @@ std::string format_of(const std::string& file) {
   const auto slash = file.find_last_of('/');
   const std::string name = slash == std::string::npos ? file : file.substr(slash + 1);
   const auto dot = name.find_last_of('.');
-  const std::string extension = dot == std::string::npos ? "" : name.substr(dot);
+  const std::string extension = dot == std::string::npos ? "" : util::to_lower(name.substr(dot));
   if (extension == ".json")
     return "json";
   if (extension == ".yaml" || extension == ".yml")

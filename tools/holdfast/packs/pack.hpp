@@ -1,8 +1,9 @@
 // Content packs (contract §5.2) and the folder tree they are kept as: one folder per prefix with one file per
 // object, and one file per piece of metadata. Both ways are exact: collect(explode(pack)) is the pack.
 //
-//   ._<Key>.meta           one piece of metadata, byte for byte; Writable and Overwritable hold true or false
-//   meta.yaml, .yml, .json all metadata as one map; ._<Key>.meta files win over it. Read, never written
+//   ._<Key>.meta           one piece of metadata, trimmed; Writable and Overwritable hold true or false
+//   meta.yaml, .yml, .json all metadata as one map; ._<Key>.meta files win over it. Written only for values
+//                          with white space at their ends
 //   <prefix>/<name>.yaml   one object (.yml and .json too); its key is in it, the name of the file is free
 //   templates/<ID>         a template that is nothing but ID and Contents: the bytes are the Contents
 //
@@ -41,7 +42,8 @@ void check_pack(const value& pack);
 
 /// The pack that such files make. `words` replace pieces of metadata of the same key. A pack needs a Name.
 /// Folders that are no prefix, hidden files below prefixes and other files beside the folders are left out.
-[[nodiscard]] document collect(const std::vector<pack_file>& files, const meta_words& words);
+[[nodiscard]] document collect(const std::vector<pack_file>& files, const meta_words& words,
+                               const warning_sink& warn = {});
 
 /// An empty pack with this metadata, for objects to be added. Throws failure when there is no Name.
 [[nodiscard]] document empty_pack(const meta_words& words);

@@ -1,6 +1,12 @@
 // A pack as a folder tree and back (the format is described in pack.hpp).
+#include "messages/json_text.hpp"
+#include "messages/utf8.hpp"
 #include "tools/holdfast/client/output.hpp"
+#include "tools/holdfast/client/settings.hpp"
+#include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/packs/pack.hpp"
+#include "util/text_input.hpp"
+#include "util/values.hpp"
 
 #include <rapidjson/encodings.h>
 #include <rapidjson/memorystream.h>
@@ -26,20 +32,6 @@ bool is_flag(std::string_view meta_key) {
 bool has_control(std::string_view text) {
   return std::any_of(text.begin(), text.end(),
                      [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
-}
-
-bool is_utf8(const std::string& text) {
-  rapidjson::MemoryStream in{text.data(), text.size()};
-  rapidjson::StringBuffer copy;
-  while (in.Tell() < text.size()) {
-    if (!rapidjson::UTF8<>::Validate(in, copy))
-      return false;
-  }
-  return true;
-}
-
-value text_value(std::string_view text, document::AllocatorType& alloc) {
-  return value{text.data(), static_cast<rapidjson::SizeType>(text.size()), alloc};
 }
 
 void check_meta_key(std::string_view key) {
@@ -119,31 +111,28 @@ void explode_section(const std::string& prefix, const value& section, const std:
 void set_meta(document& pack, std::string_view key, value what) {
   auto& alloc = pack.GetAllocator();
   value& meta = pack["meta"];
-  const value name = text_value(key, alloc);
+  const value name = string_value(key, alloc);
   const auto found = meta.FindMember(name);
   if (found != meta.MemberEnd())
     found->value = what;
   else
-    meta.AddMember(text_value(key, alloc), what, alloc);
+    meta.AddMember(string_value(key, alloc), what, alloc);
 }
 
 void set_meta_text(document& pack, std::string_view key, const std::string& text, const std::string& where) {
   check_meta_key(key);
-  if (!is_utf8(text))
+  if (!msg::valid_utf8(text))
     throw failure{where + " is not UTF-8 text"};
   if (!is_flag(key)) {
-    set_meta(pack, key, text_value(text, pack.GetAllocator()));
+    set_meta(pack, key, string_value(text, pack.GetAllocator()));
     return;
   }
-  if (text != "true" && text != "false")
-    throw failure{where + " must be true or false"};
-  set_meta(pack, key, value{text == "true"});
+  set_meta(pack, key, value{read_bool(where, text)});
 }
 
-void take_meta_map(document& pack, const pack_file& file) {
-  const document map = parse_document(file.bytes, file.path);
-  if (!map.IsObject())
-    throw failure{file.path + " is not a map of metadata"};
+void take_meta_map(document& pack, const pack_file& file, const warning_sink& warn) {
+  const document map =
+      parse_object_input("meta", {util::decode_text(file.bytes, file.path), file.path}, warn);
   for (const auto& member : map.GetObject()) {
     const std::string key{member.name.GetString(), member.name.GetStringLength()};
     check_meta_key(key);
@@ -158,12 +147,9 @@ void check_name(const document& pack) {
   const value& meta = pack["meta"];
   const auto name = meta.FindMember("Name");
   if (name == meta.MemberEnd() || !name->value.IsString() || name->value.GetStringLength() == 0)
-    throw failure{
-        "the pack has no Name: give Name=…, or write it to the file ._Name.meta (no line break at its end)"};
+    throw failure{"the pack has no Name: give Name=…, or write it to the file ._Name.meta"};
   if (has_control({name->value.GetString(), name->value.GetStringLength()}))
-    throw failure{
-        "the Name of the pack has a line break or control character in it; write the file ._Name.meta "
-        "with: printf NAME > ._Name.meta"};
+    throw failure{"the Name of the pack has a line break or control character in it: correct ._Name.meta"};
 }
 
 void take_words(document& pack, const meta_words& words) {
@@ -179,58 +165,66 @@ document bare_pack() {
   return pack;
 }
 
-document object_of(const pack_file& file, const std::string& prefix, const std::string& name) {
-  if (ends_with_format(name))
-    return parse_document(file.bytes, file.path);
+document object_of(const pack_file& file, const std::string& prefix, const std::string& name,
+                   const warning_sink& warn) {
+  if (ends_with_format(prefix == "templates" ? name : util::to_lower(name)))
+    return parse_object_input(prefix, {util::decode_text(file.bytes, file.path), file.path}, warn);
   if (prefix != "templates")
     throw failure{"unsupported file type of " + file.path + ": objects are .yaml, .yml or .json files"};
-  if (!is_utf8(file.bytes))
+  if (!msg::valid_utf8(file.bytes))
     throw failure{file.path + " is not UTF-8 text"};
   document object{rapidjson::kObjectType};
   auto& alloc = object.GetAllocator();
-  object.AddMember("ID", text_value(name, alloc), alloc);
-  object.AddMember("Contents", text_value(file.bytes, alloc), alloc);
+  object.AddMember("ID", string_value(name, alloc), alloc);
+  object.AddMember("Contents", string_value(file.bytes, alloc), alloc);
   return object;
 }
 
-void take_object(document& pack, const pack_file& file, const std::string& prefix, const std::string& name) {
+void take_object(document& pack, const pack_file& file, const std::string& prefix, const std::string& name,
+                 const warning_sink& warn) {
   auto& alloc = pack.GetAllocator();
   value& section = pack["sections"][prefix.c_str()];
-  const document object = object_of(file, prefix, name);
+  const document object = object_of(file, prefix, name, warn);
   const std::string key = key_in_pack(prefix, object, file.path);
-  if (section.FindMember(text_value(key, alloc)) != section.MemberEnd())
-    throw failure{file.path + ": another file in " + prefix + " is the object " + key + " too"};
-  section.AddMember(text_value(key, alloc), value{object, alloc}, alloc);
+  if (section.EraseMember(string_value(key, alloc))) {
+    const auto cause = file.path + ": another file in " + prefix + " is the object " + key + " too";
+    if (!warn)
+      throw failure{cause};
+    warn(cause + "; this one, the last by name, is used");
+  }
+  section.AddMember(string_value(key, alloc), value{object, alloc}, alloc);
 }
 
 /// The first pass takes the folders and the maps of metadata, because single pieces of metadata win over the
 /// maps.
-void take_frame(document& pack, const pack_file& file) {
+void take_frame(document& pack, const pack_file& file, const warning_sink& warn) {
   auto& alloc = pack.GetAllocator();
   if (file.path.ends_with('/')) {
     const std::string prefix = file.path.substr(0, file.path.size() - 1);
     if (is_pack_section(prefix))
-      pack["sections"].AddMember(text_value(prefix, alloc), value{rapidjson::kObjectType}, alloc);
+      pack["sections"].AddMember(string_value(prefix, alloc), value{rapidjson::kObjectType}, alloc);
   } else if (std::find(meta_maps.begin(), meta_maps.end(), file.path) != meta_maps.end()) {
-    take_meta_map(pack, file);
+    take_meta_map(pack, file, warn);
   }
 }
 
-void take_content(document& pack, const pack_file& file) {
+void take_content(document& pack, const pack_file& file, const warning_sink& warn) {
   const auto slash = file.path.find('/');
   if (slash == std::string::npos) {
     if (file.path.starts_with(meta_head) && file.path.ends_with(meta_tail) &&
         file.path.size() > meta_head.size() + meta_tail.size()) {
       const auto length = file.path.size() - meta_head.size() - meta_tail.size();
-      set_meta_text(pack, std::string_view{file.path}.substr(meta_head.size(), length), file.bytes,
-                    file.path);
+      const auto key = file.path.substr(meta_head.size(), length);
+      if (file.bytes.empty() || file.bytes != msg::text_at(pack["meta"], key.c_str()))
+        set_meta_text(pack, key, std::string(util::trim(util::decode_text(file.bytes, file.path))),
+                      file.path);
     }
     return;
   }
   const std::string prefix = file.path.substr(0, slash);
   const std::string name = file.path.substr(slash + 1);
   if (is_pack_section(prefix) && !name.empty() && name.front() != '.')
-    take_object(pack, file, prefix, name);
+    take_object(pack, file, prefix, name, warn);
 }
 
 } // namespace
@@ -249,6 +243,13 @@ std::vector<pack_file> explode(const value& pack, const std::string& format) {
     else
       throw failure{"meta." + key + (is_flag(key) ? " must be true or false" : " must be a string")};
   }
+  // Reading a ._Key.meta file would trim these values, unless the map confirms them.
+  document untrimmed{rapidjson::kObjectType};
+  for (auto& alloc = untrimmed.GetAllocator(); const auto& [key, text] : pack["meta"].GetObject())
+    if (text.IsString() && util::trim(util::decode_text(string_of(text), "meta")) != string_of(text))
+      untrimmed.AddMember(value{key, alloc}, value{text, alloc}, alloc);
+  if (!untrimmed.ObjectEmpty())
+    out.push_back({"meta." + format, object_text(untrimmed, format, "meta")});
   if (pack.HasMember("sections")) {
     for (const auto& section : pack["sections"].GetObject())
       explode_section(section.name.GetString(), section.value, format, out);
@@ -257,12 +258,12 @@ std::vector<pack_file> explode(const value& pack, const std::string& format) {
   return out;
 }
 
-document collect(const std::vector<pack_file>& files, const meta_words& words) {
+document collect(const std::vector<pack_file>& files, const meta_words& words, const warning_sink& warn) {
   document pack = bare_pack();
   for (const auto& file : files)
-    take_frame(pack, file);
+    take_frame(pack, file, warn);
   for (const auto& file : files)
-    take_content(pack, file);
+    take_content(pack, file, warn);
   take_words(pack, words);
   return pack;
 }

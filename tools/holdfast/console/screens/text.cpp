@@ -1,6 +1,7 @@
 #include "tools/holdfast/console/screens/text.hpp"
 
 #include "tools/holdfast/client/printable.hpp"
+#include "util/unicode.hpp"
 
 #include <fmt/format.h>
 
@@ -13,19 +14,16 @@ namespace holdfast::cli::console {
 
 namespace {
 
-/// Latin, Greek and Cyrillic letters, punctuation, lines and blocks. Terminals differ about the width of the rest.
-bool takes_one_cell(char32_t c) {
-  return (c >= 0x20 && c < 0x7f) || (c > 0xa0 && c < 0x250 && c != 0xad) ||
-         (c >= 0x391 && c < 0x483 && c != 0x3a2) || (c >= 0x2010 && c <= 0x2027) ||
-         (c >= 0x2500 && c <= 0x259f);
+/// Scripts, punctuation, lines and blocks. Terminals differ about the width of emoji and other symbols.
+bool has_known_width(char32_t c) {
+  return !util::is_control(c) && c != 0xad &&
+         (c < 0x2000 || (c >= 0x2010 && c <= 0x2027) || (c >= 0x2500 && c <= 0x259f) ||
+          (c >= 0x2e80 && c <= 0xd7a3) || (c >= 0xff01 && c <= 0xff9f) || (c >= 0x20000 && c <= 0x3ffff));
 }
 
-/// The first `cells` characters.
+/// What fits into `cells` columns.
 std::string_view front_of(std::string_view words, int cells) {
-  auto rest = words;
-  for (; cells > 0 && !rest.empty(); --cells)
-    (void)take_character(rest);
-  return words.substr(0, words.size() - rest.size());
+  return util::truncate_to_width(words, static_cast<std::size_t>(std::max(cells, 0)));
 }
 
 } // namespace
@@ -35,7 +33,7 @@ text_line& text_line::add(std::string_view words, tone look) {
   while (!words.empty()) {
     const auto before = words;
     const char32_t c = take_character(words);
-    safe += c != '?' && takes_one_cell(c) ? before.substr(0, before.size() - words.size()) : "?";
+    safe += c != '?' && has_known_width(c) ? before.substr(0, before.size() - words.size()) : "?";
   }
   return *this;
 }
@@ -84,15 +82,14 @@ std::string in_ascii(std::string_view words) {
       out += heights[c - U'▁'];
     else
       out += c < 0x80 ? static_cast<char>(c) : c == U'─' ? '-' : c == U'…' ? '~' : '?';
+    if (const auto width = util::display_width(util::encode_utf8(c)); c >= 0x80 && width != 1)
+      out.resize(out.size() - 1 + width, '?');
   }
   return out;
 }
 
 int cells_of(std::string_view words) {
-  int out = 0;
-  for (; !words.empty(); ++out)
-    (void)take_character(words);
-  return out;
+  return static_cast<int>(util::display_width(text_line().add(words).spans().front().text));
 }
 
 std::string shortened(std::string_view words, int width) {

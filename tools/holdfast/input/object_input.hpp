@@ -1,0 +1,13 @@
+// Reads objects with the types of their fields in mind. Field names get their proper case, and a number or a boolean in
+// a string field becomes the text that was written: `Version: 1.10` is "1.10". Pure. Throws failure.
+#pragma once
+
+#include "tools/holdfast/client/document.hpp"
+
+namespace holdfast::cli {
+
+/// `kind` is a prefix of the API, "contents" for a pack, "meta" for a pack's metadata, or "prefs".
+[[nodiscard]] document parse_object_input(std::string_view kind, const input_text& input,
+                                          const warning_sink& warn);
+
+} // namespace holdfast::cli

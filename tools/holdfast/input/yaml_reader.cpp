@@ -1,0 +1,256 @@
+#include "tools/holdfast/input/yaml_reader.hpp"
+
+#include "messages/utf8.hpp"
+#include "net/base64.hpp"
+#include "tools/holdfast/input/yaml_scalar.hpp"
+#include "util/text_input.hpp"
+
+#include <yaml.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+
+namespace holdfast::cli {
+
+namespace {
+
+constexpr int deepest_yaml = 64;
+/// Aliases let a few bytes stand for any number of values. Each 64 bytes of a string count as one more value.
+constexpr std::size_t most_aliased_values = 1'000'000;
+
+std::string yaml_text(const yaml_char_t* text) {
+  return text != nullptr ? reinterpret_cast<const char*>(text) : "";
+}
+
+class yaml_builder {
+public:
+  yaml_builder(std::string_view text, const std::string& source, yaml_scalars scalars,
+               const warning_sink& warn)
+      : text_(text), source_(source), scalars_(scalars), warn_(warn) {
+    if (yaml_parser_initialize(&parser_) == 0)
+      throw std::bad_alloc();
+    yaml_parser_set_input_string(
+        &parser_, reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data()), text.size());
+  }
+  ~yaml_builder() {
+    yaml_event_delete(&event_);
+    yaml_parser_delete(&parser_);
+  }
+  yaml_builder(const yaml_builder&) = delete;
+  yaml_builder& operator=(const yaml_builder&) = delete;
+
+  document build() {
+    next();
+    for (; next() == YAML_DOCUMENT_START_EVENT; next()) {
+      next();
+      const auto start = here();
+      auto root = node(0);
+      if (root.IsNull()) // as after a closing ---
+        continue;
+      if (!out_.IsNull())
+        throw failure{start + ": more than one YAML document; use one file for each"};
+      root.Swap(out_);
+    }
+    return std::move(out_);
+  }
+
+private:
+  using key_positions = std::map<std::string, std::ptrdiff_t>;
+
+  [[nodiscard]] std::string place(const yaml_mark_t& mark) const {
+    return source_ + ", line " + std::to_string(mark.line + 1);
+  }
+  [[nodiscard]] std::string here() const { return place(event_.start_mark); }
+  [[noreturn]] void fail(const std::string& cause) const { throw failure{here() + ": " + cause}; }
+  [[nodiscard]] std::string scalar_text() const {
+    return {reinterpret_cast<const char*>(event_.data.scalar.value), event_.data.scalar.length};
+  }
+  value string(std::string_view text) { return string_value(text, out_.GetAllocator()); }
+
+  void warn(const std::string& cause, const std::string& effect) const {
+    if (!warn_)
+      fail(cause);
+    warn_(here() + ": " + cause + "; " + effect);
+  }
+
+  yaml_event_type_t next() {
+    yaml_event_delete(&event_);
+    if (yaml_parser_parse(&parser_, &event_) != 0)
+      return event_.type;
+    if (parser_.error == YAML_MEMORY_ERROR)
+      throw std::bad_alloc();
+    if (parser_.error == YAML_READER_ERROR)
+      throw failure{util::locate_offset(source_, text_, parser_.problem_offset) + ": " + parser_.problem +
+                    "; save it as UTF-8 text"};
+    auto message = place(parser_.problem_mark) + ": invalid YAML: " + parser_.problem;
+    if (parser_.context != nullptr && parser_.context_mark.line != parser_.problem_mark.line)
+      message +=
+          std::string(" ") + parser_.context + " from line " + std::to_string(parser_.context_mark.line + 1);
+    throw failure{message + (*parser_.buffer.pointer == '\t' ? "; indent with spaces, not tabs" : "")};
+  }
+
+  void check_depth(int depth) const {
+    if (depth > deepest_yaml)
+      fail("nested more than 64 levels deep");
+  }
+
+  /// Reads the node that starts at the current event.
+  value node(int depth) {
+    check_depth(depth);
+    const auto& data = event_.data;
+    if (event_.type == YAML_ALIAS_EVENT) {
+      const auto found = anchors_.find(yaml_text(data.alias.anchor));
+      if (found == anchors_.end())
+        fail("the alias has no anchor before it; quote text that starts with *");
+      count_aliased(found->second, depth);
+      return {found->second, out_.GetAllocator()};
+    }
+    const bool is_scalar = event_.type == YAML_SCALAR_EVENT;
+    const bool is_map = event_.type == YAML_MAPPING_START_EVENT;
+    const auto anchor = yaml_text(is_scalar ? data.scalar.anchor
+                                  : is_map  ? data.mapping_start.anchor
+                                            : data.sequence_start.anchor);
+    auto made = is_scalar ? scalar() : is_map ? mapping(depth) : sequence(depth);
+    if (!anchor.empty())
+      anchors_[anchor].CopyFrom(made, out_.GetAllocator());
+    return made;
+  }
+
+  void count_aliased(const value& v, int depth) {
+    check_depth(depth);
+    aliased_ += 1 + (v.IsString() ? v.GetStringLength() / 64 : 0);
+    if (aliased_ > most_aliased_values)
+      fail("aliases expand to more than 1,000,000 values");
+    if (v.IsArray())
+      for (const auto& item : v.GetArray())
+        count_aliased(item, depth + 1);
+    if (v.IsObject())
+      for (const auto& member : v.GetObject()) {
+        count_aliased(member.name, depth);
+        count_aliased(member.value, depth + 1);
+      }
+  }
+
+  value scalar() {
+    const auto text = scalar_text();
+    const auto tag = yaml_text(event_.data.scalar.tag);
+    const bool typed_tag =
+        tag == YAML_NULL_TAG || tag == YAML_BOOL_TAG || tag == YAML_INT_TAG || tag == YAML_FLOAT_TAG;
+    if (!typed_tag && (!tag.empty() || event_.data.scalar.style != YAML_PLAIN_SCALAR_STYLE))
+      return tagged_string(tag, text);
+    auto typed = resolve_plain_scalar(text);
+    if (!typed) {
+      if (typed_tag || scalars_ == yaml_scalars::json)
+        fail("the value does not have the expected type");
+      return string(text);
+    }
+    if (typed_tag && !(tag == YAML_NULL_TAG   ? typed->IsNull()
+                       : tag == YAML_BOOL_TAG ? typed->IsBool()
+                                              : typed->IsNumber()))
+      fail("the value does not have the type of its tag");
+    if (scalars_ == yaml_scalars::json && text.empty())
+      fail("a value is missing");
+    if (typed->IsDouble() && !std::isfinite(typed->GetDouble()))
+      fail("infinity and NaN cannot be stored as numbers; quote the value");
+    if (typed->IsDouble() && text.find_first_of(".eE") == std::string::npos)
+      warn("an integer does not fit into 64 bits", "as a number it is rounded, so quote it");
+    return scalars_ == yaml_scalars::as_written && !typed->IsNull() ? string(text) : std::move(*typed);
+  }
+
+  value tagged_string(const std::string& tag, std::string text) {
+    if (tag == "tag:yaml.org,2002:binary") {
+      std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+      if (const auto bytes = net::from_base64(text); bytes && msg::valid_utf8(*bytes))
+        return string(*bytes);
+      fail("!!binary must be the base64 of UTF-8 text");
+    }
+    if (!tag.empty() && tag != "!" && tag != YAML_STR_TAG && tag != YAML_TIMESTAMP_TAG) {
+      if (text.empty())
+        fail("a tag has no value; quote text that starts with !");
+      warn("unknown tag", "its value is read as a string");
+    }
+    return string(text);
+  }
+
+  value sequence(int depth) {
+    value list(rapidjson::kArrayType);
+    while (next() != YAML_SEQUENCE_END_EVENT)
+      list.PushBack(node(depth + 1), out_.GetAllocator());
+    return list;
+  }
+
+  /// A key is always a string, so `on` and `010` stay as they are written.
+  std::string key(int depth) {
+    if (scalars_ == yaml_scalars::json && event_.type == YAML_SCALAR_EVENT &&
+        event_.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+        scalar_text().find_first_of("/\"") != std::string::npos)
+      fail("a comment runs into a key");
+    if (event_.type == YAML_SCALAR_EVENT) {
+      if (const auto* anchor = event_.data.scalar.anchor)
+        anchors_[yaml_text(anchor)] = string(scalar_text());
+      return scalar_text();
+    }
+    const auto aliased = node(depth);
+    if (!aliased.IsString())
+      fail("a key must be text; quote values that start with { or [");
+    return string_of(aliased);
+  }
+
+  value mapping(int depth) {
+    value map(rapidjson::kObjectType);
+    value merged(rapidjson::kArrayType);
+    key_positions positions;
+    while (next() != YAML_MAPPING_END_EVENT) {
+      const bool plain =
+          event_.type == YAML_SCALAR_EVENT && event_.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+      const auto name = key(depth + 1);
+      const bool merges = plain && name == "<<";
+      if (!merges && positions.contains(name))
+        warn("the key '" + name + "' appears twice in one map", "the last value is used");
+      next();
+      auto item = node(depth + 1);
+      if (merges)
+        collect_merged(item, merged);
+      else if (const auto [known, added] = positions.emplace(name, map.MemberCount()); added)
+        map.AddMember(string(name), item, out_.GetAllocator());
+      else
+        map.MemberBegin()[known->second].value = item;
+    }
+    // A map's own keys override merged ones, and earlier merged maps override later ones.
+    for (auto& other : merged.GetArray())
+      for (auto& member : other.GetObject())
+        if (positions.emplace(string_of(member.name), 0).second)
+          map.AddMember(member.name, member.value, out_.GetAllocator());
+    return map;
+  }
+
+  void collect_merged(value& item, value& maps) {
+    if (item.IsObject())
+      maps.PushBack(item, out_.GetAllocator());
+    else if (!item.IsArray())
+      fail("<< takes a map or a list of maps");
+    else
+      for (auto& one : item.GetArray())
+        collect_merged(one, maps);
+  }
+
+  std::string_view text_;
+  const std::string& source_;
+  yaml_scalars scalars_;
+  const warning_sink& warn_;
+  yaml_parser_t parser_{};
+  yaml_event_t event_{};
+  document out_;
+  std::map<std::string, value> anchors_;
+  std::size_t aliased_ = 0;
+};
+
+} // namespace
+
+document read_yaml(std::string_view text, const std::string& source, yaml_scalars scalars,
+                   const warning_sink& warn) {
+  return yaml_builder(text, source, scalars, warn).build();
+}
+
+} // namespace holdfast::cli

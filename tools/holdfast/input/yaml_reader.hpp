@@ -1,0 +1,18 @@
+// Builds a JSON value from one YAML document. Pure.
+#pragma once
+
+#include "tools/holdfast/client/document.hpp"
+
+namespace holdfast::cli {
+
+enum class yaml_scalars {
+  typed,
+  as_written, ///< every scalar but null is a string; the tree has the same shape as with `typed`
+  json,       ///< as `typed`, but an unquoted string value is an error
+};
+
+/// Null if the text has no document. Throws failure with `source` and the line.
+[[nodiscard]] document read_yaml(std::string_view text, const std::string& source, yaml_scalars scalars,
+                                 const warning_sink& warn);
+
+} // namespace holdfast::cli
