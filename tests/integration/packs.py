@@ -142,14 +142,14 @@ def nothing_outside(cli):
 
 def bad_packs(cli):
     pack = cli.path / "bad.yaml"
-    for text, told in (("meta: {Name: x}\nextra: {}\n", "not 'extra'"), ("meta: {}\n", "no Name"), ("- 1\n", "is a map"),
+    for text, told in (("meta: {Name: x}\nextra: {}\n", "not 'extra'"), ("meta: {}\n", "no Name"), ("- 1\n", "found a list"),
                        ("meta: {Name: x}\nsections: {ships: {}}\n", "'ships'"),
                        ("meta: {Name: x}\nsections: {profiles: {a: {Name: b}}}\n", "has the key b inside"),
                        ("meta: {Name: x}\nsections: {profiles: {a: {}}}\n", "profiles/a has no Name"),
-                       ("meta: {Name: x}\nmeta: {Name: y}\n", "twice"), ("meta: {Name: x}\n---\nmeta: {}\n", "more than one"),
+                       ("meta: {Name: x}\nmeta: {}\n", "twice"), ("meta: {Name: x}\n---\nmeta: {}\n", "more than one"),
                        ("a: &a [1,1,1,1,1,1,1,1]\n" + "".join(
                            f"{c}: &{c} [{','.join(['*' + chr(ord(c) - 1)] * 8)}]\n" for c in "bcdefghijk"), "1,000,000"),
-                       ("a: &a [*a, *a]\n", "nested"), ("{", "neither JSON nor YAML"), ("", "neither JSON nor YAML")):
+                       ("a: &a [*a, *a]\n", "no anchor"), ("{", "invalid YAML"), ("", "is empty")):
         pack.write_text(text)
         for verb in ("unbundle", "document"):
             assert told in cli.run(verb, pack, code=1), (text[:60], told)
