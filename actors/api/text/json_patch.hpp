@@ -5,7 +5,7 @@
 #include "actors/api/text/json_value.hpp"
 #include "messages/result.hpp"
 
-#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
