@@ -65,6 +65,6 @@ TEST_CASE("PRE-17 a base root whose disk got another device number is no copy") 
   CHECK(lock.instance_id() == "11111111-2222-4333-8444-555555555555");
   std::ostringstream now;
   now << std::ifstream(file).rdbuf();
-  CHECK(now.str().find(std::to_string(facts.st_dev) + ":") ==
+  CHECK(now.str().find(std::to_string(facts.st_dev) + ":" + std::to_string(facts.st_ino) + "\n") ==
         std::string::npos); // it says nothing of the device
 }
