@@ -82,8 +82,9 @@ std::string_view truncate_to_width(std::string_view text, std::size_t columns) {
 
 std::string to_nfc(std::string_view text) {
   utf8proc_uint8_t* composed = nullptr;
-  const auto length = utf8proc_map(bytes_of(text), std::ssize(text), &composed,
-                                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are flags
+  const auto nfc = static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE);
+  const auto length = utf8proc_map(bytes_of(text), std::ssize(text), &composed, nfc);
   const std::unique_ptr<void, void (*)(void*)> owner(composed, std::free);
   if (length == UTF8PROC_ERROR_NOMEM)
     throw std::bad_alloc();

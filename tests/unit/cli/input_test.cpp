@@ -34,9 +34,9 @@ struct generator {
 
   std::string text() {
     static const std::vector<std::string> parts{
-        "a", " ",   "\n", "\r", "\t", "\x7f", "\u0085", "\u2028", "\ufeff", "\u00a0",
-        "é", "世",  "😀",  ": ", " #", "-",    "'",      "\"",     "\\",     "no",
-        "0", "1e3", "<<", "~",  "*",  "[",    "|",      "---",    {'\0'}};
+        "a", " ",   "\n",         "\r", "\t", "\x7f", "\u0085", "\u2028", "\ufeff", "\u00a0",
+        "é", "世",  "\U0001f600", ": ", " #", "-",    "'",      "\"",     "\\",     "no",
+        "0", "1e3", "<<",         "~",  "*",  "[",    "|",      "---",    {'\0'}};
     std::string out;
     for (auto count = below(5); count > 0; --count)
       out += parts[below(parts.size())];

@@ -11,7 +11,7 @@ namespace {
 template <class Number, class... Base>
 bool read_entire(std::string_view text, Number& out, Base... base) {
   const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, out, base...);
+  const auto read = std::from_chars(text.data(), end, out, base...); // NOLINT(*-stringview-data-usage)
   return read.ec == std::errc() && read.ptr == end;
 }
 
