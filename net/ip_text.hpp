@@ -1,5 +1,5 @@
 // IP literals and "ip:port" as the settings use them. Strict (C-20): no host names, no blanks, no zones.
-// Pure; any thread.
+// Parsed values hold the canonical spelling (RFC 5952), so they compare by value. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,7 @@ namespace holdfast::net {
 struct ip_prefix {
   std::string address;
   unsigned length = 0;
+  bool operator==(const ip_prefix&) const = default;
 };
 /// "10.0.0.5/24", "fd00::5/64". Nothing when it is not exactly that.
 [[nodiscard]] std::optional<ip_prefix> parse_cidr(std::string_view text);
@@ -22,6 +23,7 @@ struct ip_prefix {
 struct ip_endpoint {
   std::string address;
   std::uint16_t port = 0; ///< 1..65535
+  bool operator==(const ip_endpoint&) const = default;
 };
 /// "10.0.0.5:8093", "[fd00::5]:8093".
 [[nodiscard]] std::optional<ip_endpoint> parse_endpoint(std::string_view text);
@@ -43,5 +45,17 @@ struct ip_endpoint {
 [[nodiscard]] std::optional<std::uint16_t> parse_port(std::string_view text);
 /// "https://10.0.0.5:8092"
 [[nodiscard]] std::string https_url(std::string_view address, std::uint16_t port);
+
+/// The inverse of https_url().
+[[nodiscard]] std::optional<ip_endpoint> parse_https_url(std::string_view url);
+
+/// The canonical spelling of an IP address, prefix, endpoint or https_url(). Other text is returned unchanged.
+[[nodiscard]] std::string canonical_address(std::string_view text);
+/// Compares any of those by value. Earlier releases stored and sent addresses as they were typed.
+[[nodiscard]] bool same_address(std::string_view left, std::string_view right);
+
+[[nodiscard]] bool is_unspecified(std::string_view ip);
+/// Why clients cannot connect to "ip" or "ip/prefix", as the end of a sentence. Empty if they can, or if it is malformed.
+[[nodiscard]] std::string_view unicast_defect(std::string_view address);
 
 } // namespace holdfast::net

@@ -52,7 +52,7 @@ awaitable<std::string> member_links::set_up() {
   const auto cluster = to_string(known_.members()->cluster);
   const bool same_place = setup_ && setup_->settings->cluster_id == cluster &&
                           setup_->settings->node_id == known_.own_raft_id() &&
-                          setup_->settings->own.text() == state->consensus_addr;
+                          net::same_address(setup_->settings->own.text(), state->consensus_addr);
   const auto now = std::chrono::system_clock::now();
   const auto trust = trust_from(known_.records);
   const bool fresh = known_.credentials &&

@@ -4,6 +4,7 @@
 #include "messages/fault_tolerance.hpp"
 #include "messages/json_text.hpp"
 #include "messages/log_line.hpp"
+#include "net/ip_text.hpp"
 
 #include <algorithm>
 
@@ -112,7 +113,7 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
   const auto raw = co_await node_.status();
   const msg::member_record* found = nullptr;
   for (const auto& [id, record] : known_.records.members) {
-    if (id == wanted || record.consensus_addr == wanted)
+    if (id == wanted || net::same_address(record.consensus_addr, wanted))
       found = &record;
     else if (!wanted.empty() && (record.drp_id == wanted || record.name == wanted)) // REM-02
       co_return refused(404, wanted + " is the id of the server whose ConsensusID is " + id +

@@ -1,5 +1,6 @@
 #include "actors/cluster/vip_calls.hpp"
 
+#include "actors/cluster/files/host_facts.hpp"
 #include "actors/cluster/trust_view.hpp"
 #include "messages/json_text.hpp"
 
@@ -32,7 +33,7 @@ void vip_calls::tell() {
     if (!state.load_balanced) {
       out.managed = !state.virt_interface.empty() && (!pair || pair->carries);
       out.cidr = state.virt_addr;
-      out.interface = state.virt_interface;
+      out.interface = link_of_label(state.virt_interface);
       out.script = state.virt_interface_script;
     }
   }

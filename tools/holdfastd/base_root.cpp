@@ -1,6 +1,7 @@
 #include "tools/holdfastd/base_root.hpp"
 
 #include "actors/cluster/files/state_file.hpp"
+#include "util/paths.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -14,12 +15,12 @@ namespace holdfast::daemon {
 
 base_layout layout_of(const settings& from) {
   // An absolute root: the daemon changes its working directory for nobody, but scripts it runs might.
-  const auto root = std::filesystem::absolute(from.base_root).lexically_normal().string();
+  const auto root = util::directory_path(from.base_root).string();
   const auto at = [&](const char* name) { return root + (root.ends_with('/') ? "" : "/") + name; };
   base_layout out;
   out.root = root;
   const auto given_or = [&](const std::string& given, const char* name) {
-    return given.empty() ? at(name) : std::filesystem::absolute(given).lexically_normal().string();
+    return given.empty() ? at(name) : util::directory_path(given).string();
   };
   out.wal = given_or(from.wal_root, "wal");
   out.raft = at("raft");
@@ -61,10 +62,13 @@ std::string make(const std::string& path, mode_t mode) {
 std::string make_parents(std::initializer_list<const std::string*> paths) {
   std::error_code code;
   for (const auto* path : paths) {
-    const auto parent = std::filesystem::path(*path).parent_path();
-    std::filesystem::create_directories(parent, code);
-    if (code)
-      return "create directory " + parent.string() + ": " + code.message();
+    std::filesystem::path parent;
+    for (const auto& part : std::filesystem::path(*path).parent_path()) {
+      parent /= part;
+      // Whatever the umask, a TFTP server must be able to reach the file root.
+      if (auto error = std::filesystem::exists(parent, code) ? "" : make(parent, 0755); !error.empty())
+        return error;
+    }
   }
   return {};
 }

@@ -8,7 +8,9 @@
 #include "messages/entry_kinds.hpp"
 #include "messages/file_records.hpp"
 #include "messages/log_line.hpp"
+#include "net/ip_text.hpp"
 #include "net/random.hpp"
+#include "util/paths.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -42,7 +44,7 @@ bool is_user_change(const msg::transaction& tx) {
 bool has_user_data(const base_layout& layout) {
   const auto meta = wal::read_meta(wal::posix_file_system(), layout.raft);
   if (!meta)
-    return !std::filesystem::is_empty(layout.wal);
+    return !util::is_unused_directory(layout.wal);
   if (!std::filesystem::exists(layout.wal + "/base.0"))
     return true;
   auto opened = wal::log::open(wal::posix_file_system(), layout.wal, {}, meta->hint);
@@ -67,7 +69,7 @@ public:
   pair_start(const settings& given, const cluster::ha_state_load& loaded, prepared& out)
       : settings_(given), loaded_(loaded), out_(out), state_(out.state),
         role_(standby::load_role(wal::posix_file_system(), out.layout.raft).record),
-        has_log_(!std::filesystem::is_empty(out.layout.wal)) {}
+        has_log_(!util::is_unused_directory(out.layout.wal)) {}
 
   std::optional<msg::fatal_report> operator()() {
     if (!state_.roots.empty())
@@ -100,7 +102,7 @@ private:
   std::optional<msg::fatal_report> check_established() {
     const auto& before = loaded_.previous_api_url;
     cluster::io_error error;
-    if (!before.empty() && before != state_.api_url) {
+    if (!before.empty() && !net::same_address(before, state_.api_url)) {
       if (is_original(probe(before)))
         return reset("it is a clone of the node at " + before, true);
       error = cluster::write_atomically(cluster::real_files(), out_.layout.raft, "former-url", before);

@@ -8,6 +8,7 @@
 #include "tools/holdfastd/foreign_options.hpp"
 #include "tools/holdfastd/program_watch.hpp"
 #include "tools/holdfastd/settings_table.hpp"
+#include "util/paths.hpp"
 
 #include <unistd.h>
 
@@ -88,7 +89,7 @@ std::string check_together(settings& all) {
 }
 
 std::string absolute(const std::string& root, const std::string& path) {
-  return (std::filesystem::path(root) / path).lexically_normal().string();
+  return util::directory_path(std::filesystem::path(root) / path).string();
 }
 
 } // namespace

@@ -32,7 +32,7 @@ template <auto Field>
 std::string take_ip(settings& into, const std::string& value) {
   if (!net::is_ip(value))
     return "an IP address";
-  into.*Field = value;
+  into.*Field = net::canonical_address(value);
   return {};
 }
 
@@ -142,7 +142,7 @@ std::string take_metrics_address(settings& into, const std::string& value) {
 std::string take_virtual_address(settings& into, const std::string& value) {
   if (!net::is_ip(value) && !net::parse_cidr(value))
     return "an address with its prefix (10.0.0.9/24), or a bare address behind a load balancer";
-  into.ha_address = value;
+  into.ha_address = net::canonical_address(value);
   return {};
 }
 
@@ -152,7 +152,7 @@ std::string take_consensus_address(settings& into, const std::string& value) {
   const bool bare = net::is_ip(value) && value.find(':') == std::string::npos;
   if (!bare && !net::parse_endpoint(value))
     return "ip:port with an IP address of this host and a port from 1 to 65535";
-  into.ha_consensus_addr = value;
+  into.ha_consensus_addr = net::canonical_address(value);
   return {};
 }
 

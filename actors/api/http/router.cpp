@@ -201,7 +201,10 @@ router::match router::find(request_context& ctx) const {
     ctx.path.remove_prefix(api_root.size());
   while (ctx.path.ends_with('/'))
     ctx.path.remove_suffix(1);
-  auto hit = find(head.method, head.path);
+  // OPTIONS is the default method of HAProxy's health checks.
+  const bool health_check = head.method == net::http_method::other && head.method_name == "OPTIONS" &&
+                            head.path.starts_with("/health/");
+  auto hit = find(health_check ? net::http_method::get : head.method, head.path);
   ctx.params = hit.params;
   return hit;
 }

@@ -46,7 +46,7 @@ std::optional<raft::node_id> stale_learner(const msg::members_ptr& members,
                                            const raft::membership_change& newcomer) {
   if (members) {
     for (const auto& member : members->members) {
-      if (!member.votes && member.address == newcomer.address && member.id != newcomer.id)
+      if (!member.votes && net::same_address(member.address, newcomer.address) && member.id != newcomer.id)
         return member.id;
     }
   }
@@ -57,7 +57,7 @@ std::optional<raft::node_id> stale_learner(const msg::members_ptr& members,
 bool has_learner_or_voter(const msg::members_ptr& members, const raft::membership_change& wanted) {
   return members &&
          std::any_of(members->members.begin(), members->members.end(), [&](const msg::member_info& member) {
-           return member.id == wanted.id && member.address == wanted.address;
+           return member.id == wanted.id && net::same_address(member.address, wanted.address);
          });
 }
 
@@ -192,6 +192,9 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   if (const auto error = co_await reach(who.record.consensus_id, address); !error.empty()) // ENR-14
     co_return refused(422, "Member " + known_.state->consensus_addr + " cannot reach the node at " + address +
                                ": " + error + ": allow traffic in both directions, then repeat the command");
+  const auto api_error = co_await try_api(config_.executor, who.record.api_url);
+  if (!api_error.empty())
+    co_return refused(422, api_error);
   std::vector<std::string> list;
   const auto members = known_.members(); // they may change while one is asked
   for (const auto& member : members->members) {

@@ -2,6 +2,7 @@
 #include "actors/cluster/enrolment/enrolment.hpp"
 
 #include "actors/cluster/enrolment/founding.hpp"
+#include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "messages/enrolment_state.hpp"
@@ -139,6 +140,10 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
     posted.consensus_addr = known_.state->consensus_addr; // of --ha-consensus-addr (HST-13)
   if (net::is_ip(posted.consensus_addr) && posted.consensus_addr.find(':') == std::string::npos)
     posted.consensus_addr = to_string(net::ip_endpoint{posted.consensus_addr, config_.consensus_port});
+  posted.consensus_addr = net::canonical_address(posted.consensus_addr);
+  if (!posted
+           .consensus_enabled) // a joining node repeats the cluster's spelling, which older members compare as text
+    posted.virt_addr = net::canonical_address(posted.virt_addr);
   if (known_.enrolment.busy() || known_.enrolment.join() != nullptr) {
     const bool again = asked_ && ticket_of(posted) == ticket_of(*asked_) &&
                        posted.consensus_enabled == asked_->consensus_enabled &&
@@ -209,6 +214,12 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::ha_state posted) {
     used_by = co_await in_use(posted);
   if (!used_by.empty())
     co_return refused(422, used_by);
+  const auto api_url = enrolled_state(here.current, posted, config_.api_port).api_url;
+  std::string api_error;
+  if (!joins) // the active member probes a joining node
+    api_error = co_await try_api(config_.executor, api_url);
+  if (!api_error.empty())
+    co_return refused(422, api_error);
   msg::cluster_answer out;
   if (joins)
     out = co_await joins_.enter_cluster(std::move(posted));

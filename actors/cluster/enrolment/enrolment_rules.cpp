@@ -1,5 +1,6 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 
+#include "actors/cluster/files/ha_state_store.hpp"
 #include "messages/entry_kinds.hpp"
 #include "net/digest.hpp"
 #include "net/ip_text.hpp"
@@ -26,12 +27,24 @@ void check_consensus_addr(const msg::ha_state& posted, const enrolment_ground& g
                   "[fd00::5]:8093");
     return;
   }
-  if (!ground.can_bind(at->address))
+  // With ip_nonlocal_bind any address can be bound, but the next start would wait for it.
+  if (!ground.can_bind(at->address) || !missing_address(posted, ground.host).empty())
     out.push_back("ConsensusAddr " + at->address +
                   " is not an address of this host: use one of its static addresses");
-  if (!posted.virt_addr.empty() && net::same_ip(net::without_prefix(posted.virt_addr), at->address))
-    out.push_back("ConsensusAddr and VirtAddr are both " + at->address +
-                  ": the consensus address must stay with the node, choose another one");
+  auto enrolled = posted;
+  enrolled.api_url = ground.current.api_url;
+  if (auto defect = check_addresses(enrolled, ground.host); !defect.empty())
+    out.push_back(std::move(defect));
+  if (const auto api = net::parse_https_url(enrolled.api_url);
+      api && net::is_loopback(api->address) && !net::is_loopback(at->address))
+    out.push_back("This node advertises its API at " + enrolled.api_url +
+                  ", which no other host can reach: set RS_STATIC_IP (--static-ip) to this server's address "
+                  "and restart it");
+}
+
+/// In either direction, because a virtual IP is often a /32 or /128. The guard applies the same rule.
+bool share_subnet(const std::string& one, const std::string& other) {
+  return net::same_network(one, other) || net::same_network(other, one);
 }
 
 /// True when the link has an address of the same network; also when VirtAddr is malformed, which is said
@@ -40,15 +53,9 @@ bool fits(const msg::ha_state& posted, const host_facts& host) {
   const auto wanted = net::parse_cidr(posted.virt_addr);
   if (!wanted)
     return true;
-  for (const auto& link : host.links) {
-    if (link.name != posted.virt_interface)
-      continue;
-    for (const auto& text : link.addresses) {
-      if (net::same_network(posted.virt_addr, text))
-        return true;
-    }
-  }
-  return false;
+  return std::ranges::any_of(host.addresses_on(posted.virt_interface), [&posted](const std::string& own) {
+    return share_subnet(posted.virt_addr, own);
+  });
 }
 
 /// Why VirtAddr must not move, though it should: it is how this server itself is reached. Whoever has one
@@ -56,21 +63,16 @@ bool fits(const msg::ha_state& posted, const host_facts& host) {
 /// role.
 std::string own_address(const msg::ha_state& posted, const enrolment_ground& ground) {
   const auto virt = net::without_prefix(posted.virt_addr);
-  constexpr std::string_view scheme = "https://";
   const auto& url = ground.current.api_url;
-  const auto at = net::parse_endpoint(url.substr(std::min(url.size(), scheme.size())));
+  const auto at = net::parse_https_url(url);
   if (at && net::same_ip(virt, at->address))
     return "is the address of this server itself (ApiUrl " + url + ")";
   bool here = false;
-  for (const auto& link : ground.host.links) {
-    for (const auto& text : link.addresses) {
-      if (link.name != posted.virt_interface)
-        continue;
-      if (net::same_ip(net::without_prefix(text), virt))
-        here = true;
-      else if (net::same_network(posted.virt_addr, text))
-        return {};
-    }
+  for (const auto& text : ground.host.addresses_on(posted.virt_interface)) {
+    if (net::same_ip(net::without_prefix(text), virt))
+      here = true;
+    else if (share_subnet(posted.virt_addr, text))
+      return {};
   }
   return here ? "is the only address of its network on VirtInterface " + posted.virt_interface
               : std::string();
@@ -110,7 +112,7 @@ void check_virtual_address(const msg::ha_state& posted, const enrolment_ground& 
                   ground.script_defect); // VIP-10
 }
 
-void check_virt_addr(const msg::ha_state& posted, const enrolment_ground& ground, texts& out) {
+void check_virt_addr(const msg::ha_state& posted, texts& out) {
   if (posted.virt_addr.empty()) {
     out.emplace_back("VirtAddr is missing: give the address clients use, with its prefix (10.0.0.9/24), or "
                      "as a bare IP address with LoadBalanced true");
@@ -120,9 +122,6 @@ void check_virt_addr(const msg::ha_state& posted, const enrolment_ground& ground
     if (!net::is_ip(posted.virt_addr))
       out.push_back("VirtAddr '" + posted.virt_addr +
                     "' must be a bare IP address when LoadBalanced is true");
-    else if (ground.host.has_address(posted.virt_addr))
-      out.push_back("VirtAddr " + posted.virt_addr +
-                    " is on this host, though a load balancer should own it: use the balancer's address");
   } else if (!net::parse_cidr(posted.virt_addr)) {
     out.push_back("VirtAddr '" + posted.virt_addr +
                   "' must be an address with its prefix, such as 10.0.0.9/24, when LoadBalanced is false");
@@ -139,8 +138,8 @@ void check_identity(const msg::ha_state& posted, const enrolment_ground& ground,
 void check_kept_settings(const msg::ha_state& posted, const msg::ha_state& own, texts& out) {
   const bool paired = own.enabled && own.consensus_addr.empty() && !own.ha_id.empty();
   const bool kept = posted.ha_id == own.ha_id &&
-                    (own.virt_addr.empty() ||
-                     (posted.virt_addr == own.virt_addr && posted.load_balanced == own.load_balanced));
+                    (own.virt_addr.empty() || (net::same_address(posted.virt_addr, own.virt_addr) &&
+                                               posted.load_balanced == own.load_balanced));
   if (paired && !kept)
     out.push_back("This node belongs to the pair " + own.ha_id +
                   ", which becomes the cluster with its HaID, LoadBalanced and VirtAddr: omit them");
@@ -170,7 +169,7 @@ std::vector<std::string> refuse_bootstrap(const msg::ha_state& posted, const enr
                   " is also this node's own id: the cluster name must differ from every node id"); // CFG-04
   check_kept_settings(posted, ground.current, out);
   check_consensus_addr(posted, ground, out);
-  check_virt_addr(posted, ground, out);
+  check_virt_addr(posted, out);
   check_virtual_address(posted, ground, out);
   if (posted.observer)
     out.emplace_back("Observer is true on the first node, but an observer can never become active: enroll it "
@@ -183,7 +182,7 @@ std::vector<std::string> refuse_address_form(const std::string& address, bool lo
   wanted.virt_addr = address;
   wanted.load_balanced = load_balanced;
   texts out;
-  check_virt_addr(wanted, {}, out);
+  check_virt_addr(wanted, out);
   return out;
 }
 
@@ -195,8 +194,11 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
     return out;
   const auto ip = net::without_prefix(address);
   const bool carried = net::same_ip(ip, net::without_prefix(ground.current.virt_addr));
-  if ((ground.host.has_address(ip) && !carried) || net::same_ip(ip, net::without_port(wanted.consensus_addr)))
+  if ((ground.host.has_address(ip) && !carried && !wanted.load_balanced) ||
+      net::same_ip(ip, net::without_port(wanted.consensus_addr)))
     out.push_back(std::string(ip) + " is an address of its host, which would lose it: choose a free one");
+  else if (auto defect = check_addresses(wanted, ground.host); !defect.empty())
+    out.push_back(std::move(defect));
   else if (!wanted.observer)
     check_virtual_address(wanted, ground, out);
   return out;
@@ -239,12 +241,13 @@ msg::ha_state enrolled_state(msg::ha_state own, const msg::ha_state& posted, std
 
 bool repeats_enrolment(const msg::ha_state& posted, const msg::ha_state& done, bool by_ticket) {
   const bool same_node = (posted.consensus_id.empty() || posted.consensus_id == done.consensus_id) &&
-                         posted.consensus_addr == done.consensus_addr && posted.observer == done.observer &&
-                         posted.virt_interface == done.virt_interface &&
+                         net::same_address(posted.consensus_addr, done.consensus_addr) &&
+                         posted.observer == done.observer && posted.virt_interface == done.virt_interface &&
                          posted.virt_interface_script == done.virt_interface_script;
   if (!same_node || by_ticket)
     return same_node;
-  const bool same_cluster = posted.ha_id == done.ha_id && posted.virt_addr == done.virt_addr &&
+  const bool same_cluster = posted.ha_id == done.ha_id &&
+                            net::same_address(posted.virt_addr, done.virt_addr) &&
                             posted.load_balanced == done.load_balanced;
   if (!same_cluster || !posted.consensus_enabled) // who founds a cluster has no roots yet
     return same_cluster;
@@ -284,7 +287,7 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
     if (who.load_balanced != global.load_balanced)
       out.push_back(std::string("LoadBalanced is ") + (global.load_balanced ? "true" : "false") +
                     " in this cluster and set once, on the first node: omit it");
-    if (who.virt_addr != global.virt_addr)
+    if (!net::same_address(who.virt_addr, global.virt_addr))
       out.push_back("VirtAddr " + who.virt_addr + " is not the cluster's, which is " + global.virt_addr +
                     ": it is set once, on the first node; omit it");
     if (!record.drp_id.empty() && record.drp_id == global.ha_id)
@@ -302,10 +305,10 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
     if (!record.drp_id.empty() && member.drp_id == record.drp_id)
       out.push_back("The node's id " + record.drp_id + " is also the id of member " + taken_by +
                     "give each node its own --drp-id"); // ENR-09
-    if (member.consensus_addr == record.consensus_addr)
+    if (net::same_address(member.consensus_addr, record.consensus_addr))
       out.push_back("ConsensusAddr " + record.consensus_addr + " is already the address of member " +
                     taken_by + "use another address");
-    if (!record.api_url.empty() && member.api_url == record.api_url) // CFG-03
+    if (!record.api_url.empty() && net::same_address(member.api_url, record.api_url)) // CFG-03
       out.push_back("The node's API is at " + record.api_url + ", as is that of member " + taken_by +
                     "start each of the two with its own --static-ip");
   }

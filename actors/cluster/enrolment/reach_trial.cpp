@@ -1,4 +1,5 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
+#include "net/http/http_client.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -73,6 +74,24 @@ boost::asio::awaitable<std::string> try_reach(boost::asio::any_io_executor execu
   boost::system::error_code cut_short;
   co_await watch.done.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cut_short));
   co_return watch.outcome.value_or("no response within " + std::to_string(reach_limit.count()) + " s");
+}
+
+boost::asio::awaitable<std::string> try_api(boost::asio::any_io_executor executor, std::string api_url) {
+  std::string why;
+  const auto url = net::parse_url(api_url, 0, why);
+  if (!url)
+    co_return why;
+  net::http_client client(executor);
+  net::client_request request;
+  request.target = "/health/ready";
+  request.headers.emplace_back("connection", "close");
+  const auto where = *url;
+  const auto response = co_await client.send(where, request, reach_limit, 4096);
+  if (!response.failure)
+    co_return std::string();
+  co_return "The node's API does not respond at its advertised address " + api_url + " (" +
+      response.failure.message +
+      "): check its RS_STATIC_IP and RS_LISTEN and the firewall, then repeat the command";
 }
 
 } // namespace holdfast::cluster

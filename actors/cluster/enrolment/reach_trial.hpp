@@ -42,4 +42,8 @@ private:
 try_reach(boost::asio::any_io_executor executor, const net::peer_settings& settings,
           const net::peer_credentials& credentials, const std::string& peer, const net::net_address& where);
 
+/// Why no API responds at `api_url`, with the remedy; empty if one does. Sends no credentials.
+[[nodiscard]] boost::asio::awaitable<std::string> try_api(boost::asio::any_io_executor executor,
+                                                          std::string api_url);
+
 } // namespace holdfast::cluster

@@ -3,6 +3,7 @@
 #include "actors/cluster/files/log_backup.hpp"
 #include "messages/json_text.hpp"
 #include "messages/uuid.hpp"
+#include "util/paths.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -41,25 +42,25 @@ std::vector<join_member> load_seeds(file_seam& files, const std::string& root) {
 io_error set_log_aside(const std::string& wal, std::string& kept_in) {
   std::error_code error;
   const auto parent = fs::path(wal).parent_path();
-  if (fs::exists(wal, error) && !fs::is_empty(wal, error)) {
+  if (!util::is_unused_directory(wal)) {
     const auto name = fmt::format("{}.damaged-{:%Y%m%dT%H%M%SZ}", wal, fmt::gmtime(std::time(nullptr)));
     kept_in = name;
-    for (int number = 2; fs::exists(kept_in, error); ++number)
+    for (int number = 2; fs::exists(kept_in, error) || fs::exists(wal / fs::path(kept_in).filename(), error);
+         ++number)
       kept_in = name + "-" + std::to_string(number);
-    fs::rename(wal, kept_in, error);
-    if (error == std::errc::device_or_resource_busy ||
-        error == std::errc::cross_device_link) { // a mount point
+    const bool linked = fs::is_symlink(wal, error);
+    if (!linked)
+      fs::rename(wal, kept_in, error);
+    if (linked || error) { // also a mount point, or a parent that the daemon may not change
       kept_in = wal + "/" + fs::path(kept_in).filename().string();
       fs::create_directory(kept_in, error);
       return error ? kept_in + ": " + error.message() : move_files(wal, kept_in);
     }
-    if (error)
-      return wal + ": " + error.message();
   }
-  fs::create_directories(wal, error);
+  const bool created = fs::create_directories(wal, error);
   if (error)
     return wal + ": " + error.message();
-  return real_files().sync_directory(parent.string());
+  return created ? real_files().sync_directory(parent.string()) : io_error{};
 }
 
 } // namespace holdfast::cluster

@@ -86,16 +86,33 @@ msg::ha_state with_pair(msg::ha_state state, const msg::ha_state& wanted) {
   return state;
 }
 
+void check_options(const msg::ha_state& state, const host_facts& host, ha_state_load& out) {
+  if (out.refusal.empty()) {
+    out.refusal = check_against_host(state, host);
+    if (out.refusal.empty())
+      out.refusal = check_interface(state, host);
+    out.awaits_network = !out.refusal.empty() && check_addresses(state, host).empty();
+  }
+  out.by_options = !out.refusal.empty();
+}
+
+/// A node of a pair without --static-ip would advertise loopback if it started before the network.
+std::string missing_network(const msg::ha_state& state, const ha_options& from, const host_facts& host) {
+  if (msg::enrolled(state))
+    return missing_address(state, host);
+  const auto before = net::parse_https_url(state.api_url);
+  if (state.enabled && from.static_ip.empty() && before && !net::is_loopback(before->address) &&
+      net::is_loopback(host.first_address()))
+    return "this host has no address yet; it had " + before->address;
+  return {};
+}
+
 /// A valid file stands against options, and each of them is named (CFG-17). But a server that was installed as usual, and
 /// stood alone, becomes one of a pair by them (SYN-01).
 void heed_options(msg::ha_state& state, const ha_options& from, const host_facts& host, ha_state_load& out) {
   if (begins_pair(state, from)) {
     state = with_pair(std::move(state), state_from_settings(from, out.refusal, out.warnings));
-    if (out.refusal.empty())
-      out.refusal = check_against_host(state, host);
-    if (out.refusal.empty())
-      out.refusal = check_interface(state, host);
-    out.by_options = !out.refusal.empty();
+    check_options(state, host, out);
     out.begins_pair = true;
     return;
   }
@@ -275,10 +292,12 @@ ha_state_load ha_state_store::load_valid(msg::ha_state state, std::string_view b
   }
   const auto before = state;
   out.previous_api_url = state.api_url;
-  if (msg::enrolled(state)) // others learn of a bad address when they are enrolled
-    out.refusal = check_against_host(state, host);
-  if (!out.refusal.empty())
+  out.refusal = missing_network(state, from, host);
+  out.awaits_network = !out.refusal.empty();
+  if (out.awaits_network)
     return out;
+  if (const auto defect = msg::enrolled(state) ? check_addresses(state, host) : ""; !defect.empty())
+    out.warnings.push_back(defect);
   if (state.consensus_enabled && !msg::enrolled(state)) { // version 0.1.0 took an address for an enrolment
     out.warnings.emplace_back("this node claims to be in a cluster, but was never enrolled: it is standalone "
                               "until `holdfast system ha enroll`");
@@ -304,11 +323,7 @@ ha_state_load ha_state_store::fill(const msg::parsed_ha_state* legacy, const ha_
                                    const std::function<std::string()>& new_uuid) {
   ha_state_load out;
   msg::ha_state state = state_from_settings(from, out.refusal, out.warnings);
-  if (out.refusal.empty())
-    out.refusal = check_against_host(state, host);
-  if (out.refusal.empty())
-    out.refusal = check_interface(state, host);
-  out.by_options = !out.refusal.empty();
+  check_options(state, host, out);
   if (out.by_options)
     return out;
   if (legacy != nullptr) {

@@ -43,6 +43,7 @@ struct ha_state_load {
   /// `Passive` is not what this node wrote last: somebody changed it while the daemon did not run (TRB-06).
   bool passive_edited = false;
   bool by_options = false; ///< refused for what flags or environment ask for: no file is to be mended
+  bool awaits_network = false; ///< refused only for an address or link that may still appear
   bool begins_pair = false; ///< the options have just made a standalone node part of a pair
   std::string previous_api_url{};
 };
@@ -105,5 +106,11 @@ private:
 /// CFG-08, for settings that are new. Later the link may come late or have gone: then the node starts, votes
 /// and serves, and cannot carry the address until the link is there (VIP-15).
 [[nodiscard]] std::string check_interface(const msg::ha_state& state, const host_facts& host);
+
+/// The addresses that no host could use. Enrolment, `ha address` and a first start apply this one rule.
+[[nodiscard]] std::string check_addresses(const msg::ha_state& state, const host_facts& host);
+
+/// Why the host lacks the ConsensusAddr. Empty if it has it, or none is set.
+[[nodiscard]] std::string missing_address(const msg::ha_state& state, const host_facts& host);
 
 } // namespace holdfast::cluster

@@ -74,13 +74,14 @@ host_facts host_facts::collect() {
     return out;
   const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> owner(list, freeifaddrs);
   const auto link_of = [&](const ifaddrs& entry) -> host_link& {
+    const auto device = link_of_label(entry.ifa_name);
     for (auto& link : out.links) {
-      if (link.name == entry.ifa_name)
+      if (link.name == device)
         return link;
     }
     host_link link;
-    link.name = entry.ifa_name;
-    link.index = static_cast<int>(if_nametoindex(entry.ifa_name));
+    link.name = device;
+    link.index = static_cast<int>(if_nametoindex(link.name.c_str()));
     link.up = (entry.ifa_flags & IFF_UP) != 0;
     link.loopback = (entry.ifa_flags & IFF_LOOPBACK) != 0;
     std::error_code ignored;
@@ -103,7 +104,13 @@ host_facts host_facts::collect() {
 }
 
 bool host_facts::has_link(std::string_view name) const {
-  return std::any_of(links.begin(), links.end(), [&](const host_link& link) { return link.name == name; });
+  return std::any_of(links.begin(), links.end(),
+                     [&](const host_link& link) { return link.name == link_of_label(name); });
+}
+
+std::vector<std::string> host_facts::addresses_on(std::string_view name) const {
+  const auto found = std::ranges::find(links, link_of_label(name), &host_link::name);
+  return found == links.end() ? std::vector<std::string>() : found->addresses;
 }
 
 bool host_facts::has_address(std::string_view ip) const {

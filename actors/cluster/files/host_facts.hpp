@@ -17,6 +17,11 @@ struct host_link {
   std::vector<std::string> addresses; ///< "ip/prefix"
 };
 
+/// "eth0" for the address label "eth0:1". The name of a link never contains a colon.
+[[nodiscard]] inline std::string_view link_of_label(std::string_view label) {
+  return label.substr(0, label.find(':'));
+}
+
 struct host_facts {
   std::vector<host_link> links; ///< in kernel order
   std::string hostname;
@@ -25,6 +30,7 @@ struct host_facts {
   [[nodiscard]] static host_facts collect();
 
   [[nodiscard]] bool has_link(std::string_view name) const;
+  [[nodiscard]] std::vector<std::string> addresses_on(std::string_view name) const;
   [[nodiscard]] bool has_address(std::string_view ip) const;
   /// Node id when no --drp-id is given: the lowest MAC of the physical links, else of any, else "" (B-06).
   [[nodiscard]] std::string lowest_mac() const;

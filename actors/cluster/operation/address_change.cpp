@@ -67,6 +67,7 @@ awaitable<msg::cluster_answer> address_change::take(std::string argument) {
 }
 
 awaitable<msg::cluster_answer> address_change::change(msg::change_address call) {
+  call.address = net::canonical_address(call.address);
   if (!known_.state->consensus_enabled || !known_.records.global)
     co_return refused(409, config_.name + " is not in a cluster: set the virtual IP when you enroll it");
   if (const auto reasons = refuse_address_form(call.address, known_.state->load_balanced); !reasons.empty())
@@ -88,7 +89,7 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
   const auto before = known_.records.global->virt_addr;
   msg::cluster_answer out;
   out.json = msg::json_object().text("VirtAddr", call.address).text("Before", before).take();
-  if (before == call.address)
+  if (net::same_address(before, call.address))
     co_return out;
   auto reasons = co_await objections(call.address, call.force);
   if (!reasons.empty())

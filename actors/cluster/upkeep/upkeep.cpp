@@ -204,7 +204,7 @@ awaitable<bool> upkeep::lead(const msg::consensus_status& status) {
       co_await with_.records.forget(record, "system");
   }
   const auto* self = find_member(members, known_.own_raft_id());
-  if (self != nullptr && self->address != known_.state->consensus_addr) {
+  if (self != nullptr && !net::same_address(self->address, known_.state->consensus_addr)) {
     raft::membership_change change;
     change.kind = raft::change_kind::set_address;
     change.id = self->id;

@@ -1,5 +1,6 @@
 #include "actors/standby/roles/known_nodes.hpp"
 
+#include "net/ip_text.hpp"
 #include "net/random.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -50,7 +51,7 @@ void known_nodes::take(const epoch_claim& asker) {
     return;
   auto& one = found->second;
   const bool silent = std::chrono::steady_clock::now() - one.answered > answers_count_for;
-  const bool moved = silent && asker.api_url != url_of(asker.node);
+  const bool moved = silent && !net::same_address(asker.api_url, url_of(asker.node));
   if ((asker.now <= claimed_ && !moved) || !is_signed(asker, one.record.public_key))
     return;
   claimed_ = std::max(claimed_, asker.now);

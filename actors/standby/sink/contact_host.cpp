@@ -9,6 +9,7 @@
 #include "messages/wall_clock.hpp"
 #include "net/api_token.hpp"
 #include "net/digest.hpp"
+#include "net/ip_text.hpp"
 #include "net/random.hpp"
 #include "net/tls/trust_roots.hpp"
 
@@ -196,7 +197,7 @@ awaitable<msg::cluster_answer> contact_host::answer_probe(const rapidjson::Value
       config_.ha_state()->token};
   const auto own = own_presence();
   if (auto caller = proven_caller(probe, secrets);
-      own.active && !caller.empty() && caller != config_.ha_state()->api_url) {
+      own.active && !caller.empty() && !net::same_address(caller, config_.ha_state()->api_url)) {
     facts_.caller_url = std::move(caller);
     poke_();
   }

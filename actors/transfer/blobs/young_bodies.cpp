@@ -7,18 +7,21 @@ namespace holdfast::transfer {
 
 namespace {
 
-/// Deletes every name below the root of the disk, but for our own directory, that is a link to one of these.
+/// Deletes every name in the tree that is a link to one of these.
 wal::status unlink_names_of(file_disk& disk, const std::unordered_set<std::uint64_t>& inodes) {
-  std::vector<std::string> folders{""};
+  std::vector<std::string> folders{"files", "isos"};
   while (!folders.empty()) {
     const auto folder = std::move(folders.back());
     folders.pop_back();
     const auto there = disk.list(folder);
+    if (!there &&
+        (there.failure().kind == wal::error_kind::not_found || there.failure().system_error == EACCES))
+      continue; // such as lost+found
     if (!there)
       return there.failure();
     for (const auto& one : *there) {
-      const auto path = folder.empty() ? one.name : folder + "/" + one.name;
-      if (one.what == disk_entry::kind::directory && path != area_folder)
+      const auto path = folder + "/" + one.name;
+      if (one.what == disk_entry::kind::directory)
         folders.push_back(path);
       else if (one.what == disk_entry::kind::file && inodes.contains(one.inode))
         (void)disk.unlink(path);

@@ -265,7 +265,7 @@ std::optional<link_info> netlink::find_link_for(const std::string& name, const v
   bool other = false;
   const int error = list_addresses(address.kind, [&](const address_info& info) {
     other = other || (info.index == link->index && !same_host(info.address, address) &&
-                      same_network(address, info.address));
+                      (same_network(address, info.address) || same_network(info.address, address)));
   });
   link->placed = other || error != 0;
   return link;

@@ -16,6 +16,7 @@
 #include "tools/holdfast/backup/restore_point.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
+#include "util/paths.hpp"
 
 #include <raft/codec.hpp>
 #include <wal/log.hpp>
@@ -205,7 +206,7 @@ void sync_disk_of(const std::string& root) {
 void require_empty(const std::string& root) {
   if (root.empty())
     throw failure{"name the folder for the new node with --base-root"};
-  if (fs::exists(root) && !(fs::is_directory(root) && fs::is_empty(root)))
+  if (!util::is_unused_directory(root))
     throw failure{root + " is not empty: nothing was changed. Name a folder that does not exist yet"};
 }
 

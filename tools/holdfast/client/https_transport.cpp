@@ -33,12 +33,24 @@ constexpr auto step_time = 60s;
 constexpr std::size_t body_limit = std::size_t{512} << 20;
 constexpr std::size_t chunk_bytes = std::size_t{128} << 10;
 
+/// The path in an endpoint such as https://proxy/hf. It was once ignored, so endpoints that name the API or the web UI, or
+/// repeat --url-proxy, stay valid.
+std::string path_prefix(const std::string& target, const std::string& path) {
+  auto prefix = target.substr(0, target.find_first_of("?#"));
+  prefix.erase(prefix.find_last_not_of('/') + 1);
+  for (const std::string_view own : {"/api/v3", "/ui"}) {
+    if (prefix.ends_with(own))
+      prefix.resize(prefix.size() - own.size());
+  }
+  return path.starts_with(prefix + '/') ? "" : prefix;
+}
+
 net::http_url locate(const std::string& endpoint, const request& what) {
   std::string why;
   auto url = net::parse_url(endpoint, default_api_port, why);
   if (!url)
     throw failure{"the endpoint " + endpoint + " is not usable: " + why};
-  std::string target = net::encode_path(what.path);
+  std::string target = path_prefix(url->target, what.path) + net::encode_path(what.path);
   for (std::size_t i = 0; i < what.parameters.size(); ++i)
     target += (i == 0 ? "?" : "&") + net::encode_query(what.parameters[i].first) + "=" +
               net::encode_query(what.parameters[i].second);

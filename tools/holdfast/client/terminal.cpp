@@ -44,6 +44,8 @@ person at_terminal(std::ostream& err) {
 
 std::string password_from(const std::string& argument, const person& who, const std::string& prompt,
                           bool is_new) {
+  if (argument == "-" && ::isatty(STDIN_FILENO) == 1)
+    return ask_for(prompt, false);
   if (argument == "-") {
     std::string line;
     if (!std::getline(std::cin, line))

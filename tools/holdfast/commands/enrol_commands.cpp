@@ -3,6 +3,7 @@
 // Requirements: ENR-01, ENR-15.
 #include "messages/entry_kinds.hpp"
 #include "net/http/http_status.hpp"
+#include "net/ip_text.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
@@ -294,7 +295,7 @@ void add_remove(CLI::App& ha, context& c) {
           peer["ConsensusAddr"] == "")
         return remove_standby(w->url, *hostile, c);
       const bool by_address = peer.HasMember("ConsensusAddr") && peer["ConsensusAddr"].IsString() &&
-                              w->url == peer["ConsensusAddr"].GetString();
+                              net::same_address(w->url, peer["ConsensusAddr"].GetString());
       if (by_address || w->url == peer["ConsensusID"].GetString()) {
         request what;
         what.method = "DELETE";

@@ -5,6 +5,7 @@
 #include "actors/cluster/files/lone_survivor.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/client/printable.hpp"
+#include "util/paths.hpp"
 
 #include <fmt/format.h>
 
@@ -55,10 +56,11 @@ std::string missing_files_report(const std::string& wal, const std::string& file
 
 void recover(const std::string& base_root, const std::string& wal, const std::string& file_root,
              std::ostream& out) {
-  const auto root = std::filesystem::absolute(base_root).lexically_normal().string();
+  const auto root = util::directory_path(base_root).string();
   check_owner(root);
   std::string error;
-  const auto survivor = cluster::lone_survivor::open(root, wal, error);
+  const auto survivor =
+      cluster::lone_survivor::open(root, wal.empty() ? wal : util::directory_path(wal).string(), error);
   if (!survivor)
     throw failure{error + ". Nothing was changed."};
   const auto& state = survivor->state();

@@ -5,6 +5,7 @@
 #include "actors/cluster/files/ha_state_store.hpp"
 #include "actors/cluster/files/instance_lock.hpp"
 #include "actors/cluster/files/join_file.hpp"
+#include "util/paths.hpp"
 
 #include <wal/file_system.hpp>
 #include <wal/meta_pair.hpp>
@@ -37,7 +38,7 @@ cluster::known_identity identity_in(const std::string& root) {
 }
 
 void repair(const std::string& base_root, std::ostream& out) {
-  const auto root = std::filesystem::absolute(base_root).lexically_normal().string();
+  const auto root = util::directory_path(base_root).string();
   if (!std::filesystem::is_directory(root + "/raft"))
     throw failure{root + " is not the base root of a node: it has no directory raft/"};
   std::string locked;

@@ -28,7 +28,7 @@ export async function request(method, path, {body, query, authorization = `Beare
   const words = Object.entries(query ?? {}).filter(([, value]) => value).map(([name, value]) => `${name}=${segment(value)}`);
   let answer, value;
   try {
-    answer = await fetch(`/api/v3/${path}${words.length ? '?' : ''}${words.join('&')}`,
+    answer = await fetch(`../api/v3/${path}${words.length ? '?' : ''}${words.join('&')}`,
       {method, headers, body: body && JSON.stringify(body), credentials: 'omit', cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS)});
     const text = await answer.text();
     value = text ? JSON.parse(text) : null;

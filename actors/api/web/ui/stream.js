@@ -100,7 +100,7 @@ function lost() {
 
 function connect() {
   if (!hooks || document.hidden) return;
-  socket = new WebSocket(`wss://${location.host}/api/v3/system/console`);
+  socket = new WebSocket(new URL('../api/v3/system/console', `wss://${location.host}${location.pathname}`));
   socket.onopen = () => {
     socket.opened = true;
     expectLine();
