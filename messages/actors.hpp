@@ -12,6 +12,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct member_progress {
   std::uint64_t behind = 0; ///< entries missing to the leader's last one
   std::int64_t silent_ms = 0;
   bool snapshot = false; ///< is being fed a snapshot
+  std::int64_t stalled_ms =
+      0;                   ///< for how long it has been behind without progress; 0: not long enough to count
+  bool reconnects = false; ///< it has been in contact since it stalled, so it is not simply down
 };
 
 /// One member for status calls (contract §8.1, NodeInfo).
@@ -75,6 +79,11 @@ struct consensus_status {
   std::string own_figures;           ///< what was measured for own.illness, for people
   std::string last_move_cause; ///< of the last change of the active member: one of move_causes, or cause_lost
   std::map<std::string, std::uint64_t> active_changes; ///< that this daemon saw, by cause
+  // Known to the leader only.
+  std::optional<std::size_t>
+      failure_tolerance;               ///< members that can fail, whichever they are, before writes stop
+  std::string write_refusal;           ///< why writes fail now; empty: they work
+  std::vector<std::string> successors; ///< raft ids of those that could take over at once, the best first
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).

@@ -99,7 +99,11 @@ struct role_info {
   bool has_followers = false;
   std::uint64_t slowest_match = 0;
   bool snapshot_being_sent = false;
+  bool deletions_only = false; ///< this leader or a majority is low on disk space
 };
+
+inline constexpr std::string_view low_space_refusal =
+    "no space left on the disk of the active node or of a majority: only deletions are accepted";
 
 /// Answer to a membership change or a hand-over.
 struct admin_result {
@@ -159,7 +163,7 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<attach_atom, caf::strong_actor_ptr, caf::strong_actor_ptr, caf::strong_actor_ptr>,
     // From log_writer.
     caf::reacts_to<recovered_atom, recovered_ptr>, caf::reacts_to<persisted_atom, std::uint64_t>,
-    /// Whether the disk is full now, with the reason.
+    /// Whether the disk is full now, with the reason. A reason alone: space is low, and only deletions fit.
     caf::reacts_to<full_atom, bool, std::string>, caf::reacts_to<entries_atom, entries_ptr>,
     /// A snapshot stands on disk (also after an install); the log may start later now.
     caf::reacts_to<snapshot_atom, raft::ev::snapshot_available>,

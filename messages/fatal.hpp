@@ -16,7 +16,7 @@ enum class exit_code : int {
   crashed = 70,       ///< a defect of this program
   state_damaged = 71, ///< settings, identity or log are damaged beyond what this node may repair by itself
   log_io = 74,        ///< a write or sync of the log failed
-  disk_full = 75,     ///< no room for the log for too long
+  disk_full = 75,     ///< the disk filled up while the log was being opened
   locked = 73,        ///< another process runs on this base root
   unhealthy = 76,     ///< a critical actor failed for good
   restart = 77, ///< an operator asked for a restart: an orderly end, after which it is to be started again
@@ -26,6 +26,7 @@ struct fatal_report {
   exit_code code = exit_code::crashed;
   std::string what;   ///< what happened, with the file or the entry
   std::string advice; ///< what the operator should do
+  bool temporary = false; ///< of a start: the cause may pass, so the daemon waits and tries again
 };
 
 /// Ends the process; in the daemon it does not return. Any thread. A caller that gets control back (in a

@@ -29,7 +29,8 @@ std::string encode_digest(const digest_frame& frame) {
   wire_writer out(bytes);
   out.u8(digest_version);
   out.u8(static_cast<std::uint8_t>((digest.fit ? 1U : 0U) | (digest.draining ? 2U : 0U) |
-                                   (digest.holding ? 4U : 0U) | (digest.cannot_serve ? 8U : 0U)));
+                                   (digest.holding ? 4U : 0U) | (digest.cannot_serve ? 8U : 0U) |
+                                   (digest.low_space ? 16U : 0U) | (digest.unheard != 0 ? 32U : 0U)));
   out.u8(cause_number(digest.illness));
   out.u8(cause_number(digest.leaves_for));
   out.u16(digest.signs);
@@ -44,6 +45,8 @@ std::string encode_digest(const digest_frame& frame) {
   out.u64(frame.clocks.echo_us);
   out.u64(frame.clocks.held_us);
   out.text(std::string_view(digest.version).substr(0, longest_program_version));
+  if (digest.unheard != 0)
+    out.u64(digest.unheard);
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
@@ -78,6 +81,8 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
   frame.clocks.echo_us = in.u64();
   frame.clocks.held_us = in.u64();
   digest.version = in.text(longest_program_version);
+  digest.low_space = (flags & 16U) != 0;
+  digest.unheard = (flags & 32U) != 0 ? in.u64() : 0;
   const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
     return std::nullopt;

@@ -4,7 +4,7 @@
 // A digest is the body of a frame between members, sent twice a second and at every change. Fields as in messages/wire.hpp:
 //
 //   u8    version (2). Version 1 ends after the flags, and its readers skip the rest
-//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve
+//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve, 4 low_space, 5 unheard follows
 //   u8    illness, and
 //   u8    leaves_for: 0 none, 1 to 12 the rules, then as in move_causes; an unknown number counts as none
 //   u16   signs
@@ -16,6 +16,7 @@
 //   u64   unreached_term
 //   u64   wall_us, stamp_us, echo_us, held_us (clock_exchange)
 //   text  version, at most 32 printable characters
+//   u64   unheard, only with flag 5
 //
 // A later version may add bytes behind these; they are skipped. The codec is pure and fuzzed.
 // Requirements: C-22.
@@ -58,6 +59,8 @@ struct member_digest {
   std::uint64_t unreached_term =
       0;                  ///< it hears the active member of this term, and its calls there fail; 0: no
   bool fit_alone = false; ///< a digest of version 1: nothing but `fit` is known
+  bool low_space = false; ///< its log has room only for deletions, or none
+  std::uint64_t unheard = 0; ///< bit N: it does not hear member N of the configuration
   bool operator==(const member_digest&) const = default;
 
   [[nodiscard]] bool shows(unsigned rule) const { return (signs >> rule & 1U) != 0; }

@@ -6,6 +6,9 @@
 
 namespace holdfast::msg {
 
+/// Consecutive failures after which a check or probe counts.
+inline constexpr std::uint32_t failures_until_unhealthy = 3;
+
 struct host_vitals {
   std::uint32_t sync_p99_us = 0; ///< of the log's syncs in the last ten seconds; 0: there were none
   /// The same, but no longer than the third longest of them: a disk is not slow for two syncs that were.

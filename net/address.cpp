@@ -90,4 +90,8 @@ bool can_bind(const std::string& ip) {
   return !ec;
 }
 
+std::string any_address() {
+  return can_bind("::") ? "::" : "0.0.0.0";
+}
+
 } // namespace holdfast::net

@@ -32,4 +32,7 @@ struct net_address {
 /// "present on this host" means for a consensus address (CFG-19). Makes one short system call; any thread.
 [[nodiscard]] bool can_bind(const std::string& ip);
 
+/// "::", or "0.0.0.0" on a kernel without IPv6.
+[[nodiscard]] std::string any_address();
+
 } // namespace holdfast::net

@@ -208,6 +208,7 @@ void actor_node_client::show_cluster(const net::pem_pair& pem, const net::cluste
     return;
   of_cluster_ = pem;
   front_ = front;
+  msg::resolve_error("cluster_certificate_unusable");
   net::tls_context_ptr context;
   try {
     if (!pem.cert.empty())
@@ -216,7 +217,7 @@ void actor_node_client::show_cluster(const net::pem_pair& pem, const net::cluste
     msg::log_line("cluster_certificate_unusable")
         .with("reason", error.what())
         .with("advice", "this node presents its own certificate instead; install another cluster certificate")
-        .error();
+        .raise();
   }
   shows_cluster_ = context != nullptr;
   listener_.tls()->set_cluster(front, std::move(context));

@@ -39,11 +39,12 @@ awaitable<void> api_instance::purge_jobs() {
       auto remaining = co_await purge_some_jobs();
       while (remaining.value_or(0) > 0 && active_ && !closed_)
         remaining = co_await purge_some_jobs();
+      msg::resolve_error("job_purge");
       if (remaining == 0)
         last = now;
     } catch (const api_error&) { // too many wait for the worker: after the next look
     } catch (const std::exception& failure) {
-      msg::log_line("job_purge").with("reason", failure.what()).error();
+      msg::log_line("job_purge").with("reason", failure.what()).raise();
       last = now;
     }
   }

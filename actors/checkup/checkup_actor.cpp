@@ -113,6 +113,8 @@ private:
           .with("program", config_.program)
           .with("outcome", outcome->empty() ? "ended with 0" : *outcome)
           .warn();
+    if (vitals_.check_failures == 0 || vitals_.check_failures >= msg::failures_until_unhealthy)
+      msg::log_line("health_check_failing").track(outcome->empty() ? "" : config_.program + " " + *outcome);
     send(config_.consensus, msg::vitals_atom::value, vitals_); // a program that hangs may be slow to die
     run_.reset();
   }

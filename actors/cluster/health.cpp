@@ -1,6 +1,7 @@
 #include "actors/cluster/health.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "messages/error_table.hpp"
 #include "messages/json_text.hpp"
 #include "messages/wall_clock.hpp"
 
@@ -47,6 +48,17 @@ std::string files_json(const msg::files_status& files) {
       .text("NamesClash", files.names_clash)
       .text("Trouble", files.trouble)
       .take();
+}
+
+std::string persistent_errors_json() {
+  std::vector<std::string> out;
+  for (const auto& error : msg::logged_errors().current(std::chrono::steady_clock::now()))
+    out.push_back(msg::json_object()
+                      .text("Event", error.event)
+                      .text("Reason", error.reason)
+                      .text("Advice", error.advice)
+                      .take());
+  return msg::json_list(out);
 }
 
 /// Actors that are not plainly running, and those that were started again.
@@ -96,6 +108,8 @@ std::string health::progress_json(const msg::consensus_status& status) const {
             .number("Behind", row.behind)
             .number("SilentMs", static_cast<std::uint64_t>(std::max<std::int64_t>(row.silent_ms, 0)))
             .flag("Snapshot", row.snapshot)
+            .number("StalledMs", static_cast<std::uint64_t>(row.stalled_ms))
+            .flag("Reconnects", row.reconnects)
             .take());
   }
   return msg::json_list(out);
@@ -158,8 +172,13 @@ void health::write_vitals(const msg::consensus_status& status, msg::json_object&
       .number("Crashes", status.own.crashes)
       .flag("Draining", status.own.draining)
       .text("Illness", status.own.illness)
+      .text("IllnessReason", status.own_figures)
+      .text("WriteRefusal", status.write_refusal)
+      .raw("Errors", persistent_errors_json())
       .flag("RoleMovesOften", status.role_moves_often)
       .number("StateDiffers", config_.verdict ? config_.verdict->differs.load() : 0);
+  if (status.failure_tolerance)
+    out.number("FailureTolerance", *status.failure_tolerance);
 }
 
 awaitable<msg::cluster_answer> health::report() {

@@ -15,7 +15,7 @@ void routing::show() {
   auto now = std::make_shared<msg::routing_view>();
   now->clustered = known_.state->consensus_enabled;
   now->self_id = known_.state->consensus_id;
-  now->disk_full = known_.role.disk_full;
+  now->disk_full = known_.role.disk_full || known_.role.deletions_only;
   if (const auto own = net::parse_endpoint(known_.state->consensus_addr))
     now->own_ip = own->address;
   if (known_.members()) {

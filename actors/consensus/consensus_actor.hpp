@@ -11,6 +11,7 @@
 #include "actors/consensus/held_entries.hpp"
 #include "actors/consensus/own_health.hpp"
 #include "actors/consensus/proposal_indexes.hpp"
+#include "actors/consensus/redundancy.hpp"
 #include "actors/consensus/role_lines.hpp"
 #include "actors/consensus/role_rules.hpp"
 #include "actors/consensus/successor.hpp"
@@ -152,7 +153,12 @@ private:
   [[nodiscard]] bool hands_over_by_rule(const activation_facts& facts);
   [[nodiscard]] std::string objection_to(raft::node_id target) const;
   void note_active();
+  void take_disk_state(bool full, bool low);
   void tell_health(msg::consensus_status& into) const;
+  void tell_redundancy(msg::consensus_status& into) const;
+  [[nodiscard]] bool is_stalled(raft::node_id follower) const;
+  [[nodiscard]] bool lacks_space_for_writes() const;
+  [[nodiscard]] std::uint64_t unheard_members() const;
 
   consensus_config config_;
   std::optional<raft::core> core_;
@@ -191,6 +197,9 @@ private:
   std::string unhealthy_; ///< why a critical actor's failure bars this node from being active; empty: healthy
   std::string diverged_;  ///< why replay's state cannot be trusted; empty: it can
   bool disk_full_ = false;
+  bool low_space_ = false;
+  bool deletions_only_ = false; ///< as replay was told
+  progress_tracker progress_;
   msg::vip_fitness vip_;
   msg::files_fitness files_;
   msg::lease_state lease_told_;

@@ -45,6 +45,7 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   out.group_failed = group_failed_;
   out.diverged = diverged_;
   out.disk_full = disk_full_;
+  out.low_space = low_space_;
   out.disk_stalled = state.disk_stalled;
   out.address_trouble = vip_.trouble;
   out.balanced = !vip_.managed;
@@ -86,6 +87,8 @@ void consensus_impl::examine() {
   own_.disk_size = host_.disk_size;
   own_.crashes = host_.crashes;
   own_.version = config_.version;
+  own_.low_space = low_space_;
+  own_.unheard = unheard_members();
   const bool unreached = at < unreached_until_ && unreached_ == active_node() && !follows_silence();
   own_.unreached_term = unreached ? core_->term().value : 0;
   // The core gives up for a disk by itself, so the cause must be known before anybody decides anything here.
@@ -181,6 +184,9 @@ bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
 /// Why the role is not handed to a member that a person names; empty: it is.
 std::string consensus_impl::objection_to(raft::node_id target) const {
   const auto* digest = digests_.of(target, now());
+  // It would hand the role straight back.
+  if (digest != nullptr && is_unavailable(*digest) && !is_unavailable(own_))
+    return "that member is unhealthy (rule " + digest->illness + "); see holdfast ha doctor";
   if (digest == nullptr || !digest->draining)
     return {};
   return "that member is drained; end its drain first, or name another member";
@@ -224,6 +230,85 @@ void consensus_impl::tell_health(msg::consensus_status& into) const {
   into.role_moves_often = config_.memory->moves.too_often(now());
   into.last_move_cause = config_.memory->last_cause;
   into.active_changes = config_.memory->moves.counts();
+}
+
+void consensus_impl::take_disk_state(bool full, bool low) {
+  low_space_ = full || low;
+  if (std::exchange(disk_full_, full) != full)
+    step(raft::ev::disk_full{full});
+  examine();
+  consider_activation();
+  tell_role();
+}
+
+bool consensus_impl::is_stalled(raft::node_id follower) const {
+  return progress_.stalled_for(follower, now()) >
+         std::max<raft::duration>(std::chrono::seconds(3), config_.limits.election_timeout_min);
+}
+
+/// Writes must stop before they use up the reserves that a majority needs for deletions.
+bool consensus_impl::lacks_space_for_writes() const {
+  std::size_t voters = 0;
+  std::size_t low = 0;
+  std::size_t silent = 0;
+  for (const auto& member : core_->members().members) {
+    if (!member.voter)
+      continue;
+    ++voters;
+    if (const auto* digest = digests_.of(member.id, now()))
+      low += digest->low_space ? 1 : 0;
+    else if (member.id != core_->self())
+      ++silent;
+  }
+  return core_->is_leader() && (low_space_ || (low > 0 && (low + silent) * 2 >= voters));
+}
+
+std::uint64_t consensus_impl::unheard_members() const {
+  const auto& members = core_->members().members;
+  std::uint64_t out = 0;
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const auto id = members[at].id;
+    // Release 0.1.0 may send no digests, so only their end counts.
+    const bool fell_silent =
+        digests_.of(id, now()) == nullptr && digests_.of(id, now(), std::chrono::minutes(1)) != nullptr;
+    if (id != core_->self() && (fell_silent || !peers_.contains(id)))
+      out |= std::uint64_t{1} << at;
+  }
+  return out;
+}
+
+void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
+  auto followers = candidates();
+  std::vector<replica> replicas;
+  std::size_t storing = 0;
+  for (const auto& member : core_->members().members) {
+    const bool self = member.id == core_->self();
+    const auto digest = self ? own_ : digest_of(member.id).value_or(msg::member_digest{});
+    const bool replicates = self || std::ranges::any_of(followers, [&](const successor_candidate& one) {
+                              return one.peer.id == member.id && !one.stalled && !one.peer.recovering &&
+                                     one.silent < config_.limits.election_timeout_max;
+                            });
+    storing += member.voter && replicates ? 1 : 0;
+    replicas.push_back({member.voter && replicates && !digest.low_space,
+                        !member.observer && !digest.cannot_serve, digest.unheard});
+  }
+  if (deletions_only_)
+    into.write_refusal = msg::low_space_refusal;
+  else if (config_.gate->bar() != msg::write_bar::none)
+    into.write_refusal = to_string(config_.gate->bar());
+  else if (!diverged_.empty() || core_->status().disk_stalled)
+    into.write_refusal = own_figures_;
+  else if (storing * 2 <= into.voters)
+    into.write_refusal = "no majority replicates the log";
+  into.failure_tolerance = into.write_refusal.empty() ? failure_tolerance(replicas, into.voters) : 0;
+
+  std::ranges::sort(followers, {},
+                    [](const successor_candidate& one) { return std::tuple(one.health, one.peer.behind); });
+  for (const auto& one : followers) {
+    if (!one.observer && one.health != standing::useless && can_take_over(one, config_.limits) &&
+        peers_.contains(one.peer.id) && objection_to(one.peer.id).empty())
+      into.successors.push_back(to_string(one.peer.id));
+  }
 }
 
 } // namespace holdfast::consensus

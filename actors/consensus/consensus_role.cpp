@@ -54,7 +54,7 @@ msg::consensus_status consensus_impl::status() const {
     status.voters += member.voter ? 1 : 0;
   }
   status.joint = core_->members().joint;
-  status.disk_full = disk_full_;
+  status.disk_full = low_space_;
   tell_health(status);
   for (const auto& peer : core_->peers()) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now() - peer.last_heard);
@@ -63,7 +63,18 @@ msg::consensus_status consensus_impl::status() const {
                                .behind = peer.behind,
                                .silent_ms = silent.count(),
                                .snapshot = peer.state == raft::progress_state::snapshot});
+    if (!is_stalled(peer.id))
+      continue;
+    const auto stalled = progress_.stalled_for(peer.id, now());
+    const auto linked = linked_at_.find(peer.id);
+    const auto since_contact =
+        now() - (linked == linked_at_.end() ? peer.last_heard : std::max(peer.last_heard, linked->second));
+    status.progress.back().stalled_ms = stalled / std::chrono::milliseconds(1);
+    status.progress.back().reconnects =
+        since_contact < std::min<raft::duration>(stalled - std::chrono::seconds(1), std::chrono::seconds(30));
   }
+  if (core_->is_leader())
+    tell_redundancy(status);
   return status;
 }
 
@@ -87,6 +98,7 @@ void consensus_impl::tell_role() {
   role.active = active_node();
   role.leader_silent = silence_told_ = follows_silence();
   role.disk_full = disk_full_;
+  role.deletions_only = deletions_only_ = lacks_space_for_writes();
   role.handed_over = handed_term_ == state.term;
   role.slowest_match = state.durable.value;
   const auto silence = config_.limits.election_timeout_max;

@@ -53,7 +53,8 @@ std::vector<successor_candidate> consensus_impl::candidates() const {
                    .observer = member->observer,
                    .silent = now() - peer.last_heard,
                    .linked = now() - linked->second,
-                   .health = standing_of(digest_of(peer.id), vip_.managed)});
+                   .health = standing_of(digest_of(peer.id), vip_.managed),
+                   .stalled = is_stalled(peer.id)});
   }
   return all;
 }

@@ -21,7 +21,7 @@ constexpr std::int64_t seconds_looked_at = 10;
 constexpr std::ptrdiff_t late_seconds_that_count = 5;
 /// After the fifth late second: ten in all.
 constexpr auto late_loop_for = std::chrono::seconds(5);
-constexpr std::uint32_t failures_in_a_row = 3;
+constexpr std::uint32_t failures_in_a_row = msg::failures_until_unhealthy;
 /// Once it is passive nobody calls it, and nothing would tell that its API is still out of reach.
 constexpr auto unreached_is_remembered = std::chrono::minutes(1);
 /// Members do not check at the same moment. When a trouble that all share ends, the first to notice must not draw the role before
@@ -118,14 +118,17 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   if (requests_stand_still())
     name_illness(out, 2, "its request event loop has been stalled for 2 s");
   judge_service(facts, out);
-  judge_room(facts, out);
-  judge_supervisor(out);
+  // The first rule names the illness, so those that leave clients without service come first.
+  if (facts.low_space)
+    name_illness(out, 6, "the disk is full");
   if (facts.balanced && !facts.host.dead_link.empty())
     name_illness(out, 7, facts.host.dead_link + ", the interface of the API, has no carrier");
   if (facts.listener_failures > 0)
     judge_count(out, 8, facts.listener_failures, "its API listener did not respond to a self-check");
-  judge_reach(facts, now, out);
   judge_check(facts, now, out);
+  judge_room(facts, out);
+  judge_supervisor(out);
+  judge_reach(facts, now, out);
   judge_loop(facts, now, out);
   judge_syncs(facts, now, out);
   return out;

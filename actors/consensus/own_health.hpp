@@ -34,6 +34,7 @@ struct health_facts {
   raft::duration election_timeout{0};
   std::size_t other_voters = 0;
   std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
+  bool low_space = false;
 };
 
 struct health_verdict {

@@ -1,8 +1,10 @@
 #include "actors/consensus/role_rules.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <tuple>
+#include <utility>
 
 namespace holdfast::consensus {
 
@@ -13,12 +15,25 @@ constexpr auto moves_are_counted_for = std::chrono::minutes(10);
 constexpr auto role_stays_for = std::chrono::hours(1);
 constexpr auto rule_rests_for = std::chrono::minutes(1);
 constexpr unsigned rule_of_room = 6;
+/// No carrier, a dead listener, a failing health check: clients get no service although consensus works.
+constexpr std::array outage_rules{7U, 8U, 12U};
+/// A check that fails wherever the role goes would move it forever. So many moves in a row, each this soon after the last, show
+/// that.
+constexpr std::size_t futile_moves = 8;
+constexpr auto futile_within = std::chrono::seconds(10);
+
+bool is_outage(unsigned rule) {
+  return std::ranges::count(outage_rules, rule) > 0;
+}
 
 /// Whether the role would be better off on that member. `rule`: 0 for a cause that is no illness.
 bool is_better_off(const role_situation& present, const role_candidate& other, unsigned rule) {
   const auto its = standing_of(other.digest, present.needs_address);
-  if (present.own.cannot_serve || present.own.draining)
+  if (present.own.cannot_serve || present.own.low_space || present.own.draining)
     return its <= standing::ill;
+  if (is_outage(rule)) // a slow member is better than none
+    return its <= standing::ill && other.digest && !other.digest->fit_alone &&
+           !is_unavailable(*other.digest) && !other.digest->shows(rule);
   if (its != standing::well)
     return false;
   if (rule == 0)
@@ -35,7 +50,7 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
 standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address) {
   if (!digest)
     return needs_address ? standing::barred : standing::well;
-  if (digest->cannot_serve)
+  if (digest->cannot_serve || digest->low_space)
     return standing::useless;
   if (digest->draining || digest->crashes >= too_many_crashes || (needs_address && !digest->fit))
     return standing::barred;
@@ -47,6 +62,14 @@ void past_moves::note(const std::string& cause, raft::instant now) {
   if (cause == "asked" || cause == "drain") {
     moves_.clear();
     stays_until_ = {};
+    outage_moves_ = 0;
+  }
+  if (is_outage(msg::rule_number(cause))) {
+    const auto since = now - std::exchange(last_outage_move_, now);
+    const bool futile =
+        since < futile_within + (outage_moves_ >= futile_moves ? rule_rests_for : std::chrono::minutes(0));
+    outage_moves_ = futile ? outage_moves_ + 1 : 1;
+    return;
   }
   if (msg::rule_number(cause) == 0)
     return;
@@ -55,6 +78,14 @@ void past_moves::note(const std::string& cause, raft::instant now) {
     moves_.pop_front();
   if (moves_.size() == moves_until_it_stays && now - moves_.front().at <= moves_are_counted_for)
     stays_until_ = now + role_stays_for;
+}
+
+bool past_moves::outage_follows_role(raft::instant now) const {
+  return outage_moves_ >= futile_moves && now - last_outage_move_ < rule_rests_for;
+}
+
+bool is_unavailable(const msg::member_digest& digest) {
+  return digest.cannot_serve || digest.low_space || is_outage(msg::rule_number(digest.illness));
 }
 
 bool past_moves::lately_by(const std::string& rule, raft::instant now) const {
@@ -80,7 +111,8 @@ std::optional<role_move> role_rules(const role_situation& present, const past_mo
   const auto rule = msg::rule_number(cause);
   // A role that stays where it serves nobody, or soon will not, helps nobody.
   const bool may_wait = rule != 0 && rule != rule_of_room && !present.own.cannot_serve;
-  if (may_wait && (past.too_often(now) || past.lately_by(cause, now)))
+  if (may_wait &&
+      (is_outage(rule) ? past.outage_follows_role(now) : past.too_often(now) || past.lately_by(cause, now)))
     return std::nullopt;
   const auto order = [&](const role_candidate& one) {
     return std::tuple(standing_of(one.digest, present.needs_address), one.behind);

@@ -32,6 +32,9 @@ enum class standing : std::uint8_t {
 /// `needs_address`: the cluster has a virtual address that its members carry.
 [[nodiscard]] standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address);
 
+/// Whether clients would get no service if that member were active.
+[[nodiscard]] bool is_unavailable(const msg::member_digest& digest);
+
 /// Another voter that may become active.
 struct role_candidate {
   raft::node_id id;
@@ -47,6 +50,8 @@ public:
   void note(const std::string& cause, raft::instant now);
   /// Three moves by rules within ten minutes make the role stay, until a person moves it or an hour has passed.
   [[nodiscard]] bool too_often(raft::instant now) const { return now < stays_until_; }
+  /// R7, R8 and R12 are exempt from the other two limits. They rest only when moving has repeatedly not helped.
+  [[nodiscard]] bool outage_follows_role(raft::instant now) const;
   /// Whether that rule moved the role within the last minute.
   [[nodiscard]] bool lately_by(const std::string& rule, raft::instant now) const;
   [[nodiscard]] const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
@@ -58,6 +63,8 @@ private:
   };
   std::deque<move> moves_; ///< by rules, the last three
   raft::instant stays_until_;
+  std::size_t outage_moves_ = 0;
+  raft::instant last_outage_move_;
   std::map<std::string, std::uint64_t> counts_;
 };
 

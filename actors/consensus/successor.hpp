@@ -19,11 +19,12 @@ struct successor_candidate {
   raft::duration silent{0}; ///< since anything was heard of it
   raft::duration linked{0}; ///< since its link came up
   standing health = standing::well;
+  bool stalled = false; ///< it is behind and stores nothing
 };
 
 /// It votes, is heard and is nearly caught up.
 [[nodiscard]] inline bool keeps_up(const successor_candidate& one, const raft::limits& bounds) {
-  return one.voter && !one.peer.recovering && one.silent < bounds.election_timeout_min &&
+  return one.voter && !one.peer.recovering && !one.stalled && one.silent < bounds.election_timeout_min &&
          one.peer.behind <= bounds.catch_up_entries;
 }
 

@@ -116,6 +116,7 @@ awaitable<void> transfer::open_disk() {
   auto got = co_await config_.worker->run(work_lane::urgent, std::move(open));
   if (facts_.closed)
     co_return;
+  msg::log_line("files_not_served").track(got.trouble);
   if (got.trouble.empty()) {
     facts_.status.trouble.clear();
     parts_ = std::make_unique<parts>(*this, std::move(got), use);
@@ -124,8 +125,6 @@ awaitable<void> transfer::open_disk() {
     co_return;
   }
   open_again_ = steady::now() + disk_retry;
-  if (facts_.status.trouble != got.trouble)
-    msg::log_line("files_not_served").with("reason", got.trouble).error();
   facts_.status.trouble = got.trouble;
   opened_.set(false);
 }

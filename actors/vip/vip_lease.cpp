@@ -155,6 +155,7 @@ vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::str
     link_since_ = now;
     break;
   case guard_note::link_back:
+    failed_at_ = 0; // such as "No such device"
     link_up_ = true;
     link_since_ = now;
     break;

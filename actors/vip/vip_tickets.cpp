@@ -22,17 +22,18 @@ void vip_impl::listen_for_tickets(const std::string& address) {
   tickets_.reset();
   tickets_at_.clear();
   if (address.empty())
-    return;
+    return msg::resolve_error("vip_tickets_not_heard");
   const auto self = caf::actor_cast<caf::actor>(this->address());
   tickets_ = std::make_shared<ticket_listener>(config_.executor, [self](std::string bytes) {
     caf::anon_send(self, msg::ticket_atom::value, std::move(bytes));
   });
   if (const auto why = tickets_->open(address); !why.empty()) {
-    msg::log_line("vip_tickets_not_heard").with("at", address).with("reason", why).warn();
+    msg::log_line("vip_tickets_not_heard").with("at", address).with("reason", why).raise();
     tickets_.reset();
     return;
   }
   tickets_at_ = address;
+  msg::resolve_error("vip_tickets_not_heard");
 }
 
 /// The proof that this holder is gone is left with the guard before it holds.

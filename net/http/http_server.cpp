@@ -127,19 +127,22 @@ void http_server::state::take(tcp::socket socket) {
 asio::awaitable<void> http_server::state::accept_loop(tcp::acceptor& acceptor) {
   const auto self = shared_from_this();
   asio::steady_timer pause(shared->executor);
-  while (acceptor.is_open()) {
+  for (bool failing = false; acceptor.is_open();) {
     error_code ec;
     auto socket = co_await acceptor.async_accept(redirect_error(use_awaitable, ec));
     if (dead || ec == asio::error::operation_aborted || ec == asio::error::bad_descriptor)
       co_return;
     if (!ec) {
+      if (std::exchange(failing, false))
+        msg::resolve_error("http_accept_failed");
       take(std::move(socket));
       continue;
     }
     if (ec == asio::error::connection_aborted)
       continue;
     // Out of descriptors or memory. The kernel's backlog keeps the callers meanwhile.
-    msg::log_line("http_accept_failed").with("text", ec.message()).warn();
+    failing = true;
+    msg::log_line("http_accept_failed").with("reason", ec.message()).raise();
     pause.expires_after(std::chrono::milliseconds{100});
     co_await pause.async_wait(redirect_error(use_awaitable, ec));
   }

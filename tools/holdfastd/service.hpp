@@ -70,6 +70,7 @@ private:
   void offer_metrics();
   [[nodiscard]] api::node_figures figures();
   boost::asio::awaitable<void> keep_status_text();
+  boost::asio::awaitable<void> await_logins();
   /// Main thread: answers signals until one asks for the end, and returns that.
   int wait_for_end();
   void renew_certificate();

@@ -1,5 +1,6 @@
 // What the daemon tells those who watch it from outside the API: Prometheus and the service manager.
 #include "messages/log_line.hpp"
+#include "messages/system_secrets.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
@@ -41,7 +42,7 @@ boost::asio::awaitable<void> count_turns(std::shared_ptr<std::atomic<std::uint64
 void service::offer_metrics() {
   if (settings_.metrics_port == 0)
     return;
-  const net::net_address where{settings_.metrics_ip.empty() ? "::" : settings_.metrics_ip,
+  const net::net_address where{settings_.metrics_ip.empty() ? net::any_address() : settings_.metrics_ip,
                                settings_.metrics_port};
   const auto bound = net::offer_text(loop_.context().get_executor(), where,
                                      {"/metrics", std::string(api::metrics_content_type),
@@ -117,6 +118,34 @@ void service::feed_watchdog() {
     if (!failed)
       feed_watchdog();
   });
+}
+
+/// A member or standby may need other hosts before it has any users, and those may be started only after this one is ready.
+boost::asio::awaitable<void> service::await_logins() {
+  using namespace std::chrono_literals;
+  const bool depends_on_others = with_.state.consensus_enabled || with_.pair.paired;
+  const bool becomes_active =
+      !with_.state.consensus_enabled && (!with_.pair.paired || with_.pair.role == msg::standby_role::active);
+  auto patience = 10'000ms;
+  boost::asio::steady_timer pause(loop_.context());
+  for (std::uint64_t applied = 0; !ending_ && somebody_is_notified();) {
+    const auto status = co_await node_client_->status();
+    const auto read =
+        co_await host_.ask().ask(group_.replay(), 1s, msg::read_atom::value, msg::consistency::local);
+    const auto view = read ? read.value->view : nullptr;
+    const bool loaded = status && status->role != "starting";
+    const bool logins =
+        loaded && view && view->count("users") > 0 && view->get(api::secrets_prefix, msg::base_token_secret);
+    const bool active = loaded && !status->active_id.empty() && (!with_.pair.paired || place_->get()->serves);
+    if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)
+      patience -= 20ms;
+    if ((logins && (active || !becomes_active)) || patience <= 0ms) {
+      signals_.put(logins_work);
+      co_return;
+    }
+    pause.expires_after(20ms);
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
 }
 
 boost::asio::awaitable<void> service::keep_status_text() {

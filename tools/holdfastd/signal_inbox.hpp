@@ -11,6 +11,8 @@ namespace holdfast::daemon {
 inline constexpr int start_again = -1;
 /// The same because an operator asked for it.
 inline constexpr int restart_asked = -2;
+/// No signal: the service manager is to be told that the node is ready, which may block.
+inline constexpr int logins_work = -3;
 
 class signal_inbox {
 public:

@@ -6,6 +6,7 @@
 #include "messages/log_line.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "service.hpp"
+#include "tools/holdfastd/service_notify.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -26,7 +27,9 @@ int service::wait_for_end() {
     const int number = signals_.take();
     if (number == SIGTERM || number == SIGINT || number == start_again || number == restart_asked)
       return number;
-    if (number == SIGHUP)
+    if (number == logins_work)
+      notify_ready();
+    else if (number == SIGHUP)
       renew_certificate();
     else if (with_.pair.paired && settings_.ha_signals)
       switch_pair(number == SIGUSR1);
@@ -68,12 +71,13 @@ void service::renew_certificate() {
     auto context = node_client_->check_certificate(pem);
     boost::asio::post(loop_.context(),
                       [this, pem, context] { node_client_->swap_certificate(pem, context); });
+    msg::resolve_error("api_certificate_kept");
     msg::log_line("api_certificate_read").with("file", settings_.tls_cert_path()).info();
   } catch (const std::exception& error) {
     msg::log_line("api_certificate_kept")
         .with("reason", error.what())
         .with("advice", "the previous certificate is still in use; fix both files, then send HUP again")
-        .error();
+        .raise();
   }
 }
 

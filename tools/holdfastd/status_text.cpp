@@ -18,7 +18,11 @@ std::string member_status_text(const msg::consensus_status& status) {
       std::ranges::count_if(status.rows, [](const auto& row) { return !row.learner && !row.offline; }));
   const auto majority = status.voters / 2 + 1;
   return role + ", " + std::to_string(linked) + " of " + std::to_string(status.voters) + ", " +
-         (linked < majority ? "no quorum" : "failure tolerance " + std::to_string(linked - majority));
+         (linked < majority ? "no quorum"
+          : !status.write_refusal.empty()
+              ? status.write_refusal
+              : "failure tolerance " +
+                    std::to_string(std::min(linked - majority, status.failure_tolerance.value_or(linked))));
 }
 
 } // namespace

@@ -396,8 +396,7 @@ awaitable<void> join::undo(join_intent intent) {
   known_.enrolment.go_back();
   const auto error = co_await go_back(std::move(intent));
   known_.enrolment.end_return();
-  if (!error.empty())
-    msg::log_line("join_not_undone").with("reason", error).error();
+  msg::log_line("join_not_undone").track(error);
 }
 
 } // namespace holdfast::cluster

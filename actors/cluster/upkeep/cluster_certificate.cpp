@@ -31,13 +31,12 @@ void cluster_certificate::show(const msg::cluster_facts& facts) {
 awaitable<void> cluster_certificate::keep() {
   if (shown_ == kept_)
     co_return;
-  kept_ = shown_;
-  auto save = [root = config_.base_root, record = kept_] {
-    return save_certificate(real_files(), root, record);
-  };
+  const auto record = shown_;
+  auto save = [root = config_.base_root, record] { return save_certificate(real_files(), root, record); };
   const auto error = co_await files_.run(std::move(save));
-  if (!error.empty())
-    msg::log_line("cluster_certificate_not_kept").with("reason", error).error();
+  if (error.empty())
+    kept_ = record;
+  msg::log_line("cluster_certificate_not_kept").track(error);
 }
 
 bool cluster_certificate::is_due(const msg::consensus_status& status) const {

@@ -98,7 +98,10 @@ awaitable<void> start_comparison::take_later_start(std::uint64_t told, bool reco
     plan.cluster = known_.members()->cluster;
     plan.copied = true;
     if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty())
-      msg::log_line("rolled_back_not_recovered").with("reason", error).error();
+      msg::log_line("rolled_back_not_recovered")
+          .with("reason", error)
+          .with("advice", "restart this member")
+          .raise();
     known_.copied = true; // now: of the life before, copies::judge() would take it back
   }
   auto save = [root = config_.base_root, starts = known_.starts] {

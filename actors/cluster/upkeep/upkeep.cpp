@@ -67,8 +67,8 @@ awaitable<bool> upkeep::look() {
     co_await follow_with_state(view, seen);
   if (known_.closed)
     co_return false;
-  if (const auto error = co_await with_.links.set_up(); !error.empty())
-    msg::log_line("links_not_set_up").with("reason", error).error();
+  const auto link_error = co_await with_.links.set_up();
+  msg::log_line("links_not_set_up").track(link_error);
   with_.begin_errands();
   const auto handled = co_await with_.held.handled(seen.applied_index);
   with_.held.watch(view.get(), seen);
@@ -111,9 +111,7 @@ awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consens
   if (known_.closed || (!files_.unsaved() && next == *known_.state))
     co_return;
   const auto error = co_await files_.keep_state(std::move(next));
-  const auto held = error.empty() ? std::nullopt : state_lines_.allow("", std::chrono::steady_clock::now());
-  if (held)
-    msg::log_line("ha_state_not_kept").with("reason", error).with("held_back", *held).error();
+  msg::log_line("ha_state_not_kept").track(error);
 }
 
 /// The voting members but this one, kept where they can be read when the log cannot. Not while the log is

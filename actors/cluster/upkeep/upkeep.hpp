@@ -54,7 +54,6 @@ private:
   std::vector<std::string> expired_tickets_;     ///< keys, as of the last look
   std::string saved_seeds_;
   std::chrono::steady_clock::time_point next_hand_look_; ///< whether somebody edited ha-state.json
-  net::log_limiter state_lines_{std::chrono::minutes(1)};
 };
 
 } // namespace holdfast::cluster

@@ -130,6 +130,7 @@ private:
                  "base root (wal and wal.damaged-*). Check the memory, disk and version of an inconsistent "
                  "member, remove it and enroll it again, which replays the log; with a consistent majority "
                  "the rest recover automatically");
+    look_at_progress(member);
     // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
     if (!member.error.empty())
       return add("member-away", severity::error, member.id,
@@ -302,6 +303,21 @@ private:
     add("timing-mixed", severity::warning, "",
         fmt::format("members have different timings: {}", fmt::join(groups, "; ")),
         "set the same three options on all members, and restart them one by one, the active member last");
+  }
+
+  void look_at_progress(const examined_member& member) {
+    if (leader_ == nullptr || flag(member.health, "DiskFull"))
+      return;
+    for_each_in(leader_->health, "Progress", [&](const value& row) {
+      const bool runs = flag(row, "Reconnects") || (member.error.empty() && !member.second_hand);
+      if (text(row, "ConsensusID") == member.id && number(row, "StalledMs") > 0 && runs)
+        add("member-stalled", severity::error, member.id,
+            fmt::format(
+                "is running but has stored nothing for {} s, so it does not count toward failure tolerance",
+                number(row, "StalledMs") / 1000),
+            "check its disk and the firewall, and that the MTU is the same on both hosts and every switch "
+            "port between them");
+    });
   }
 
   void look_at_lag(const examined_member& member) {

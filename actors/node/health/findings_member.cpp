@@ -34,6 +34,7 @@ public:
     look_at_actors();
     look_at_trends();
     look_at_links();
+    look_at_errors();
   }
 
 private:
@@ -166,6 +167,36 @@ private:
           fmt::format("its daemon exited {} times in ten minutes, so it is not eligible for the active role",
                       crashes),
           "`holdfast journal` shows why it exited");
+  }
+
+  void look_at_errors() {
+    // The other rules have findings of their own.
+    const auto illness = text(health_, "Illness");
+    const auto* vip = object_in(health_, "Vip");
+    if (illness == "R3" || illness == "R11" ||
+        (illness == "R7" && vip != nullptr && text(*vip, "Trouble").empty()))
+      add("member-unhealthy", severity::error,
+          "is unhealthy (rule " + illness + "): " + text(health_, "IllnessReason"),
+          "fix the cause; meanwhile the active role prefers a healthy member");
+    for_each_in(health_, "Errors", [this](const value& row) {
+      const auto event = text(row, "Event");
+      const auto reason = text(row, "Reason");
+      const auto advice = text(row, "Advice");
+      if (event == "health_check_failing")
+        add("health-check-fails", severity::error, "fails its health check: " + reason,
+            "repair the service that the check tests; the active role moves to a member that passes");
+      else if (event == "api_unreachable")
+        add("api-unreachable", severity::error, reason,
+            "check the firewall of its host and its --listen option");
+      else if (event == "files_not_shown")
+        add("files-not-placed", severity::error, "its file tree is out of date: " + reason,
+            "check space and permissions below its file root; it retries automatically");
+      else if (event == "log_space")
+        add("disk-full", severity::error, reason, "free space on the file system of its base root");
+      else
+        add("error-persists", severity::error, "reports " + event + (reason.empty() ? "" : ": " + reason),
+            advice.empty() ? "look for " + event + " in its log and fix the cause" : advice);
+    });
   }
 
   void look_at_links() {

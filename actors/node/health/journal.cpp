@@ -152,7 +152,9 @@ void journal::work(const std::shared_ptr<state>& with) {
             .with("folder", with->folder.string())
             .with("advice",
                   "check disk space and permissions; until then recent entries are kept only in memory")
-            .warn();
+            .raise();
+      if (!torn)
+        msg::resolve_error("journal_not_written");
       lock.lock();
       with->written = entries.back().number;
     } else if (!with->readers.empty()) {

@@ -96,6 +96,8 @@ std::string node_json(const rapidjson::Value& health, const interval& span) {
       .text("Version", text(health, "Version"))
       .flag("Draining", flag(health, "Draining"))
       .text("Illness", text(health, "Illness"))
+      .text("WriteRefusal", text(health, "WriteRefusal"))
+      .raw("FailureTolerance", std::to_string(whole(health, "FailureTolerance")))
       .number("Term", number(health, "Term"))
       .number("Commit", number(health, "CommitIndex"))
       .number("Applied", number(health, "AppliedIndex"))

@@ -13,6 +13,11 @@ using std::chrono::steady_clock;
 
 constexpr auto hint_delay = std::chrono::milliseconds(200);
 
+void note_space_returned() {
+  msg::resolve_error("log_space");
+  msg::log_line("log_space").with("full", false).info();
+}
+
 std::uint64_t bytes_of(const std::vector<raft::entry>& entries) {
   std::uint64_t bytes = 0;
   for (const auto& entry : entries)
@@ -32,6 +37,8 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
         consensus_ = caf::actor_cast<consensus_actor>(consensus);
         replay_ = caf::actor_cast<replay_group_actor>(replay);
         open();
+        if (config_.reserve)
+          send(this, space_atom::value);
       },
       [this](persist_atom, const persist_ptr& request) { take(request); },
       [this](commit_atom, std::uint64_t index, std::uint64_t term) {
@@ -82,6 +89,12 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
       },
       [this](flush_atom) { flush(); },
       [this](hint_atom) { save_hint(); },
+      [this](space_atom) {
+        check_space();
+        if (low_space_.empty() && !full_since_)
+          config_.reserve->refill();
+        delayed_send(this, std::chrono::milliseconds(500), space_atom::value);
+      },
       [this](reclaim_atom) { reclaim(); },
       [this](base_atom) {
         base_retry_pending_ = false;
@@ -92,6 +105,10 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
 }
 
 void log_writer_impl::open() {
+  for (const auto* event : {"log_space", "snapshot_failed"}) // of the previous instance
+    msg::resolve_error(event);
+  while (config_.reserve && config_.reserve->release()) { // recovery may need the space
+  }
   const auto failed = config_.before_open ? config_.before_open() : std::string();
   if (!failed.empty()) {
     msg::log_line("log_not_changed").with("reason", failed).error();
@@ -152,15 +169,32 @@ void log_writer_impl::flush() {
     begin_next_base(); // its cut may have been among them
   if (dead_)
     return;
-  if (full.empty())
+  if (config_.reserve)
+    check_space();
+  else if (full.empty())
     full = short_of_space();
   if (!full.empty())
     return met_full_disk(full);
   if (!full_since_)
     return;
   full_since_.reset();
-  msg::log_line("log_space").with("full", false).info();
-  send(consensus_, msg::full_atom::value, false, std::string{});
+  if (low_space_.empty())
+    note_space_returned();
+  send(consensus_, msg::full_atom::value, false, low_space_);
+}
+
+void log_writer_impl::check_space() {
+  auto shortage = short_of_space();
+  if (shortage.empty() == low_space_.empty())
+    return;
+  low_space_ = std::move(shortage);
+  if (full_since_)
+    return;
+  if (low_space_.empty())
+    note_space_returned();
+  else
+    msg::log_line("log_space").with("full", true).with("reason", low_space_).raise();
+  send(consensus_, msg::full_atom::value, false, low_space_);
 }
 
 // Performs every request that waits, with one sync for all. Returns what the allocator said if the disk is
@@ -173,6 +207,8 @@ std::string log_writer_impl::perform_waiting() {
   while (!waiting_.empty()) {
     const auto outcome = disk_->perform(*waiting_.front());
     if (!outcome && outcome.failure().kind == wal::error_kind::no_space) {
+      if (config_.reserve && config_.reserve->release())
+        continue;
       full = outcome.failure().what;
       break;
     }
@@ -216,8 +252,10 @@ std::string log_writer_impl::short_of_space() {
   const auto now = clock().now();
   if (!config_.free_bytes || (!full_since_ && now < room_until_))
     return {};
+  if (auto inodes = config_.reserve ? config_.reserve->inode_shortage() : ""; !inodes.empty())
+    return inodes;
   // Twice the floor to come back, so that the state does not flap at the edge.
-  const auto wanted = full_since_ ? config_.free_floor * 2 : config_.free_floor;
+  const auto wanted = full_since_ || !low_space_.empty() ? config_.free_floor * 2 : config_.free_floor;
   const auto there = config_.free_bytes();
   room_until_ = there > wanted + plenty ? now + plenty_lasts : now;
   if (there >= wanted)
@@ -230,10 +268,10 @@ void log_writer_impl::met_full_disk(const std::string& what) {
   const auto now = clock().now();
   if (!full_since_) {
     full_since_ = now;
-    msg::log_line("log_space").with("full", true).with("reason", what).error();
+    msg::log_line("log_space").with("full", true).with("reason", what).raise();
     send(consensus_, msg::full_atom::value, true, what);
   }
-  if (now - *full_since_ >= config_.full_limit)
+  if (config_.full_limit.count() != 0 && now - *full_since_ >= config_.full_limit)
     return die(
         msg::exit_code::disk_full, what,
         "free disk space on the file system of the base root and start again; nothing acknowledged is lost");

@@ -3,13 +3,14 @@
 // Requests queue up while one fdatasync runs. The next round performs them all and syncs once (group commit).
 // An error of a write or sync ends the process through the fatal handler: nothing is answered and nothing is
 // tried again. The allocator meets a full disk before anything is written: the request waits, consensus is
-// told and stops accepting, and when no room appears within `full_limit` the process ends.
+// told and stops accepting until there is room again.
 //
 // A worker writes the bases, one at a time and in the order of their cuts. A base that meets a full disk is
 // tried again until it stands, or until a received snapshot makes it needless.
 #pragma once
 
 #include "actors/replay/log/log_disk.hpp"
+#include "actors/replay/log/log_reserve.hpp"
 #include "actors/replay/log/snapshot_job.hpp"
 #include "messages/apply_gate.hpp"
 #include "messages/standby.hpp"
@@ -46,7 +47,7 @@ struct log_writer_config {
   /// Counts how long each sync took; outlives restarts.
   std::shared_ptr<runtime::time_histogram> syncs = std::make_shared<runtime::time_histogram>();
   std::uint64_t free_floor = std::uint64_t{16} << 20;
-  std::chrono::milliseconds full_limit{10'000};
+  std::chrono::milliseconds full_limit{10'000}; ///< then a full disk is fatal; 0: never
   std::chrono::milliseconds full_retry{200};
   /// Puts a damaged `wal/` out of the way and leaves an empty one, if other members can give its content
   /// back; empty: not possible here. Answers with where it went, or with why it stays (`done` false).
@@ -69,9 +70,12 @@ struct log_writer_config {
   std::shared_ptr<runtime::bulk_pace> pace = std::make_shared<runtime::bulk_pace>();
   /// Its ceiling is raised to what had taken effect in the last life. Null: this life follows another node.
   msg::apply_gate_ptr gate;
+  /// With a reserve, the log goes on below `free_floor` so that deletions work, and consensus is told that space is low.
+  std::shared_ptr<log_reserve> reserve;
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
+using space_atom = caf::atom_constant<caf::atom("space")>;
 using hint_atom = caf::atom_constant<caf::atom("hint")>;
 using reclaim_atom = caf::atom_constant<caf::atom("reclaim")>;
 using base_atom = caf::atom_constant<caf::atom("base")>;
@@ -85,9 +89,10 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::replay::finished_job)
 namespace holdfast::replay {
 
 /// The public interface and what the actor says to itself.
-using log_writer_self = msg::log_source_actor::extend<caf::reacts_to<flush_atom>, caf::reacts_to<hint_atom>,
-                                                      caf::reacts_to<reclaim_atom>, caf::reacts_to<base_atom>,
-                                                      caf::reacts_to<job_atom, finished_job>>;
+using log_writer_self =
+    msg::log_source_actor::extend<caf::reacts_to<flush_atom>, caf::reacts_to<hint_atom>,
+                                  caf::reacts_to<space_atom>, caf::reacts_to<reclaim_atom>,
+                                  caf::reacts_to<base_atom>, caf::reacts_to<job_atom, finished_job>>;
 
 class log_writer_impl final : public runtime::counting_actor<log_writer_self::base> {
 public:
@@ -116,6 +121,7 @@ private:
   void flush();
   [[nodiscard]] std::string perform_waiting();
   [[nodiscard]] std::string short_of_space();
+  void check_space();
   void met_full_disk(const std::string& what);
   void await_base(std::uint64_t index, const msg::frame_ptr& encoded_config, const msg::view_ptr& view);
   void begin_next_base();
@@ -154,6 +160,7 @@ private:
   std::vector<caf::actor_addr> synced_watchers_;
   bool flush_pending_ = false;
   bool hint_pending_ = false;
+  std::string low_space_; ///< why only deletions are accepted; empty: all writes are
   std::optional<std::chrono::steady_clock::time_point> full_since_;
   std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds
   std::uint64_t syncs_ = 0;

@@ -80,7 +80,7 @@ void log_writer_impl::base_met_full_disk(const std::string& what) {
         .with("reason", what)
         .with("advice",
               "free disk space on the file system of the base root; it is then tried again without a restart")
-        .error();
+        .raise();
   try_base_later();
 }
 
@@ -125,6 +125,7 @@ void log_writer_impl::base_written(snapshot_job& job) {
   if (!good(disk_->log().drop_old_generations(), "dropping old generations"))
     return;
   const auto& base = disk_->log().base();
+  msg::resolve_error("snapshot_failed");
   msg::log_line("snapshot_written")
       .with("generation", base.gen.value)
       .with("index", info.index.value)
@@ -207,7 +208,7 @@ void log_writer_impl::install(const raft::snapshot_meta& meta, bool keep) {
     flush();
   if (dead_)
     return;
-  if (!waiting_.empty()) // for room on the disk, which ends one way or the other within full_limit
+  if (!waiting_.empty()) // for room on the disk
     return delayed_send(this, config_.full_retry, msg::install_atom::value, meta, keep);
   const auto refuse = [&](const std::string& why) {
     msg::log_line("snapshot_refused").with("reason", why).warn();
@@ -230,6 +231,7 @@ void log_writer_impl::install(const raft::snapshot_meta& meta, bool keep) {
       if (!reader)
         return die(msg::exit_code::log_io, reader.failure().what, "check the disk");
       awaited_.clear(); // their cuts are inside it
+      msg::resolve_error("snapshot_failed");
       auto content = read_base(*reader, config_.limits);
       if (const auto* error = std::get_if<std::string>(&content))
         return die(msg::exit_code::state_damaged, *error,

@@ -42,8 +42,9 @@ void pair_certificate::renew(const msg::ha_state& state, const net::private_key&
     credentials_ = std::make_shared<const net::peer_credentials>(
         pair_credentials(state, key, std::chrono::system_clock::now()));
     slot.set(net::make_peer_context(*credentials_));
+    msg::resolve_error("pair_certificate");
   } catch (const std::exception& failed) {
-    msg::log_line("pair_certificate").with("reason", failed.what()).error();
+    msg::log_line("pair_certificate").with("reason", failed.what()).raise();
   }
 }
 

@@ -289,17 +289,23 @@ guard_handle start_guard() {
   ::_exit(keeper{std::move(keeper_end), *new (memory) guard_page}.run());
 }
 
-std::string drop_privileges(const std::string& user) {
+std::string drop_privileges(const std::string& user, bool keep_low_ports) {
   if (!user.empty()) {
     const auto* entry = ::getpwnam(user.c_str());
     if (entry == nullptr)
       return "there is no user '" + user + "' on this host";
+    prctl(PR_SET_KEEPCAPS, 1);
     if (::initgroups(user.c_str(), entry->pw_gid) != 0 || ::setgid(entry->pw_gid) != 0 ||
         ::setuid(entry->pw_uid) != 0)
       return "cannot become user '" + user + "': " + std::strerror(errno);
   }
-  if (::geteuid() != 0)
-    return keep_capabilities({}) ? "" : std::string{"cannot drop capabilities: "} + std::strerror(errno);
+  if (::geteuid() != 0) {
+    const std::array<cap_value_t, 1> low_ports{CAP_NET_BIND_SERVICE};
+    if (!keep_capabilities(std::span(low_ports).first(keep_low_ports ? 1 : 0)))
+      return std::string{"cannot drop capabilities: "} + std::strerror(errno);
+    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); // programs that the daemon runs get none
+    return {};
+  }
   // Without --user the daemon stays root for its files' sake, but may no longer touch the network's set-up.
   for (const cap_value_t cap : {CAP_NET_ADMIN, CAP_NET_RAW}) {
     if (prctl(PR_CAPBSET_DROP, cap) != 0)

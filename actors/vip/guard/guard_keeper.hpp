@@ -50,6 +50,7 @@ private:
 
 /// What this process (the daemon) may still do afterwards: nothing. Drops every capability, and with `user`
 /// becomes that user first. Returns what went wrong, empty on success.
-[[nodiscard]] std::string drop_privileges(const std::string& user);
+/// With `keep_low_ports`, CAP_NET_BIND_SERVICE stays if it was granted.
+[[nodiscard]] std::string drop_privileges(const std::string& user, bool keep_low_ports = false);
 
 } // namespace holdfast::vip

@@ -86,6 +86,24 @@ struct spawn_attributes {
 
 } // namespace
 
+/// A background process would die of SIGPIPE once nobody reads the pipe. The reader exits when the last writer does.
+void script_runner::discard_output(net::unique_fd pipe) {
+  ::fcntl(pipe.get(), F_SETFL, 0);
+  spawn_actions actions;
+  posix_spawn_file_actions_adddup2(&actions.raw, pipe.get(), 3);
+  for (const int standard : {0, 1, 2})
+    posix_spawn_file_actions_addopen(&actions.raw, standard, "/dev/null", O_RDWR, 0);
+  posix_spawn_file_actions_addchdir_np(&actions.raw, "/");
+  const spawn_attributes attributes(false);
+  std::array<std::string, 3> words{"/bin/sh", "-c", "exec cat <&3"};
+  auto own = environment;
+  pid_t reader = 0;
+  if (::posix_spawn(&reader, "/bin/sh", &actions.raw, &attributes.raw, pointers_to(words).data(),
+                    pointers_to(own).data()) == 0)
+    readers_.push_back(reader);
+  std::erase_if(readers_, [](pid_t one) { return ::waitpid(one, nullptr, WNOHANG) != 0; });
+}
+
 mono_ns mono_now() {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC, &now);
@@ -163,6 +181,8 @@ script_result script_runner::collect() {
   int status = 0;
   ::waitpid(pid_, &status, 0);
   pid_ = -1;
+  if (output_.valid())
+    discard_output(std::move(output_));
   const auto said = trimmed(text_);
   if (WIFSIGNALED(status))
     return {script_end::killed, action_,
@@ -227,10 +247,11 @@ bool script_runner::group_gone() const {
 
 std::optional<script_result> script_runner::poll(mono_ns now) {
   if (!stopped_) {
+    // Its exit decides: it may close its output earlier, or leave it open in a background process.
+    const bool ended = leader_ended();
     if (output_.valid())
       read_output();
-    // A script may close its output and live on: the limit holds for the process, too.
-    if (!output_.valid() && leader_ended())
+    if (ended)
       return collect();
     if (now < deadline_)
       return std::nullopt;

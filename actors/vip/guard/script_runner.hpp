@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <sys/types.h>
+#include <vector>
 
 namespace holdfast::vip {
 
@@ -58,6 +59,7 @@ public:
 
 private:
   void read_output();
+  void discard_output(net::unique_fd pipe);
   [[nodiscard]] bool leader_ended() const;
   [[nodiscard]] bool group_gone() const;
   [[nodiscard]] int spawn(char* const* argv, int output, bool removes);
@@ -65,6 +67,7 @@ private:
   script_result give_up(bool gone);
   net::unique_fd output_;
   pid_t pid_ = -1;
+  std::vector<pid_t> readers_; ///< of discard_output(), not reaped yet
   bool stopped_ = false;
   bool timed_out_ = false;
   mono_ns deadline_ = 0;

@@ -6,12 +6,27 @@ namespace holdfast::cli::console {
 
 namespace {
 
-std::vector<line_ptr> standing_findings(const model& seen) {
+/// A member that is cut off from a working cluster reports that there is no quorum and that the others are unreachable.
+bool is_isolated_view(const member& reporter, const line& finding, const member* active) {
+  if (active == nullptr || &reporter == active)
+    return false;
+  const auto& rule = finding.text("Rule");
+  const bool isolated = or_empty(reporter.node).text("ActiveID") != active->id ||
+                        std::ranges::any_of(reporter.findings, [](const auto& one) {
+                          return one.second->text("Rule") == "no-quorum";
+                        });
+  return rule == "no-quorum" || rule == "no-active" || (rule == "member-away" && isolated);
+}
+
+/// `active`: null unless the cluster takes writes.
+std::vector<line_ptr> standing_findings(const model& seen, const member* active) {
   std::map<std::string, line_ptr> once;
   for (const auto& one : seen.members()) {
     if (!seen.answers(one))
       continue;
     for (const auto& [key, told] : one.findings) {
+      if (is_isolated_view(one, *told, active))
+        continue;
       auto& known = once[key];
       if (!known || std::pair{-gravity(*told), told->whole("Since")} <
                         std::pair{-gravity(*known), known->whole("Since")})
@@ -99,7 +114,14 @@ verdict judge(const model& seen) {
     out.stands = "no quorum";
   else if (out.active == nullptr && !standby)
     out.stands = "no member is active";
-  out.findings = standing_findings(seen);
+  else if (out.active != nullptr)
+    out.stands = or_empty(out.active->node).text("WriteRefusal");
+  // Only the active member knows who makes progress. Earlier releases do not report it.
+  if (out.active == nullptr)
+    out.may_fail = 0;
+  else if (const auto& node = or_empty(out.active->node); node.find("FailureTolerance") != nullptr)
+    out.may_fail = std::clamp<std::int64_t>(node.whole("FailureTolerance"), 0, out.may_fail);
+  out.findings = standing_findings(seen, out.stands.empty() ? out.active : nullptr);
   out.needing_attention = std::count_if(out.findings.begin(), out.findings.end(),
                                         [](const line_ptr& one) { return gravity(*one) > 0; });
   return out;

@@ -25,7 +25,8 @@ export const votes = member => !['learner', 'removed'].includes(member.node?.Rol
 export function spare() {
   const voters = activeMember()?.node.Voters || model.members.filter(votes).length;
   const present = model.members.filter(one => answers(one) && votes(one) && one.node.Role !== 'recovering').length;
-  return Math.min(present, voters) - (Math.floor(voters / 2) + 1);
+  const measured = activeMember()?.node.FailureTolerance ?? voters; // only the active member knows who makes progress
+  return Math.min(Math.min(present, voters) - (Math.floor(voters / 2) + 1), Math.max(measured, 0));
 }
 
 // Entries that the member has not applied. Samples of two members are of different moments, so it takes the leader's word.
@@ -40,9 +41,15 @@ export function awayMs(member) {
   return Math.max(now() - member.away.SinceMs, ...silences, ...found.map(one => now() - one.Since));
 }
 
+// A member that is cut off from a working cluster reports that there is no quorum and that the others are unreachable.
+function credibleFindings(member) {
+  const isolated = activeMember() && member !== activeMember() && member.findings.has('no-quorum ');
+  return [...member.findings].filter(([, one]) => !isolated || !['no-quorum', 'member-away'].includes(one.Rule));
+}
+
 // Those that stand, the worst first; what several members tell is one.
 export function findings() {
-  const all = new Map(model.members.filter(one => !one.away).flatMap(one => [...one.findings]));
+  const all = new Map(model.members.filter(one => !one.away).flatMap(credibleFindings));
   return [...all.values()].sort((a, b) => (RANK[a.Severity] ?? 2) - (RANK[b.Severity] ?? 2) || a.Since - b.Since);
 }
 

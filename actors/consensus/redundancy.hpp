@@ -1,0 +1,38 @@
+// Which members really replicate, and how many failures the cluster survives with them. Pure.
+#pragma once
+
+#include "raft/core.hpp"
+
+#include <map>
+#include <vector>
+
+namespace holdfast::consensus {
+
+/// Heartbeats pass on some links on which entries do not, such as an MTU black hole. This tracks the entries.
+class progress_tracker {
+public:
+  /// On every tick, with the leader's followers; none on other members.
+  void observe(const std::vector<raft::peer_status>& followers, raft::instant now);
+  /// How long that follower has been behind without storing anything.
+  [[nodiscard]] raft::duration stalled_for(raft::node_id follower, raft::instant now) const;
+
+private:
+  struct position {
+    raft::index_t match;
+    std::uint64_t snapshot_bytes = 0; ///< the most so far, because a failing transfer starts over
+    raft::instant advanced_at;
+  };
+  std::map<raft::node_id, position> positions_;
+};
+
+struct replica {
+  bool stores = false;       ///< it votes, is heard, makes progress and has disk space
+  bool eligible = false;     ///< it could become active
+  std::uint64_t unheard = 0; ///< bit N: it does not hear replica N
+};
+
+/// A lower bound on the failures after which an eligible member still reaches a majority of `voters`. It is exact when all
+/// links work. At most 64 replicas.
+[[nodiscard]] std::size_t failure_tolerance(const std::vector<replica>& replicas, std::size_t voters);
+
+} // namespace holdfast::consensus

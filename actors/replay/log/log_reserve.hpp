@@ -1,0 +1,47 @@
+// Disk space, inodes and descriptors that are held back for the log. The reserve consists of open files without a name, so the
+// kernel frees it when the daemon exits and the next start can use it.
+#pragma once
+
+#include "net/unique_fd.hpp"
+#include "wal/file_system.hpp"
+
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace holdfast::replay {
+
+/// Also the log's file system: when descriptors run out, an operation draws on the reserve and then waits. Thread-safe; blocks.
+class log_reserve final : public wal::file_system {
+public:
+  /// `files` must outlive it.
+  log_reserve(wal::file_system& files, std::string directory)
+      : files_(files), directory_(std::move(directory)) {}
+
+  /// Replaces what was released, as far as the system allows.
+  void refill();
+  /// Frees one part. False if none is left.
+  bool release();
+  /// Why the file system is short of inodes; empty if it is not.
+  [[nodiscard]] std::string inode_shortage() const;
+
+  wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) override;
+  wal::status rename(const std::string& from, const std::string& to) override {
+    return files_.rename(from, to);
+  }
+  wal::status unlink(const std::string& path) override { return files_.unlink(path); }
+  wal::status sync_directory(const std::string& directory) override;
+  wal::result<std::vector<std::string>> list(const std::string& directory) override;
+  wal::status make_directory(const std::string& path) override;
+
+private:
+  template <class Operation>
+  auto with_descriptor(const Operation& operation);
+
+  wal::file_system& files_;
+  std::string directory_;
+  mutable std::mutex mutex_;
+  std::vector<net::unique_fd> parts_;
+};
+
+} // namespace holdfast::replay
