@@ -78,6 +78,7 @@ struct finish_upgrade {
 struct hand_over_role {
   static constexpr std::string_view name = "transfer";
   std::string to; ///< ConsensusID; empty: the best candidate
+  bool dry_run = false; ///< only answers with the member that would take over
 };
 /// This node wants to become the active one.
 struct take_role {

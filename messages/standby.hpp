@@ -54,6 +54,7 @@ struct change_standby_role {
   bool active = false;
   bool force = false;
   std::string principal;
+  bool dry_run = false; ///< of a demotion: only answers as it would
 };
 /// Asks the other nodes now: {"Index","Alone"}, the end of the active node's log. 503 if this node may be outdated.
 struct confirm_position {

@@ -9,6 +9,7 @@
 
 #include <caf/all.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -126,6 +127,14 @@ using vip_actor =
                      /// Who else in the network of that interface has the address (with its prefix): a MAC;
                      /// empty: nobody answered.
                      caf::replies_to<owner_atom, std::string, std::string>::with<std::string>>;
+
+using listen_atom = caf::atom_constant<caf::atom("listen")>;
+using vacate_atom = caf::atom_constant<caf::atom("vacate")>;
+/// The longest that clients delay a planned move of the virtual IP. Those who ask wait twice as long.
+inline constexpr std::chrono::milliseconds vacate_limit{250};
+/// The API as it serves the virtual IP. `listen` names the address (empty: none); `vacate` ends the connections to it.
+using vip_clients_actor =
+    caf::typed_actor<caf::reacts_to<listen_atom, std::string>, caf::replies_to<vacate_atom>::with<bool>>;
 
 /// consensus as vip sees it.
 using lease_source_actor = consensus_actor::extend<

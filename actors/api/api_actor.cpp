@@ -1,4 +1,5 @@
 #include "actors/api/api_actor.hpp"
+#include <boost/asio/co_spawn.hpp>
 
 namespace holdfast::api {
 
@@ -12,7 +13,15 @@ api_impl::behavior_type api_impl::make_behavior() {
   config_.listener->set_instance(instance_);
   instance_->open(config_.listener->executor());
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
-          [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); }};
+          [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
+          [this](msg::listen_atom, const std::string& ip) { config_.listener->set_virtual_ip(ip); },
+          [this](msg::vacate_atom) {
+            auto promise = make_response_promise<caf::typed_response_promise<bool>>();
+            boost::asio::co_spawn(
+                config_.listener->executor(), config_.listener->vacate(),
+                [promise](const std::exception_ptr& error) mutable { promise.deliver(error == nullptr); });
+            return promise;
+          }};
 }
 
 void api_impl::abandon() {

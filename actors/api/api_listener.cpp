@@ -2,6 +2,8 @@
 
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
+#include "messages/log_line.hpp"
+#include "messages/vip.hpp"
 
 namespace holdfast::api {
 
@@ -62,6 +64,22 @@ net::net_address api_listener::listen(const net::net_address& where) {
 
 boost::asio::awaitable<void> api_listener::stop(std::chrono::milliseconds drain) {
   co_await server_.stop(drain);
+}
+
+void api_listener::set_virtual_ip(const std::string& ip) {
+  virtual_ip_ = ip;
+  std::string error;
+  try {
+    server_.listen_floating(ip);
+  } catch (const std::runtime_error& failure) {
+    error = failure.what();
+  }
+  msg::log_line("vip_listen_failed").track(error);
+}
+
+boost::asio::awaitable<void> api_listener::vacate() {
+  if (!virtual_ip_.empty())
+    co_await server_.vacate(virtual_ip_, msg::vacate_limit);
 }
 
 void api_listener::set_instance(std::shared_ptr<api_instance> instance) {

@@ -26,6 +26,11 @@ public:
   net::net_address listen(const net::net_address& where);
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
+  /// The API listens there too, whatever --listen says. Empty: this node has none.
+  void set_virtual_ip(const std::string& ip);
+  /// Ends the connections to the virtual IP.
+  boost::asio::awaitable<void> vacate();
+
   /// Null takes the instance away.
   void set_instance(std::shared_ptr<api_instance> instance);
   [[nodiscard]] const std::shared_ptr<api_instance>& instance() const { return *instance_; }
@@ -40,6 +45,7 @@ private:
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
   net::http_server server_;
+  std::string virtual_ip_;
 };
 
 /// Words what the server refuses by itself (bad requests, limits) in the shape of contract §2.

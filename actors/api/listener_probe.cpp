@@ -1,4 +1,6 @@
 #include "actors/api/listener_probe.hpp"
+#include "messages/log_line.hpp"
+#include "messages/vitals.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -42,8 +44,13 @@ boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_pt
     const auto began = std::chrono::steady_clock::now();
     const auto view = config_.view();
     const bool in_company = view && view->clustered && view->members.size() > 1;
-    if (in_company && (view->active || failures_ > 0 || turn % turns_between_calls_of_a_passive == 0))
-      co_await call();
+    std::string virtual_ip;
+    if (config_.virtual_ip)
+      virtual_ip = co_await config_.virtual_ip();
+    const bool due =
+        failures_ > 0 || (in_company && (view->active || turn % turns_between_calls_of_a_passive == 0));
+    if (!closed_ && (!virtual_ip.empty() || (due && began >= remembered_until_)))
+      co_await check(virtual_ip);
     if (closed_)
       break;
     timer_.expires_at(began + (failures_ > 0 && in_company ? own_call_limit : own_call_every));
@@ -52,23 +59,42 @@ boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_pt
   }
 }
 
-boost::asio::awaitable<void> listener_probe::call() {
+boost::asio::awaitable<net::client_failure> listener_probe::call(std::string host) {
   net::client_request request;
   request.target = "/health/ready";
   request.headers.emplace_back("connection", "close");
   request.cancel = cancel_ = std::make_shared<net::client_cancel>();
-  const auto where = config_.where;
+  auto where = config_.where;
+  where.host = std::move(host);
+  const auto answer = co_await client_.send(where, request, own_call_limit, 4096);
+  co_return answer.failure;
+}
+
+boost::asio::awaitable<void> listener_probe::check(std::string virtual_ip) {
+  const auto host = virtual_ip.empty() ? config_.where.host : virtual_ip;
   const auto began = std::chrono::steady_clock::now();
   const auto accepted = config_.accepted();
-  const auto answer = co_await client_.send(where, request, own_call_limit, 4096);
+  const auto failure = co_await call(host);
   if (closed_)
     co_return;
   // A listener that takes connections and is slow with them is busy, and a call that ends late met a loop that stood still. Another
   // member would be no better off with the same clients.
-  const bool busy =
-      config_.accepted() != accepted || std::chrono::steady_clock::now() - began > own_call_every;
-  const bool refused = answer.failure.kind == net::client_error::refused;
-  failures_ = answer.failure && (refused || !busy) ? failures_ + 1 : 0;
+  const auto ended = std::chrono::steady_clock::now();
+  const bool late = ended - began > own_call_every;
+  const bool busy = config_.accepted() != accepted || late;
+  bool only_virtual = false;
+  if (failure && !late && !virtual_ip.empty()) {
+    const auto at_own_address = co_await call(config_.where.host);
+    only_virtual = !at_own_address && std::chrono::steady_clock::now() - ended < own_call_limit / 2;
+  }
+  if (closed_)
+    co_return;
+  failures_ =
+      failure && (failure.kind == net::client_error::refused || only_virtual || !busy) ? failures_ + 1 : 0;
+  const bool unhealthy = failures_ >= msg::failures_until_unhealthy;
+  remembered_until_ = ended + std::chrono::minutes(unhealthy && only_virtual ? 1 : 0);
+  msg::log_line("api_unreachable")
+      .track(unhealthy ? "its API does not respond at " + host + ": " + failure.message : "");
   config_.tell(failures_);
 }
 

@@ -1,6 +1,6 @@
 // A member calls its own API as a client would, over a new connection, to find a listener that takes no more of them (rule R8,
-// docs/operate/failover.md). The active member calls once a second, the others every five; a node that is alone never does. Any answer will
-// do. Event loop only.
+// docs/operate/failover.md). The active member calls once a second, the others every five; a node that is alone never does. The holder of
+// the virtual IP calls that address, also in a pair. Any answer will do. Event loop only.
 #pragma once
 
 #include "messages/routing_view.hpp"
@@ -21,6 +21,8 @@ struct listener_probe_config {
   std::function<msg::routing_view_ptr()> view;
   std::function<std::uint64_t()> accepted;          ///< connections that the listener has taken so far
   std::function<void(std::uint32_t failures)> tell; ///< after each call: how many in a row failed
+  /// The virtual IP while this node holds it, else an empty string. May be null.
+  std::function<boost::asio::awaitable<std::string>()> virtual_ip;
 };
 
 class listener_probe : public std::enable_shared_from_this<listener_probe> {
@@ -33,7 +35,8 @@ public:
 
 private:
   boost::asio::awaitable<void> run(std::shared_ptr<listener_probe> self);
-  boost::asio::awaitable<void> call();
+  boost::asio::awaitable<void> check(std::string virtual_ip);
+  boost::asio::awaitable<net::client_failure> call(std::string host);
 
   listener_probe_config config_;
   boost::asio::steady_timer timer_;
@@ -41,6 +44,8 @@ private:
   std::shared_ptr<net::client_cancel> cancel_;
   std::uint32_t failures_ = 0;
   bool closed_ = false;
+  /// A failure at the virtual IP cannot be checked again without the address, so it counts until then.
+  std::chrono::steady_clock::time_point remembered_until_;
 };
 
 } // namespace holdfast::api

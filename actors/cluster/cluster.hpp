@@ -99,7 +99,7 @@ private:
   answer_t hand_on(msg::set_certificate call) { return certificate_.replace(std::move(call)); }
   answer_t hand_on(msg::remove_member call) { return removal_.remove(std::move(call)); }
   answer_t hand_on(msg::finish_upgrade call) { return gate_.finish(std::move(call)); }
-  answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call.to)); }
+  answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call.to), call.dry_run); }
   answer_t hand_on(msg::take_role) { return hand_over_.take_role(); }
   answer_t hand_on(msg::is_fail_over_safe call) { return hand_over_.fail_over_safe(call.wait); }
   answer_t hand_on(msg::restart_node call) { return restarts_.restart(std::move(call)); }

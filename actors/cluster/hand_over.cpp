@@ -21,10 +21,31 @@ constexpr auto safe_margin = 400ms;
 
 } // namespace
 
-awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
+awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target) {
+  // A member that has just connected cannot take over for an election timeout.
+  const auto deadline = std::chrono::steady_clock::now() + 2s + config_.limits.election_timeout_max;
+  while (!known_.closed && std::chrono::steady_clock::now() < deadline) {
+    const auto status = co_await node_.status();
+    for (const auto& id : status.successors) {
+      if (!target.is_nil() && id != to_string(target))
+        continue;
+      msg::cluster_answer out;
+      out.json = msg::json_string(known_.to_consensus_id(id));
+      co_return out;
+    }
+    co_await node_.rest(20ms);
+  }
+  co_return refused(409, std::string("Leadership was not transferred: ") +
+                             (target.is_nil() ? "every other" : "that") +
+                             " member is unreachable, behind, drained or unhealthy; see holdfast status");
+}
+
+awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled)
     co_return refused(409, "This node is not in a cluster: there is no member to transfer the role to");
+  if (dry_run && raw.active_id != raw.node_id)
+    co_return refused(409, "The active role is moving already: see holdfast ha active");
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay_to_active("transfer", to, transfer_relay_wait);
   const auto could_follow = [&raw](const auto& one) {
@@ -47,6 +68,8 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to) {
     }
     target = raft::parse_node_id(found->second.raft_id).value_or(raft::node_id{});
   }
+  if (dry_run)
+    co_return co_await choose_successor(target);
   const auto done = co_await config_.ask->ask(config_.consensus, transfer_wait, msg::transfer_atom::value,
                                               target, transfer_limit_ms);
   const auto why = done ? done.value->reason : done.error;

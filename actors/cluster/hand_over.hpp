@@ -11,13 +11,16 @@ public:
   hand_over(const cluster_tools& with, file_calls& held) : cluster_part(with), held_(held) {}
 
   /// `to`: ConsensusID; empty: the best candidate. Answers with the new active's id.
-  answer_t transfer(std::string to);
+  answer_t transfer(std::string to, bool dry_run = false);
   /// A passive asks for the role: the active hands it over to the one that asks.
   answer_t take_role();
   /// Some ordinary member other than the active holds everything, at the latest after `wait`.
   answer_t fail_over_safe(std::chrono::milliseconds wait);
 
 private:
+  /// `target`: nil for the best candidate.
+  answer_t choose_successor(raft::node_id target);
+
   file_calls& held_;
 };
 

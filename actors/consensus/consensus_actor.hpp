@@ -62,6 +62,7 @@ struct consensus_config {
   /// The loop that serves clients adds one at each request_pulse. It stays 0 where that loop runs this actor too.
   std::shared_ptr<std::atomic<std::uint64_t>> request_turns = std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
+  msg::vip_clients_actor clients; ///< outlives restarts; may be null
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -128,6 +129,7 @@ private:
   void transfer(std::uint64_t context, raft::node_id target, raft::duration limit, bool released);
   /// Has the virtual address taken off, then calls `then`. Waits while the address may still be on.
   void release_address(const std::function<void(bool released)>& then, bool late);
+  void release_and_transfer(std::uint64_t context, raft::node_id target, raft::duration limit);
   void begin_transfer(std::uint64_t context, raft::node_id target, raft::duration limit);
   [[nodiscard]] raft::node_id vip_successor() const;
   [[nodiscard]] raft::node_id files_successor(std::vector<raft::node_id> able) const;
@@ -203,6 +205,7 @@ private:
   msg::vip_fitness vip_;
   msg::files_fitness files_;
   msg::lease_state lease_told_;
+  int vacating_ = 0;   ///< transfers that wait for clients to leave the virtual IP
   int letting_go_ = 0; ///< transfers that wait for the address to be taken off
   raft::instant hand_over_until_;
   std::optional<raft::term_t>

@@ -232,15 +232,6 @@ void consensus_impl::tell_health(msg::consensus_status& into) const {
   into.active_changes = config_.memory->moves.counts();
 }
 
-void consensus_impl::take_disk_state(bool full, bool low) {
-  low_space_ = full || low;
-  if (std::exchange(disk_full_, full) != full)
-    step(raft::ev::disk_full{full});
-  examine();
-  consider_activation();
-  tell_role();
-}
-
 bool consensus_impl::is_stalled(raft::node_id follower) const {
   return progress_.stalled_for(follower, now()) >
          std::max<raft::duration>(std::chrono::seconds(3), config_.limits.election_timeout_min);

@@ -48,6 +48,7 @@ struct vip_config {
   msg::notice_sink_actor watchers;
   /// Called when the guard cannot be replaced any more: the process must hand over, end and be started again.
   std::function<void()> end_daemon;
+  msg::vip_clients_actor clients; ///< outlives restarts; may be null
 };
 
 class vip_impl final : public runtime::counting_actor<vip_self::base> {
@@ -62,6 +63,8 @@ private:
   using release_promise = caf::typed_response_promise<bool>;
   using text_promise = caf::typed_response_promise<std::string>;
 
+  void take_setup(const msg::vip_setup_ptr& setup);
+  void tell_listener();
   void set_up(const msg::vip_setup_ptr& setup);
   void listen_for_tickets(const std::string& address);
   void from_guard(pid_t worker, const to_daemon::message& said);
@@ -92,6 +95,7 @@ private:
   vip_lease rules_;
   /// The worker that the rules speak of. The link may have its heir already, while that news is in the mailbox.
   pid_t worker_ = -1;
+  msg::vip_setup_ptr next_setup_; ///< waits until clients have left the present address
   msg::vip_setup setup_;
   bool set_up_ = false;
   std::shared_ptr<ticket_listener> tickets_;

@@ -194,6 +194,7 @@ asio::awaitable<void> http_connection::serve() {
       break;
     no_deadline();
     shared_->places.busy(*this);
+    busy_since_ = shared_->now;
     co_await handle();
     bool closes = upgraded_ || must_close();
     if (!closes && served % requests_before_fast_path == 0)
@@ -365,6 +366,7 @@ asio::awaitable<void> http_connection::linger() {
   auto& socket = stream_->next_layer();
   error_code ignored;
   socket.shutdown(tcp::socket::shutdown_send, ignored);
+  shut_down_ = true;
   std::array<char, 4096> scrap;
   ec = {};
   while (!ec)

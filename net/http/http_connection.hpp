@@ -84,6 +84,11 @@ public:
   /// The server stops: an idle connection ends in order, after what has arrived on it was answered. A new one
   /// may still send its first request, soon.
   void leave();
+  [[nodiscard]] bool arrived_at(std::string_view ip) const;
+  /// Starts or continues to end the connection, for http_server::vacate(). True once the client has been told all.
+  [[nodiscard]] bool wind_down();
+  /// As abort(), but with a TCP reset, which does not queue behind unsent data.
+  void reset();
   /// It leaves the fast path, if it is on it.
   void recall();
   /// Nothing in progress: between two requests or before the first.
@@ -173,6 +178,8 @@ private:
   bool gone_ = false;
   bool close_after_ = false;
   bool upgraded_ = false;
+  bool shut_down_ = false; ///< its last bytes are with the kernel
+  std::chrono::steady_clock::time_point busy_since_;
   bool between_ = false;                    ///< between two requests, waiting for the next one's first byte
   bool leaving_ = false;                    ///< told to end while between two requests
   std::weak_ptr<websocket_session> socket_; ///< after the upgrade

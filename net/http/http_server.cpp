@@ -3,6 +3,7 @@
 #include "messages/log_line.hpp"
 #include "net/http/http_connection.hpp"
 #include "net/http/websocket_session.hpp"
+#include "net/ip_text.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -39,7 +40,11 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   steady_clock::time_point date_made{};
   bool sweeping = false;
   bool dead = false;
+  tcp::acceptor* floating = nullptr; ///< one of `acceptors`
+  std::string vacated_ip;
+  steady_clock::time_point vacated_until{};
 
+  tcp::acceptor& open_acceptor(const net_address& where, bool nonlocal);
   void take(tcp::socket socket);
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
   void take_waiting();
@@ -106,6 +111,8 @@ void http_server::state::take(tcp::socket socket) {
   ++common.stats.accepted;
   start_sweep();
   auto connection = std::make_shared<http_connection>(shared, std::move(socket));
+  if (steady_clock::now() < vacated_until && connection->arrived_at(vacated_ip))
+    return connection->reset(); // before the handshake, so the client knows that it sent no request
   connection->at = common.open.insert(common.open.end(), connection);
   asio::co_spawn(common.executor, connection->run(),
                  [common_ptr = shared, connection](std::exception_ptr error) {
@@ -227,22 +234,66 @@ http_server::~http_server() {
   state_->sweep_timer.cancel();
 }
 
-net_address http_server::listen(const net_address& where) {
-  auto& acceptor = state_->acceptors.emplace_back(state_->shared->executor);
+tcp::acceptor& http_server::state::open_acceptor(const net_address& where, bool nonlocal) {
+  auto& acceptor = acceptors.emplace_back(shared->executor);
   try {
     const auto at = to_endpoint(where);
     acceptor.open(at.protocol());
     acceptor.set_option(asio::socket_base::reuse_address(true));
     if (at.address().is_v6())
       acceptor.set_option(asio::ip::v6_only(!at.address().is_unspecified()));
+    if (const int on = 1; nonlocal) // this option also applies to IPv6 sockets
+      ::setsockopt(acceptor.native_handle(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
     acceptor.bind(at);
-    acceptor.listen(state_->shared->options.backlog);
+    acceptor.listen(shared->options.backlog);
   } catch (const boost::system::system_error& error) {
-    state_->acceptors.pop_back();
+    acceptors.pop_back();
     throw std::runtime_error("cannot listen on " + where.text() + ": " + error.code().message());
   }
-  asio::co_spawn(state_->shared->executor, state_->accept_loop(acceptor), asio::detached);
-  return from_endpoint(acceptor.local_endpoint());
+  asio::co_spawn(shared->executor, accept_loop(acceptor), asio::detached);
+  return acceptor;
+}
+
+net_address http_server::listen(const net_address& where) {
+  return from_endpoint(state_->open_acceptor(where, false).local_endpoint());
+}
+
+void http_server::listen_floating(const std::string& ip) {
+  if (state_->shared->stopping || state_->acceptors.empty())
+    return;
+  if (auto* previous = state_->floating) {
+    if (same_ip(previous->local_endpoint().address().to_string(), ip))
+      return;
+    previous->close();
+    state_->floating = nullptr;
+  }
+  const auto first = state_->acceptors.front().local_endpoint();
+  const bool wildcard =
+      first.address().is_unspecified() && (first.address().is_v6() || ip.find(':') == std::string::npos);
+  if (!ip.empty() && !wildcard && !same_ip(first.address().to_string(), ip))
+    state_->floating = &state_->open_acceptor({ip, first.port()}, true);
+}
+
+asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseconds limit) {
+  constexpr auto removal_time = std::chrono::milliseconds(100);
+  const auto self = state_;
+  const auto end = steady_clock::now() + limit;
+  self->vacated_ip = ip;
+  self->vacated_until = end + removal_time;
+  std::vector<std::shared_ptr<http_connection>> affected;
+  std::ranges::copy_if(self->shared->open, std::back_inserter(affected),
+                       [&ip](const auto& one) { return one->arrived_at(ip); });
+  asio::steady_timer pause(self->shared->executor);
+  for (;;) {
+    std::erase_if(affected, [](const auto& one) { return one->wind_down(); });
+    if (affected.empty() || self->dead || steady_clock::now() >= end)
+      break;
+    pause.expires_after(std::chrono::milliseconds(1));
+    co_await pause.async_wait(use_awaitable);
+  }
+  for (const auto& one : affected)
+    one->reset();
+  self->vacated_until = steady_clock::now() + removal_time;
 }
 
 asio::awaitable<void> http_server::stop(std::chrono::milliseconds drain) {

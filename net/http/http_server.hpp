@@ -98,6 +98,14 @@ public:
   /// `drain`, which begins after http_limits::stop_spread at the latest, is cut.
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
+  /// Also listens on an address that need not be on this host yet, in place of the previous such address. Empty: none.
+  /// Does nothing if a listener covers it already. Throws as listen() does.
+  void listen_floating(const std::string& ip);
+
+  /// Ends the connections to a local address that is about to be removed; afterwards their clients would hear nothing.
+  /// Websockets are closed, short requests are answered, and what is left after `limit` is reset, as are new connections.
+  boost::asio::awaitable<void> vacate(std::string ip, std::chrono::milliseconds limit);
+
   [[nodiscard]] http_server_stats stats() const;
 
 private:

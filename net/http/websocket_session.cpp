@@ -52,13 +52,14 @@ void websocket_session::open(std::string answer, std::string ahead) {
 
 /// A ping asks whoever was silent for half the idle time.
 void websocket_session::watch_silence() {
-  silence_.expires_at(heard_at_ + (asked_ ? limits_.idle : limits_.idle / 2));
+  // From the ping, because this process may itself have been blocked or paused until then.
+  silence_.expires_at((asked_ ? clock::now() : heard_at_) + limits_.idle / 2);
   silence_.async_wait([weak = weak_from_this()](error_code ec) {
     const auto self = weak.lock();
     if (ec || !self || self->dead_)
       return;
     const auto silent = clock::now() - self->heard_at_;
-    if (silent >= self->limits_.idle)
+    if (self->asked_ && silent >= self->limits_.idle)
       return self->abort();
     if (silent >= self->limits_.idle / 2 && !std::exchange(self->asked_, true)) {
       self->frames_.ping();

@@ -47,6 +47,10 @@ public:
   void close(std::string_view why) override;
   void close_with(std::uint16_t code, std::string_view why) override;
   [[nodiscard]] websocket_goodbye goodbye() const override { return frames_.goodbye(); }
+  /// Whether the close frame is with the kernel, or the connection is over.
+  [[nodiscard]] bool close_sent() const { return dead_ || (frames_.closed() && !writing_); }
+  [[nodiscard]] tcp::socket& socket() { return stream_.next_layer(); }
+
   /// Cuts the connection.
   void abort();
 

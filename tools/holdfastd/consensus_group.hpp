@@ -57,6 +57,7 @@ public:
   }
   void set_sink(standby::sink_config sink) { setup_.sink = std::move(sink); }
   void set_digest_links(msg::supervising_links_actor links) { setup_.consensus.digests = std::move(links); }
+  void set_vip_clients(msg::vip_clients_actor clients) { setup_.consensus.clients = std::move(clients); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }
   void count_syncs(std::shared_ptr<runtime::latency_buckets> into) {
     setup_.disk.sync_latencies = std::move(into);

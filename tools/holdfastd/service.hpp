@@ -52,6 +52,8 @@ private:
   void supervise_health(node::supervisor_config& config);
   [[nodiscard]] node::child_group checkup_child();
   [[nodiscard]] msg::supervising_links_actor supervising_links() const;
+  /// Empty unless this node holds the virtual IP as a local address.
+  boost::asio::awaitable<std::string> held_virtual_ip();
   void probe_listener(const std::string& address);
   void begin_standby_life(msg::standby_life plan);
   [[nodiscard]] standby::keep_trust_call keeps_trust() const;
@@ -114,6 +116,7 @@ private:
   runtime::relay<msg::standby_actor> standby_;
   runtime::relay<msg::notice_sink_actor> watchers_;
   runtime::relay<msg::health_actor> health_{host_.system()};
+  runtime::relay<msg::vip_clients_actor> vip_clients_{host_.system()};
   std::shared_ptr<vip::guard_link> guard_;
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing_ =
       std::make_shared<runtime::watched_value<msg::routing_view_ptr>>();

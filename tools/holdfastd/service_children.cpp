@@ -69,6 +69,7 @@ node::child_group service::vip_child() {
     vip::vip_config config;
     config.executor = links_context().get_executor();
     config.guard = guard_;
+    config.clients = vip_clients_.handle();
     config.consensus =
         caf::actor_cast<msg::lease_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
     config.links =
@@ -159,6 +160,7 @@ node::child_group service::standby_child() {
     config.watchers = watchers_.handle();
     config.gate = gate_;
     config.place = place_;
+    config.clients = vip_clients_.handle();
     config.on_place = [member = member_] { member->on_place(); };
     config.ha_state = [member = member_] { return member->state(); };
     config.cluster_tls = cluster_tls_;

@@ -1,5 +1,6 @@
 // What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
 #include "actors/checkup/checkup_actor.hpp"
+#include "net/ip_text.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/own_ends.hpp"
 
@@ -43,11 +44,22 @@ node::child_group service::checkup_child() {
   return child;
 }
 
+boost::asio::awaitable<std::string> service::held_virtual_ip() {
+  if (member_->state()->virt_interface.empty())
+    co_return std::string();
+  const auto vip =
+      co_await host_.ask().ask(vip_.handle(), std::chrono::milliseconds(200), msg::status_atom::value);
+  const std::string ip(vip && vip.value->holding ? net::without_prefix(vip.value->cidr) : "");
+  // A script may route the address elsewhere, as a cloud's floating IP does.
+  co_return net::can_bind(ip) ? ip : std::string();
+}
+
 /// `address`: on which the API listens; empty: on every one.
 void service::probe_listener(const std::string& address) {
   api::listener_probe_config config;
-  config.where.host = address.empty() || address == "::" || address == "0.0.0.0" ? "127.0.0.1" : address;
+  config.where.host = address.empty() || net::is_unspecified(address) ? "127.0.0.1" : address;
   config.where.port = settings_.api_port;
+  config.virtual_ip = [this] { return held_virtual_ip(); };
   config.view = [this] { return routing_->get(); };
   config.accepted = [this] { return listener_->stats().accepted; };
   config.tell = [this](std::uint32_t failures) {

@@ -2,6 +2,7 @@
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
 #include "actors/api/content/bootstrap.hpp"
 #include "actors/api/jobs/job_log.hpp"
+#include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
@@ -207,8 +208,12 @@ awaitable<net::http_response> post_redeem(request_context& ctx, system_services&
 }
 awaitable<net::http_response> post_transfer(request_context& ctx, system_services& with) {
   co_await ctx.json_body(operator_body); // nothing in it is asked for
-  msg::hand_over_role call{std::string(ctx.param("id"))};
-  co_return co_await ask_cluster(ctx, with, std::move(call));
+  const msg::hand_over_role call{std::string(ctx.param("id")), arrived_at_virtual_ip(ctx, with)};
+  msg::cluster_call wrapped = call;
+  auto response = co_await ask_cluster(ctx, with, std::move(wrapped));
+  if (call.dry_run)
+    start_switchover(ctx, with, response);
+  co_return response;
 }
 
 /// The answer does not wait for the hand-over: there may be nobody to take the role.
@@ -288,6 +293,13 @@ awaitable<net::http_response> post_address(request_context& ctx, system_services
 
 awaitable<net::http_response> post_leave(request_context& ctx, system_services& with) {
   co_await ctx.json_body(operator_body); // nothing in it is asked for
+  if (arrived_at_virtual_ip(ctx,
+                            with)) // the response would be lost, and a retry would remove the next member
+    throw api_error({"system",
+                     "leave",
+                     ctx.head().method_name,
+                     {"Send this request to the member's own address, " + with.node.ha_state()->api_url},
+                     http_status::conflict});
   msg::leave_cluster call{ctx.force(), caller_of(ctx)};
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
@@ -319,12 +331,16 @@ awaitable<net::http_response> switch_pair(request_context& ctx, system_services&
   wish.active = active;
   wish.force = ctx.force();
   wish.principal = caller_of(ctx);
-  msg::standby_call call = std::move(wish);
+  wish.dry_run = !active && arrived_at_virtual_ip(ctx, with);
+  msg::standby_call call = wish;
   auto answer = co_await with.node.standby(std::move(call));
   if (http_status::is_error(answer.status))
     throw api_error({"system", active ? "active" : "passive", ctx.head().method_name,
                      std::move(answer.messages), answer.status});
-  co_return json_response(std::move(answer.json), answer.status);
+  auto response = json_response(std::move(answer.json), answer.status);
+  if (wish.dry_run)
+    start_demotion(ctx, with, wish, response);
+  co_return response;
 }
 
 awaitable<net::http_response> switch_role(request_context& ctx, system_services& with) {
@@ -333,11 +349,8 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
   if (consensus) {
     const auto status = co_await status_of(with);
     const bool active = !status.active_id.empty() && status.active_id == status.node_id;
-    if (to_passive && active) {
-      co_await ctx.json_body(operator_body);
-      msg::hand_over_role to_the_best; // named: g++ 12 destroys such a temporary of an awaited call twice
-      co_return co_await ask_cluster(ctx, with, std::move(to_the_best));
-    }
+    if (to_passive && active)
+      co_return co_await post_transfer(ctx, with);
     if (!to_passive) {
       co_await ctx.json_body(operator_body);
       co_return co_await ask_cluster(ctx, with, msg::take_role{});

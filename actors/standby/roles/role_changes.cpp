@@ -77,13 +77,15 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   const role_wish wanted{wish.active, wish.force, !peers.empty(),
                          !std::ranges::all_of(peers, &msg::pair_node::reachable)};
   const auto plan = plan_change(wanted, facts_.role, sink, heard, rows);
-  msg::log_line("standby_change_asked")
-      .with("wish", wish.active ? "active" : "passive")
-      .with("force", wish.force)
-      .with("principal", wish.principal)
-      .with("refused", plan.what == role_answer::step::refuse ? plan.text : std::string())
-      .journal(wish.principal + " asked this node of the pair to be " + (wish.active ? "active" : "passive"))
-      .info();
+  if (!wish.dry_run || plan.what == role_answer::step::refuse)
+    msg::log_line("standby_change_asked")
+        .with("wish", wish.active ? "active" : "passive")
+        .with("force", wish.force)
+        .with("principal", wish.principal)
+        .with("refused", plan.what == role_answer::step::refuse ? plan.text : std::string())
+        .journal(wish.principal + " asked this node of the pair to be " +
+                 (wish.active ? "active" : "passive"))
+        .info();
   auto answer = co_await carry_out(plan, wish);
   co_return answer;
 }
@@ -140,7 +142,7 @@ awaitable<msg::cluster_answer> role_keeper::carry_out(const role_answer& plan,
   case step::nothing:
     co_return done(plan.text);
   case step::yield:
-    co_return co_await give_up(wish.force, plan.text);
+    co_return co_await give_up(wish.force, wish.dry_run, plan.text);
   case step::promote:
     co_return co_await take_over_alone(wish.force, plan.text);
   case step::take:
@@ -177,7 +179,7 @@ msg::cluster_answer role_keeper::done(std::string warning) const {
 }
 
 /// Whoever is in sync has everything before this node says that it serves no more. Until then it can be taken back.
-awaitable<msg::cluster_answer> role_keeper::give_up(bool force, std::string warning) {
+awaitable<msg::cluster_answer> role_keeper::give_up(bool force, bool dry_run, std::string warning) {
   const auto held = state_;
   held->gate.bar(msg::write_bar::yielding);
   const bool everywhere = co_await held->gate.all_have_all(copies_limit);
@@ -185,6 +187,12 @@ awaitable<msg::cluster_answer> role_keeper::give_up(bool force, std::string warn
     held->gate.bar(msg::write_bar::none);
     co_return refuse_switch(409, "No standby caught up within 5 s: this node remains active");
   }
+  if (dry_run) {
+    held->gate.bar(msg::write_bar::none);
+    co_return done(std::move(warning));
+  }
+  if (config_.clients)
+    co_await config_.ask->ask(config_.clients, 2 * msg::vacate_limit, msg::vacate_atom::value);
   stop_serving(msg::write_bar::yielding);
   const bool off = co_await take_address_off();
   if (!off && !force) {

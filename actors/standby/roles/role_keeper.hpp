@@ -83,7 +83,7 @@ private:
   /// False: the store has not come up to the end of the log.
   boost::asio::awaitable<bool> learn_others();
   answer_t carry_out(const role_answer& plan, const msg::change_standby_role& wish);
-  answer_t give_up(bool force, std::string warning);
+  answer_t give_up(bool force, bool dry_run, std::string warning);
   answer_t take_over(bool force, std::string warning);
   answer_t take_over_alone(bool force, std::string warning);
   /// Nothing was heard within the last second of a node that is active or has yielded.

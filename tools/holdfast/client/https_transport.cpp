@@ -30,6 +30,7 @@ using namespace std::chrono_literals;
 constexpr auto connect_time = 2s; // name, TCP and TLS; then another member is tried
 constexpr auto call_time = 660s;  // the longest long poll the contract allows, and a minute
 constexpr auto step_time = 60s;
+constexpr auto watch_silence = 4s; // a ping goes out after half of it
 constexpr std::size_t body_limit = std::size_t{512} << 20;
 constexpr std::size_t chunk_bytes = std::size_t{128} << 10;
 
@@ -59,8 +60,10 @@ net::http_url locate(const std::string& endpoint, const request& what) {
   return *url;
 }
 
-void judge_servers(net::http_client& client, const std::string& ca_file, transport::judge says) {
+void judge_servers(net::http_client& client, const std::string& ca_file, transport::judge says,
+                   std::optional<std::chrono::milliseconds> websocket_idle = std::nullopt) {
   net::http_client_options options;
+  options.websocket_idle = websocket_idle.value_or(options.websocket_idle);
   options.verify = net::verify_mode::judged;
   options.judge = [says = std::move(says)](const net::shown_certificate& shown) {
     return says(shown.fingerprint, shown.authority);
@@ -162,6 +165,8 @@ private:
 class https_transport final : public transport {
 public:
   void check_servers(const std::string& ca_file, judge says) override {
+    ca_file_ = ca_file;
+    says_ = says;
     judge_servers(client_, ca_file, std::move(says));
   }
 
@@ -205,9 +210,12 @@ public:
   void watch(const std::string& endpoint, const request& what, const std::string& first,
              const std::function<bool(const std::string&)>& each) override {
     const auto url = locate(endpoint, what);
-    const std::string why = wait(read_socket(url, what.headers, first, each));
+    // Pings find a server that died, or a virtual IP that moved, without a close.
+    judge_servers(client_, ca_file_, says_, watch_silence);
+    unsigned status = 0;
+    const std::string why = wait(read_socket(url, what.headers, first, each, status));
     if (!why.empty())
-      throw failure{"cannot watch " + endpoint + ": " + why};
+      throw stream_ended{"cannot watch " + endpoint + ": " + why, status};
   }
 
   void follow(const std::string& endpoint, const request& what, const msg::stream::hello& hello,
@@ -299,8 +307,9 @@ private:
   }
 
   asio::awaitable<std::string> read_socket(net::http_url url, header_list headers, std::string first,
-                                           std::function<bool(const std::string&)> each) {
-    auto opened = co_await client_.connect_websocket(url, std::move(headers), step_time);
+                                           std::function<bool(const std::string&)> each, unsigned& status) {
+    auto opened = co_await client_.connect_websocket(url, std::move(headers), 10s);
+    status = opened.status;
     if (http_status::is_error(opened.status)) // says more than that the websocket was declined
       co_return error_text({opened.status, {}, opened.body});
     if (!opened.socket)
@@ -353,6 +362,8 @@ private:
   asio::io_context io_;
   net::http_client client_{io_.get_executor()};
   std::chrono::milliseconds limit_ = call_time;
+  std::string ca_file_;
+  judge says_;
 };
 
 } // namespace

@@ -360,6 +360,34 @@ void session::watch(const std::string& path, const std::string& first,
   how_->watch(endpoint_, what, first, each);
 }
 
+void session::keep_watching(const std::string& path, const std::string& first,
+                            const std::function<bool(const std::string&)>& each,
+                            const std::function<void()>& resumed) {
+  std::optional<std::chrono::steady_clock::time_point> lost_at;
+  for (std::size_t attempts = 0;; ++attempts) {
+    bool heard = false;
+    try {
+      return watch(path, first, [&](const std::string& text) {
+        if (!std::exchange(heard, true) && lost_at)
+          resumed();
+        return each(text);
+      });
+    } catch (const stream_ended& ended) {
+      if (heard) {
+        lost_at = std::chrono::steady_clock::now();
+        attempts = 0;
+      }
+      const bool denied = ended.status == http_status::unauthorized || ended.status == http_status::forbidden;
+      if (!lost_at || std::chrono::steady_clock::now() - *lost_at > 1min || (denied && !log_in_again()))
+        throw;
+    }
+    endpoint_ = home_;
+    const auto servers = addresses({});
+    endpoint_ = servers[attempts % servers.size()];
+    pause(std::min(10ms * (static_cast<int>(attempts) + 1), 500ms));
+  }
+}
+
 void session::follow(const msg::stream::hello& hello, const frame_taker& take) {
   connect();
   request what;

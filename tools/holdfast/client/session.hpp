@@ -48,6 +48,11 @@ public:
   void pause(std::chrono::milliseconds span) { how_->pause(span); }
   void watch(const std::string& path, const std::string& first,
              const std::function<bool(const std::string&)>& each);
+  /// As watch(), but once the stream has worked it reconnects, also to other members, and calls `resumed` each time. Gives up
+  /// when the credentials are refused or no server responds for a minute.
+  void keep_watching(const std::string& path, const std::string& first,
+                     const std::function<bool(const std::string&)>& each,
+                     const std::function<void()>& resumed);
   /// The log's stream of the server that answers (transport::follow).
   void follow(const msg::stream::hello& hello, const frame_taker& take);
 

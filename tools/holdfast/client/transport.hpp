@@ -66,6 +66,12 @@ struct error_answer : failure {
   unsigned status;
 };
 
+/// A websocket ended or could not be opened.
+struct stream_ended : failure {
+  stream_ended(const std::string& why, unsigned refused_with) : failure{why}, status{refused_with} {}
+  unsigned status; ///< of the response to the upgrade; 0: there was none
+};
+
 /// An answer broke off after some of its body had come.
 struct broken_off : failure {
   using failure::failure;

@@ -5,6 +5,7 @@
 #include "net/http/http_status.hpp"
 #include "net/ip_text.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <algorithm>
@@ -334,7 +335,7 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   verb->add_option("member", w->url, "member name or ConsensusID");
   verb->callback([w, &c] {
     const std::string path = "system/consensus/transfer";
-    c.print(c.server().send("POST", w->url.empty() ? path : join(path, member_id(c, w->url)), "{}"));
+    change_role(c, w->url.empty() ? path : join(path, member_id(c, w->url)), "{}");
   });
 }
 

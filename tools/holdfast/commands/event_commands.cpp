@@ -8,7 +8,7 @@ namespace holdfast::cli {
 namespace {
 
 void watch(context& c, const std::string& filter) {
-  c.server().watch("ws", "register " + filter, [&c](const std::string& text) {
+  const auto print = [&c](const std::string& text) {
     const document event = parse_json(text, "an event");
     const bool handshake = event.IsObject() && event.HasMember("Type") && event["Type"].IsString() &&
                            std::string_view{event["Type"].GetString()} == "websocket";
@@ -17,7 +17,9 @@ void watch(context& c, const std::string& filter) {
       c.out->flush();
     }
     return true;
-  });
+  };
+  c.server().keep_watching("ws", "register " + filter, print,
+                           [&c] { c.warnings()("reconnected; events since the stream closed are missing"); });
 }
 
 struct event_words {

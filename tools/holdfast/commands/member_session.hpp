@@ -30,4 +30,7 @@ void add_support_command(CLI::App& app, context& c);
 /// What `ha doctor` prints: {"Findings", "Members"}.
 [[nodiscard]] document doctor_report(context& c);
 
+/// Posts a role change and prints the response. If the server responds before the role has moved, waits for the move.
+void change_role(context& c, const std::string& path, const std::string& body);
+
 } // namespace holdfast::cli

@@ -91,7 +91,7 @@ void add_system_commands(CLI::App& app, context& c) {
   for (const char* role : {"active", "passive"}) {
     const std::string path = std::string{"system/"} + role;
     system->add_subcommand(role, std::string{"make this node "} + role)->callback([path, &c] {
-      c.print(c.server().send("POST", path, ""));
+      change_role(c, path, "");
     });
   }
   system->add_subcommand("standby", "show this node's view of its synchronous pair: roles, epochs, standbys")

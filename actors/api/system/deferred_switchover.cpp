@@ -1,0 +1,47 @@
+#include "actors/api/system/deferred_switchover.hpp"
+
+#include "actors/api/text/json_value.hpp"
+#include "messages/log_line.hpp"
+#include "net/ip_text.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+
+namespace holdfast::api {
+
+namespace {
+
+void run_after_response(request_context& ctx, boost::asio::awaitable<msg::cluster_answer> change,
+                        net::http_response& response) {
+  response.headers.emplace_back("X-Holdfast-Pending", "switchover");
+  boost::asio::co_spawn(ctx.exchange->executor(), std::move(change),
+                        [](const std::exception_ptr&, const msg::cluster_answer& outcome) {
+                          if (!outcome.messages.empty())
+                            msg::log_line("switchover_failed")
+                                .with("reason", outcome.messages.front())
+                                .journal("A switchover was accepted, but failed: " + outcome.messages.front())
+                                .error();
+                        });
+}
+
+} // namespace
+
+bool arrived_at_virtual_ip(const request_context& ctx, system_services& with) {
+  const auto state = with.node.ha_state();
+  return !state->load_balanced && net::same_ip(ctx.head().local_ip, net::without_prefix(state->virt_addr));
+}
+
+void start_switchover(request_context& ctx, system_services& with, net::http_response& response) {
+  const auto body = json::parse(response.body);
+  std::string successor(body ? json::text(*body) : "");
+  // By name, so that concurrent requests move the role once.
+  if (successor != with.node.ha_state()->consensus_id)
+    run_after_response(ctx, with.node.cluster(msg::hand_over_role{std::move(successor)}), response);
+}
+
+void start_demotion(request_context& ctx, system_services& with, msg::change_standby_role change,
+                    net::http_response& response) {
+  change.dry_run = false;
+  run_after_response(ctx, with.node.standby(std::move(change)), response);
+}
+
+} // namespace holdfast::api
