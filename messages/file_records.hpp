@@ -15,6 +15,7 @@
 
 #include "messages/transaction.hpp"
 
+#include <algorithm>
 #include <array>
 #include <compare>
 #include <cstddef>
@@ -65,6 +66,11 @@ struct file_record {
   log_time time;
   bool operator==(const file_record&) const = default;
 };
+/// HTTP dates, rsync and make compare whole seconds, so each version of a file gets a later one, whatever the clock says.
+[[nodiscard]] constexpr log_time next_file_time(log_time previous, log_time now) {
+  return {std::max(now.ms, (previous.ms / 1000 + 1) * 1000)};
+}
+
 [[nodiscard]] std::string to_json(const file_record& record);
 /// Nothing for a directory, and for what is no such object.
 [[nodiscard]] std::optional<file_record> parse_file_record(std::string_view json);

@@ -16,6 +16,7 @@ struct notice {
   std::string action;
   std::string key;
   std::string object; ///< JSON text
+  bool local = false; ///< for this member's watchers only, also while it is passive
 };
 using notice_ptr = std::shared_ptr<const notice>;
 

@@ -227,6 +227,7 @@ void api_instance::on_changes(const msg::changes_ptr& batch) {
   });
   if (password_changed)
     look_at_password_again();
+  shared_.deleted_files.note(*batch, shared_.now());
   events_.end_outdated(auth_.on_changes(*batch));
   changes_.publish(batch);
 }
@@ -239,6 +240,8 @@ void api_instance::on_notice(const msg::notice& notice) {
   out.key = notice.key;
   out.principal = "system";
   out.object = notice.object;
+  if (notice.local)
+    return events_.publish_local(out);
   events_.publish(out);
   if (notice.type == "standby" && (notice.action == "promoted" || notice.action == "diverged"))
     events_.keep(std::move(out));

@@ -62,4 +62,18 @@ void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member,
                     .take());
 }
 
+void tell_tree_change(const msg::notice_sink_actor& watchers, const std::string& member,
+                      const std::string& path, const std::optional<msg::blob>& content) {
+  const auto slash = path.find('/');
+  if (!watchers || slash == std::string::npos)
+    return;
+  msg::json_object object;
+  object.text("ConsensusID", member).text("Path", path.substr(slash));
+  if (content)
+    object.number("Size", content->size).text("Sha256", to_string(content->id));
+  msg::notice out{{msg::wall_ms()},   path.substr(0, slash), content ? "placed" : "removed",
+                  path.substr(slash), object.take(),         true};
+  caf::anon_send(watchers, msg::notice_atom::value, std::make_shared<const msg::notice>(std::move(out)));
+}
+
 } // namespace holdfast::transfer

@@ -19,4 +19,8 @@ void tell_complete(const msg::notice_sink_actor& watchers, const std::string& me
 void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member, const msg::blob_id& id,
               const file_table& names);
 
+/// `placed` with the content, else `removed`. `path` is below the file root: "isos/a.iso".
+void tell_tree_change(const msg::notice_sink_actor& watchers, const std::string& member,
+                      const std::string& path, const std::optional<msg::blob>& content);
+
 } // namespace holdfast::transfer

@@ -5,7 +5,7 @@ transfer_sources = files(
   'blobs/young_bodies.cpp',
   'links/blob_source.cpp', 'links/files_frame.cpp', 'links/followed_upload.cpp', 'links/link_pace.cpp', 'links/network_window.cpp', 'links/pull_plan.cpp', 'links/pulled_blob.cpp', 'links/puller.cpp', 'links/read_through.cpp',
   'member_events.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp', 'links/upload_landing.cpp',
-  'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp', 'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_drawer.cpp',
+  'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp', 'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_copies.cpp', 'tree/tree_drawer.cpp',
   'tree/tree_keeper.cpp', 'tree/tree_owners.cpp', 'tree/tree_plan.cpp', 'tree/tree_reader.cpp',
   'unpack/archive_intake.cpp', 'unpack/archive_names.cpp', 'unpack/archive_reader.cpp', 'unpack/archive_rules.cpp',
   'unpack/archive_source.cpp', 'unpack/explode_child.cpp', 'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')

@@ -214,6 +214,8 @@ awaitable<void> transfer::take_changes(msg::view_ptr view) {
   co_await keep_small_bodies(view, std::move(found.bodies));
   facts_.view = view; // together: the tree may be drawn at any time
   std::ranges::move(changed, std::back_inserter(changed_));
+  for (const auto& id : found.retimed)
+    std::ranges::copy(table_.names_of(id), std::back_inserter(changed_));
 }
 
 /// Bodies that came in the log become files here. What cannot be written is tried again at the next look.

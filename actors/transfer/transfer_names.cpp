@@ -1,5 +1,6 @@
 #include "actors/transfer/transfer_names.hpp"
 
+#include "actors/transfer/tree/tree_copies.hpp"
 #include "messages/comparable_view.hpp"
 #include "net/base64.hpp"
 #include "net/digest.hpp"
@@ -42,6 +43,11 @@ names_between compare_names(const msg::object_view* before, const msg::object_vi
       for (const auto& [id, size] : one.blobs) {
         if (size <= msg::small_body && now.get(msg::bodies_prefix, to_string(id)))
           out.bodies.push_back(id);
+      }
+      for (const auto* version : {old, fresh}) {
+        const auto record = version != nullptr ? msg::parse_file_record(version->json) : std::nullopt;
+        if (record && record->content.size > largest_separate_copy)
+          out.retimed.insert(record->content.id);
       }
       out.names.push_back(std::move(one));
     };

@@ -6,6 +6,7 @@
 #include "messages/object_view.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct small_content {
 struct names_between {
   std::vector<name_change> names;
   std::vector<msg::blob_id> bodies; ///< content of these names whose bytes are in the log
+  std::set<msg::blob_id>
+      retimed; ///< large content that gained or lost a name, which may change its shared mtime
 };
 
 /// True when an object that this room follows was written or deleted after `before` was taken.

@@ -72,6 +72,11 @@ public:
 
   /// Hands out an event that is not a change of an object (posted ones, log lines, logins).
   void publish(const event& e);
+  /// As a change that was applied here: it is not relayed to other members.
+  void publish_local(const event& e) {
+    if (!sessions_->empty())
+      take(e, true);
+  }
   /// False: publish() drops its events, because those of the active node take their place.
   void hear_own_events(bool hear) { hears_own_ = hear; }
   /// Hands out such an event of the active node, as the text that it came in.

@@ -10,7 +10,8 @@
 namespace holdfast::api {
 
 void require_majority(const file_commit& commit, const msg::routing_view& members) {
-  if (!members.clustered || commit.body || !commit.from.empty())
+  if (!members.clustered || commit.body || !commit.from.empty() ||
+      (commit.names.size() == 1 && commit.names.front().path.ends_with('/')))
     return;
 #ifdef HOLDFAST_UNSAFE_FAULTS
   if (msg::unsafe_fault("skip-spread"))

@@ -48,20 +48,13 @@ std::string directory_of(std::string_view path) {
   return std::string(path.substr(0, slash == std::string_view::npos ? 0 : slash + 1));
 }
 
-/// HTTP dates have whole seconds, and If-Range and If-Modified-Since need each version to have its own. A file that changes
-/// many times a second runs at most a minute ahead of the clock.
-msg::log_time time_after(msg::log_time previous, msg::log_time now) {
-  const auto next_second = (previous.ms / 1000 + 1) * 1000;
-  return {std::max({now.ms, previous.ms + 1, std::min(next_second, now.ms + 60'000)})};
-}
-
 /// The transaction of one commit in the making.
 class naming {
 public:
   naming(const msg::view_ptr& view, std::string_view prefix, msg::log_time now)
       : draft_(view), prefix_(prefix), store_(msg::store_prefix(prefix)), now_(now) {}
 
-  void name(const std::string& path, const msg::blob& content) {
+  void name(const std::string& path, const msg::blob& content, const deleted_file_times* deleted) {
     for (const auto& directory : msg::directories_above(path))
       make_directory(directory, path);
     if (is_directory(path)) {
@@ -77,8 +70,12 @@ public:
       return;
     }
     draft_.expect_unchanged(store_, same_directory);
-    draft_.put(store_, path,
-               msg::to_json(msg::file_record{content, before ? time_after(before->time, now_) : now_}));
+    const auto previous = before               ? before->time
+                          : deleted != nullptr ? deleted->of(store_, path)
+                                               : std::nullopt;
+    draft_.put(
+        store_, path,
+        msg::to_json(msg::file_record{content, previous ? msg::next_file_time(*previous, now_) : now_}));
   }
 
   /// Takes the name away. Its directory stays, and is written again with its last entry gone: who adds a file to it or
@@ -156,7 +153,7 @@ std::string answer_text(std::string_view prefix, std::string_view path, std::uin
 } // namespace
 
 write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit, const msg::routing_view& members,
-                       msg::log_time now) {
+                       msg::log_time now, const deleted_file_times* deleted) {
   require_majority(commit, members);
   check_conditions(commit, *view);
   naming made(view, commit.prefix, now);
@@ -167,7 +164,7 @@ write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit, con
     const auto content = content_of(commit, one, made);
     if (&one == &commit.names.front())
       size = content.size;
-    made.name(one.path, content);
+    made.name(one.path, content, deleted);
   }
   if (commit.move && commit.from != commit.names.front().path)
     made.remove(commit.from);
@@ -197,6 +194,37 @@ write_plan plan_file_delete(const msg::view_ptr& view, std::string_view prefix, 
   settle_references(made.draft());
   write_plan out;
   out.tx = made.draft().take();
+  out.status = http_status::no_content;
+  return out;
+}
+
+write_plan plan_recursive_delete(const msg::view_ptr& view, std::string_view prefix, std::string_view path,
+                                 const std::function<void(std::string_view)>& require) {
+  constexpr std::size_t most_key_bytes = std::size_t{2} << 20;
+  const auto store = msg::store_prefix(prefix);
+  const auto directory = std::string(path) + '/';
+  if (!holds_more(*view, store, directory))
+    return plan_file_delete(view, prefix, path);
+  transaction_draft draft(view);
+  std::size_t names = 0;
+  std::size_t key_bytes = 0;
+  view->scan(store, directory, [&](std::string_view key, const msg::object_ref&) {
+    if (!key.starts_with(directory))
+      return false;
+    msg::work_meter::spend(100);
+    require(key.substr(0, key.size() - (key.ends_with('/') ? 1 : 0)));
+    key_bytes += key.size();
+    if (++names > most_committed_names || key_bytes > most_key_bytes)
+      refuse_name(prefix, path,
+                  "The directory has too many entries for one request, so nothing was deleted: use holdfast "
+                  "files destroy --recursive",
+                  http_status::content_too_large, "DELETE");
+    draft.remove(store, std::string(key));
+    return true;
+  });
+  settle_references(draft);
+  write_plan out;
+  out.tx = draft.take();
   out.status = http_status::no_content;
   return out;
 }

@@ -11,6 +11,7 @@
 // Requirements: PRE-06, STA-09.
 #pragma once
 
+#include "actors/api/http/deleted_files.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "messages/file_records.hpp"
 #include "messages/routing_view.hpp"
@@ -56,10 +57,17 @@ void require_majority(const file_commit& commit, const msg::routing_view& member
 /// way round, 412 when If-Match or If-None-Match does not hold, 404 without `from`, 503 (not done) when the holders are no
 /// majority of the voters in `members`, or these are changing.
 [[nodiscard]] write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit,
-                                     const msg::routing_view& members, msg::log_time now);
+                                     const msg::routing_view& members, msg::log_time now,
+                                     const deleted_file_times* deleted = nullptr);
 
 /// DELETE of a name or an empty directory. Throws 404 "Unable to delete".
 [[nodiscard]] write_plan plan_file_delete(const msg::view_ptr& view, std::string_view prefix,
                                           std::string_view path);
+
+/// As plan_file_delete(), with everything below a directory in the same transaction. `require` throws for a name that the
+/// caller may not delete. Throws 413 if they are too many for one transaction.
+[[nodiscard]] write_plan plan_recursive_delete(const msg::view_ptr& view, std::string_view prefix,
+                                               std::string_view path,
+                                               const std::function<void(std::string_view)>& require);
 
 } // namespace holdfast::api

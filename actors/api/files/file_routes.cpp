@@ -84,16 +84,30 @@ awaitable<void> name_again(request_context& ctx, const std::string& prefix, cons
   co_await ctx.exchange->respond(std::move(answer));
 }
 
+awaitable<void> create_directory(request_context& ctx, const std::string& prefix, const std::string& path) {
+  file_commit commit;
+  commit.prefix = prefix;
+  commit.names.push_back({path + '/', {}});
+  auto key = "upload-" + net::random_text(24);
+  auto answer = co_await commit_on_active(ctx, commit, std::move(key));
+  co_await ctx.exchange->respond(std::move(answer));
+}
+
 awaitable<void> post_file(request_context& ctx) {
   auto path = admitted_path(ctx, "post");
   auto prefix = files_prefix_of(ctx);
   const auto& head = ctx.head();
-  const auto defect = msg::path_defect(head.path.ends_with('/') ? path + '/' : path);
+  // The slash makes earlier releases refuse the request instead of storing an empty file.
+  const bool directory = head.path.ends_with('/') && ctx.query_flag("directory") &&
+                         head.content_length.value_or(0) == 0 && head.header("transfer-encoding").empty();
+  const auto defect = msg::path_defect(head.path.ends_with('/') && !directory ? path + '/' : path);
   if (!defect.empty()) {
     const msg::file_refusal why{http_status::unprocessable_content, "Invalid file path: " + defect};
     throw api_error(file_error(why, prefix, path, head.method_name));
   }
   require_files(ctx, prefix, path);
+  if (directory)
+    co_return co_await create_directory(ctx, prefix, path);
   const auto from = head.query_value("from");
   if ((from && (!from->empty() || head.content_length.value_or(0) == 0)) || ctx.query_flag("move")) {
     co_await name_again(ctx, prefix, path, from.value_or(""));
@@ -112,7 +126,16 @@ awaitable<http_response> delete_file(request_context& ctx) {
     if (!find_file(*now, prefix, path)) // it may have been put into the tree by hand
       co_await ctx.shared->files->control("look", prefix + '/' + path);
   }
-  planner plan = [&prefix, &path](const msg::view_ptr& view) { return plan_file_delete(view, prefix, path); };
+  const bool recursive = ctx.query_flag("recursive");
+  if (recursive)
+    ctx.most_changes = 2 * most_committed_names;
+  planner plan = [&ctx, &prefix, &path, recursive](const msg::view_ptr& view) {
+    const auto require = [&](std::string_view name) {
+      ctx.require(prefix, "delete", shown_key(prefix, name));
+    };
+    return recursive ? plan_recursive_delete(view, prefix, path, require)
+                     : plan_file_delete(view, prefix, path);
+  };
   auto answer = co_await run_write(ctx, std::move(plan));
   if (ctx.shared->files != nullptr && ctx.written_at != 0)
     co_await ctx.shared->files->drawn(ctx.written_at);

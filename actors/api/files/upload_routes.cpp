@@ -112,8 +112,8 @@ awaitable<http_response> post_commit(request_context& ctx) {
   co_await require_spread(ctx, commit);
   co_await spread_to_standbys(ctx, commit);
   const auto now = ctx.shared->now();
-  planner plan = [&commit, &members, now](const msg::view_ptr& view) {
-    return plan_commit(view, commit, *members, now);
+  planner plan = [&ctx, &commit, &members, now](const msg::view_ptr& view) {
+    return plan_commit(view, commit, *members, now, &ctx.shared->deleted_files);
   };
   auto answer = co_await run_write(ctx, std::move(plan));
   if (!http_status::is_success(answer.status))

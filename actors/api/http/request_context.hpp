@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/api/http/costly_kinds.hpp"
+#include "actors/api/http/deleted_files.hpp"
 #include "actors/api/http/error_body.hpp"
 #include "messages/apply_gate.hpp"
 #include "messages/file_records.hpp"
@@ -169,6 +170,7 @@ struct services {
   std::function<void(const msg::transaction&, bool costly)> lost_again{};
   /// Whether this loop may propose a transaction made over that view. Empty on the first loop, which proposes all.
   std::function<bool(const msg::transaction&, const msg::object_view&)> may_propose{};
+  deleted_file_times deleted_files{};
 };
 
 /// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the

@@ -39,7 +39,8 @@ private:
       add("files-full", severity::error, member,
           fmt::format("has no disk space for files: {} free, {} files missing",
                       mib(number(files, "FreeBytes")), number(files, "Missing")),
-          "free space on the disk of --file-root, or raise --files-limit; replication resumes automatically");
+          "free space or inodes (df -i) on the disk of --file-root, or raise --files-limit; replication "
+          "resumes automatically");
     else if (!alone_) // else what is missing is lost
       look_at_missing(member, files);
     if (const auto bad = number(files, "Bad"); bad > 0)

@@ -77,6 +77,7 @@ public:
   void note_right(const msg::blob_id& id) override { blobs_->note_right(id); }
   void set_aside(const msg::blob_id& id) override { blobs_->set_aside(id); }
   bool sweep(const msg::blob_id& id) override { return blobs_->sweep(id); }
+  void withdraw(const msg::blob_id& id, std::uint64_t own_pins) override { blobs_->withdraw(id, own_pins); }
   std::vector<msg::blob_id> suspects() override { return blobs_->suspects(); }
 
   wal::result<std::unique_ptr<part_writer>> receive(part_facts facts) override {
@@ -182,6 +183,10 @@ wal::status blob_area::copy(const std::string& from, const std::string& to) {
 
 std::uint64_t floor_of(std::uint64_t total_bytes) {
   return std::clamp(total_bytes / 20, std::uint64_t{64} << 20, std::uint64_t{4} << 30);
+}
+
+std::uint64_t inode_floor_of(const disk_room& room) {
+  return room.total_inodes == 0 ? 0 : std::clamp<std::uint64_t>(room.total_inodes / 20, 64, 4096);
 }
 
 std::unique_ptr<blob_store> open_blob_area(file_disk& disk, blob_area_options options) {

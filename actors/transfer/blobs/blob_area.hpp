@@ -36,6 +36,8 @@ struct blob_area_options {
 
 /// Free space below which nothing more is taken in: 5 % of the disk, at least 64 MiB, at most 4 GiB.
 [[nodiscard]] std::uint64_t floor_of(std::uint64_t total_bytes);
+/// The inodes that content leaves free, for the log and for the tree.
+[[nodiscard]] std::uint64_t inode_floor_of(const disk_room& room);
 
 /// The text of in/<id>.json. Fuzzed: another program may have written there.
 [[nodiscard]] std::string to_json(const part_facts& facts);

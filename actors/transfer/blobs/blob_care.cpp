@@ -73,7 +73,10 @@ awaitable<void> blob_care::watch_room() {
   const bool was_full = std::exchange(own.full, is_full(seen.room));
   if (!own.full || was_full)
     co_return;
-  msg::log_line("files_disk_full").with("free", own.free_bytes).error();
+  msg::log_line("files_disk_full")
+      .with("free", own.free_bytes)
+      .with("free_inodes", seen.room.free_inodes)
+      .error();
   tell_full(config_.watchers, own_name(*facts_.setup), own);
 }
 
@@ -84,6 +87,8 @@ bool blob_care::is_full(const disk_room& room) const {
   msg::files_state counts;
   table_.count(counts);
   if (config_.files_limit != 0 && counts.bytes - counts.missing_bytes + need > config_.files_limit)
+    return true;
+  if (room.free_inodes < inode_floor_of(room))
     return true;
   return room.total_bytes > 0 && room.free_bytes < floor_of(room.total_bytes) + need;
 }
@@ -180,7 +185,7 @@ awaitable<void> blob_care::sweep() {
   const auto without_name = co_await unnamed();
   // A wall clock that is set forward would end the grace at once.
   const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now().time_since_epoch());
-  for (const auto& id : unnamed_.due(without_name, now.count())) {
+  for (const auto& id : unnamed_.due(without_name, now.count(), facts_.status.own.full)) {
     if (facts_.closed || !facts_.caught_up)
       co_return;
     if (table_.is_named(id))

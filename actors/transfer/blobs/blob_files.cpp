@@ -98,7 +98,7 @@ blob_files::entry& blob_files::add(const msg::blob& what, std::uint64_t inode) {
   if (one.inode != 0)
     inodes_.erase(one.inode);
   bytes_ = bytes_ - one.size + what.size;
-  one = {.pinned_until = one.pinned_until};
+  one = {.pinned_until = one.pinned_until, .pins = one.pins};
   one.size = what.size;
   one.inode = inode;
   inodes_.insert(inode);
@@ -294,6 +294,17 @@ bool blob_files::sweep(const msg::blob_id& id) {
   return true;
 }
 
+void blob_files::withdraw(const msg::blob_id& id, std::uint64_t own_pins) {
+  {
+    const std::lock_guard lock(mutex_);
+    auto* one = find(id);
+    if (!one || one->pins != own_pins)
+      return;
+    one->pinned_until = 0;
+  }
+  sweep(id); // which respects a pin that came meanwhile
+}
+
 void blob_files::set_aside(const msg::blob_id& id) {
   {
     const std::lock_guard lock(mutex_);
@@ -353,6 +364,8 @@ wal::status blob_files::admit(std::uint64_t bytes, std::uint64_t announced) {
     return wal::error{wal::error_kind::no_space, 0,
                       "No disk space for " + std::to_string(bytes) + " bytes: " + why};
   };
+  if (room->free_inodes < inode_floor_of(*room))
+    return refused("only " + std::to_string(room->free_inodes) + " inodes are free, and they are reserved");
   const auto promised =
       announced == 0 ? std::string() : "; other uploads announced " + std::to_string(announced) + " more";
   if (room->free_bytes < floor || !fits(room->free_bytes - floor))

@@ -48,6 +48,7 @@ public:
   void note_right(const msg::blob_id& id);
   void set_aside(const msg::blob_id& id);
   bool sweep(const msg::blob_id& id);
+  void withdraw(const msg::blob_id& id, std::uint64_t own_pins);
   std::vector<msg::blob_id> suspects();
   std::string path_of(const msg::blob_id& id);
   bool owns_inode(std::uint64_t inode);
@@ -85,6 +86,7 @@ private:
     std::uint64_t inode = 0;
     std::int64_t checked_ms = 0;   ///< when it was last hashed and right; 0: not since the start
     std::int64_t pinned_until = 0; ///< ms since the Unix epoch
+    std::uint64_t pins = 0;        ///< how often it was pinned
     bool young = false;
     bool synced = false;  ///< its final name too
     bool suspect = false; ///< its mtime is not the one it was given
@@ -94,7 +96,10 @@ private:
   entry* find(const msg::blob_id& id);
   entry& add(const msg::blob& what, std::uint64_t inode);
   void forget(const msg::blob_id& id);
-  void pin(entry& one) const { one.pinned_until = now() + blob_store::pinned_ms; }
+  void pin(entry& one) const {
+    one.pinned_until = now() + blob_store::pinned_ms;
+    ++one.pins;
+  }
   /// While it lives, that content is not swept.
   std::shared_ptr<void> mark_reader(const msg::blob_id& id);
   wal::result<bool> take_name(const std::string& from, const msg::blob& what);

@@ -154,8 +154,8 @@ awaitable<void> blob_care::scrub() {
       co_return;
     if (health != blob_health::good)
       co_await doubt(id);
-    else if (!table_.is_held(id))
-      note(id, true);
+    else
+      note(id, true); // also restores the modification time of its names
   }
   if (!mark_->after && msg::wall_ms() < next_scrub_ms(mark_->since_ms, facts_.setup->self))
     co_return;

@@ -88,6 +88,9 @@ public:
   /// False: it is pinned, open or being received, and stays. The caller knows that no name refers to it.
   virtual bool sweep(const msg::blob_id& id) = 0;
 
+  /// Deletes content that the caller added and will never name, unless it was pinned more often than by the caller.
+  virtual void withdraw(const msg::blob_id& /*id*/, std::uint64_t /*own_pins*/) {}
+
   /// Goes on with that part, or begins it. `no_space`: below the floor, or its length does not fit.
   virtual wal::result<std::unique_ptr<part_writer>> receive(part_facts facts) = 0;
   virtual wal::result<std::unique_ptr<blob_reader>> open_part(const std::string& id) = 0;

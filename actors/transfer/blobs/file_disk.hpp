@@ -1,6 +1,6 @@
 // The seam between files and the operating system: the calls that blobs and the tree need, so that tests can put a disk
 // underneath that enumerates crash states. Paths are relative to a root and never leave it: no ".." and no symbolic link
-// is followed on the way (openat2 with RESOLVE_BENEATH and RESOLVE_NO_SYMLINKS).
+// is followed on the way (openat2 with RESOLVE_BENEATH and RESOLVE_NO_SYMLINKS). Only files and isos themselves may be links.
 //
 // Open files, results and errors are those of the log's seam (wal/file_system.hpp), with these differences. After the
 // error `io` the file it names is not to be trusted, but the process goes on. `not_found` also says that a file stands
@@ -23,7 +23,7 @@ struct disk_entry {
   enum class kind : std::uint8_t { file, directory, other };
   std::string name;
   kind what = kind::file;
-  std::uint64_t inode = 0;
+  std::uint64_t inode = 0; ///< unique also across mounts below the root
   std::uint64_t size = 0;
   std::uint64_t links = 1;
   std::int64_t mtime_ns = 0; ///< since the Unix epoch
@@ -34,6 +34,8 @@ struct disk_entry {
 struct disk_room {
   std::uint64_t free_bytes = 0; ///< for an unprivileged process
   std::uint64_t total_bytes = 0;
+  std::uint64_t free_inodes = 0;
+  std::uint64_t total_inodes = 0; ///< 0: the file system has no limit
 };
 
 class file_disk {

@@ -51,8 +51,7 @@ bool is_sync_skipped() {
 #endif
 }
 
-/// Opens below `root`. Below 0: see errno.
-int open_beneath(int root, const std::string& path, int flags, unsigned mode = 0) {
+int open_without_links(int root, const std::string& path, int flags, unsigned mode) {
   open_how how{};
   how.flags = static_cast<std::uint64_t>(flags | O_CLOEXEC | O_NOFOLLOW);
   how.mode = mode;
@@ -64,6 +63,25 @@ int open_beneath(int root, const std::string& path, int flags, unsigned mode = 0
     if (fd >= 0 || (errno != EINTR && (errno != EAGAIN || tries >= 100)))
       return static_cast<int>(fd);
   }
+}
+
+/// Opens below `root`. Below 0: see errno.
+int open_beneath(int root, const std::string& path, int flags, unsigned mode = 0) {
+  const auto top = path.substr(0, path.find('/'));
+  if (top != "files" && top != "isos")
+    return open_without_links(root, path, flags, mode);
+  if (top != path) {
+    const int fd = open_without_links(root, path, flags, mode);
+    if (fd >= 0 || (errno != ELOOP && errno != ENOTDIR))
+      return fd;
+  }
+  // The operator may have linked this folder to another disk.
+  const net::unique_fd folder(::openat(root, top.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!folder.valid())
+    return top == path && (errno == ENOTDIR || (flags & O_CREAT) != 0)
+               ? open_without_links(root, path, flags, mode)
+               : -1;
+  return open_without_links(folder.get(), path.substr(std::min(path.size(), top.size() + 1)), flags, mode);
 }
 
 class disk_file final : public wal::file {
@@ -140,13 +158,13 @@ private:
   std::uint64_t begun_length_ = 0;
 };
 
-disk_entry entry_of(std::string name, const struct stat& st) {
+disk_entry entry_of(std::string name, const struct stat& st, dev_t root_device) {
   disk_entry out;
   out.name = std::move(name);
   out.what = S_ISREG(st.st_mode)   ? disk_entry::kind::file
              : S_ISDIR(st.st_mode) ? disk_entry::kind::directory
                                    : disk_entry::kind::other;
-  out.inode = static_cast<std::uint64_t>(st.st_ino);
+  out.inode = static_cast<std::uint64_t>(st.st_ino) ^ (std::uint64_t{st.st_dev ^ root_device} << 40U);
   out.size = static_cast<std::uint64_t>(st.st_size);
   out.links = static_cast<std::uint64_t>(st.st_nlink);
   out.mtime_ns = std::int64_t{st.st_mtim.tv_sec} * ns_per_second + st.st_mtim.tv_nsec;
@@ -172,7 +190,10 @@ struct disk_place {
 
 class posix_disk final : public file_disk {
 public:
-  explicit posix_disk(net::unique_fd root) : root_(std::move(root)) {}
+  explicit posix_disk(net::unique_fd root) : root_(std::move(root)) {
+    if (struct stat st{}; ::fstat(root_.get(), &st) == 0)
+      device_ = st.st_dev;
+  }
 
   wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) override {
     const int flags = mode == wal::open_mode::read         ? O_RDONLY | O_NONBLOCK // a pipe blocks nobody
@@ -252,7 +273,7 @@ public:
       const std::string_view name(one->d_name);
       struct stat st {};
       if (name != "." && name != ".." && ::fstatat(fd, one->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0)
-        out.push_back(entry_of(std::string(name), st)); // what went meanwhile is left out
+        out.push_back(entry_of(std::string(name), st, device_)); // what went meanwhile is left out
       errno = 0;
     }
     if (errno != 0)
@@ -271,7 +292,7 @@ public:
     struct stat st {};
     if (!fd.valid() || ::fstat(fd.get(), &st) < 0)
       return disk_failure("stat", path, errno);
-    return entry_of(std::move(*name), st);
+    return entry_of(std::move(*name), st, device_);
   }
 
   wal::status set_mode(const std::string& path, unsigned mode) override {
@@ -318,7 +339,8 @@ public:
     struct statvfs st {};
     if (::fstatvfs(root_.get(), &st) < 0)
       return disk_failure("statvfs", ".", errno);
-    return disk_room{std::uint64_t{st.f_bavail} * st.f_frsize, std::uint64_t{st.f_blocks} * st.f_frsize};
+    return disk_room{std::uint64_t{st.f_bavail} * st.f_frsize, std::uint64_t{st.f_blocks} * st.f_frsize,
+                     st.f_favail, st.f_files};
   }
 
   void drop_cached(const std::string& path, std::uint64_t offset, std::uint64_t length) override {
@@ -350,12 +372,13 @@ private:
     if (::unlinkat(place->directory.get(), place->name.c_str(), flags) == 0)
       return {};
     auto why = disk_failure("unlink", path, errno);
-    if (why.system_error == ENOTEMPTY || why.system_error == EEXIST)
+    if (why.system_error == ENOTEMPTY || why.system_error == EEXIST || why.system_error == EBUSY)
       why.kind = wal::error_kind::invalid;
     return why;
   }
 
   net::unique_fd root_;
+  dev_t device_ = 0;
 };
 
 } // namespace

@@ -25,7 +25,9 @@ bool is_swept_at_once() {
 
 } // namespace
 
-std::vector<msg::blob_id> sweep_book::due(const std::vector<msg::blob_id>& unnamed, std::int64_t now_ms) {
+std::vector<msg::blob_id> sweep_book::due(const std::vector<msg::blob_id>& unnamed, std::int64_t now_ms,
+                                          bool disk_full) {
+  const bool urgent = now_ms - began_ms_.emplace(began_ms_.value_or(now_ms)) >= grace_ms && disk_full;
   std::unordered_map<msg::blob_id, std::int64_t> since;
   std::vector<msg::blob_id> out;
   for (const auto& id : unnamed) {
@@ -33,7 +35,7 @@ std::vector<msg::blob_id> sweep_book::due(const std::vector<msg::blob_id>& unnam
     // A clock that was set back begins anew.
     const auto first = before == since_.end() || before->second > now_ms ? now_ms : before->second;
     since.emplace(id, first);
-    if (now_ms - first >= grace_ms || is_swept_at_once())
+    if (now_ms - first >= grace_ms || urgent || is_swept_at_once())
       out.push_back(id);
   }
   since_ = std::move(since);

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -16,11 +17,14 @@ class sweep_book {
 public:
   static constexpr std::int64_t grace_ms = 10 * 60 * 1000;
 
-  /// `unnamed`: everything here that has no name now. Answers with what is due.
-  [[nodiscard]] std::vector<msg::blob_id> due(const std::vector<msg::blob_id>& unnamed, std::int64_t now_ms);
+  /// `unnamed`: everything here that has no name now. Answers with what is due. On a full disk everything is, except during
+  /// the first grace period, which stands in for the pins that a restart has lost.
+  [[nodiscard]] std::vector<msg::blob_id> due(const std::vector<msg::blob_id>& unnamed, std::int64_t now_ms,
+                                              bool disk_full = false);
 
 private:
   std::unordered_map<msg::blob_id, std::int64_t> since_;
+  std::optional<std::int64_t> began_ms_;
 };
 
 /// How often a node looks for content without a name.

@@ -77,7 +77,11 @@ msg::transaction plan_adoption(const msg::object_view& view, const std::vector<a
     out.preconditions.push_back(absent(name.prefix, name.key + '/'));
     for (const auto& directory : msg::directories_above(name.key))
       above.emplace(name.prefix, directory);
-    out.mutations.push_back({name.prefix, name.key, adopted_json({file.content, now})});
+    const auto replaced = view.get(name.prefix, name.key);
+    const auto before = replaced ? msg::parse_file_record(replaced->json) : std::nullopt;
+    out.mutations.push_back(
+        {name.prefix, name.key,
+         adopted_json({file.content, before ? msg::next_file_time(before->time, now) : now})});
   }
   for (const auto& [prefix, directory] : above) {
     out.preconditions.push_back(absent(prefix, directory.substr(0, directory.size() - 1)));
@@ -248,7 +252,7 @@ awaitable<tree_adopter::adopted_batch> tree_adopter::make_content(std::vector<st
       const auto here = disk.look(path);
       if (blob && here && blob->inode != here->inode) {
         originals->watch(disk, path, *content);
-        const tree_step show{tree_step::kind::link, path, content->id};
+        const tree_step show{tree_step::kind::link, path, content->id, 0, content->size};
         if (auto failed = drawer.carry_out({&show, 1}); !failed.empty() && out.trouble.empty())
           out.trouble = std::move(failed);
       }

@@ -2,6 +2,7 @@
 
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/tree/strangers.hpp"
+#include "actors/transfer/tree/tree_copies.hpp"
 #include "messages/cluster_records.hpp"
 
 #include <algorithm>
@@ -25,8 +26,10 @@ std::optional<msg::file_record> adopted_record(const msg::object_view& view, con
   return msg::parse_file_record(stored->json);
 }
 
-bool copy_original(wal::file& from, std::uint64_t size, file_disk& disk, const std::string& path) {
-  const auto temporary = area_path("tmp/original");
+} // namespace
+
+bool copy_open_file(wal::file& from, std::uint64_t size, file_disk& disk, const std::string& temporary,
+                    const std::string& path) {
   const auto to = disk.open(temporary, wal::open_mode::create);
   std::vector<std::byte> piece(disk_piece);
   for (std::uint64_t at = 0; to && at < size;) {
@@ -38,8 +41,6 @@ bool copy_original(wal::file& from, std::uint64_t size, file_disk& disk, const s
   }
   return to && (*to)->sync() && disk.rename(temporary, path);
 }
-
-} // namespace
 
 std::string adopted_json(const msg::file_record& record) {
   auto out = msg::to_json(record);
@@ -94,7 +95,11 @@ std::set<std::string> replaced_originals::put_back_grown(file_disk& disk, const 
       continue;
     }
     const auto record = adopted_record(view, one.path);
-    if (record && record->content.size == one.copied && copy_original(*one.file, *size, disk, one.path)) {
+    if (record && record->content.size == one.copied &&
+        copy_open_file(*one.file, *size, disk,
+                       one.path.substr(0, one.path.rfind('/') + 1) + std::string(partial_copy_prefix) +
+                           "original",
+                       one.path)) {
       one.copied = *size;
       out.insert(one.path);
     }

@@ -24,6 +24,10 @@ namespace holdfast::transfer {
 [[nodiscard]] std::set<std::string>
 spare_edited(const msg::object_view& view, const std::vector<present_path>& present, tree_picture& picture);
 
+/// Writes the first `size` bytes to `temporary`, syncs it and renames it to `path`.
+[[nodiscard]] bool copy_open_file(wal::file& from, std::uint64_t size, file_disk& disk,
+                                  const std::string& temporary, const std::string& path);
+
 /// Adoption replaces a file that it cannot link, such as one of root's, by a copy. A paused writer would then continue into
 /// the unlinked original, so the newest originals stay open for a while. Thread-safe.
 class replaced_originals {

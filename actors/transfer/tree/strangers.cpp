@@ -51,7 +51,8 @@ std::vector<present_path> stranger_finder::find(file_disk& disk, blob_store& blo
     directories = {tree_path(msg::files_prefix, ""), tree_path(msg::isos_prefix, "")};
   } else {
     directories = {path};
-    if (const auto one = disk.look(path); one && one->what == disk_entry::kind::file && !reader.is_ours(*one))
+    if (const auto one = disk.look(path);
+        one && one->what == disk_entry::kind::file && !reader.identify(path, *one).ours)
       take(path, *one);
   }
   while (!directories.empty()) {
@@ -72,7 +73,7 @@ std::vector<present_path> stranger_finder::find(file_disk& disk, blob_store& blo
         auto below = directory + '/' + entry.name;
         if (entry.what == disk_entry::kind::directory) {
           seen.directories.push_back(std::move(below));
-        } else if (entry.what == disk_entry::kind::file && !reader.is_ours(entry)) {
+        } else if (entry.what == disk_entry::kind::file && !reader.identify(below, entry).ours) {
           seen.strangers = true;
           take(std::move(below), entry);
         }

@@ -1,7 +1,9 @@
 #include "actors/transfer/tree/tree_keeper.hpp"
 
+#include "actors/transfer/member_events.hpp"
 #include "actors/transfer/tree/aside_folder.hpp"
 #include "actors/transfer/tree/plugin_folder.hpp"
+#include "actors/transfer/tree/tree_copies.hpp"
 #include "actors/transfer/tree/tree_drawer.hpp"
 #include "actors/transfer/tree/tree_reader.hpp"
 #include "messages/log_line.hpp"
@@ -25,7 +27,7 @@ namespace {
 constexpr std::size_t names_drawn_together = 200;
 constexpr std::size_t steps_taken_together = 500;
 constexpr auto owner_mark_interval = std::chrono::minutes(1);
-constexpr auto draw_retry = std::chrono::minutes(1);
+constexpr auto longest_draw_retry = std::chrono::seconds(60);
 constexpr auto count_interval = std::chrono::seconds(10); ///< the whole tree is read for it
 constexpr auto aside_interval = std::chrono::minutes(10);
 constexpr std::size_t hashed_together = std::size_t{1} << 20;
@@ -44,6 +46,28 @@ void drop_repeated_names(std::vector<file_table::name>& names) {
                 [&seen](const file_table::name& one) { return !seen.emplace(one.prefix, one.key).second; });
 }
 
+shared_times shared_times_of(const std::vector<file_table::name>& names, const file_table& table,
+                             const msg::object_view& view) {
+  const auto record_of = [&view](const file_table::name& name) {
+    const auto stored = name.prefix == msg::files_prefix || name.prefix == msg::isos_prefix
+                            ? view.get(name.prefix, name.key)
+                            : nullptr;
+    return stored ? msg::parse_file_record(stored->json) : std::nullopt;
+  };
+  shared_times out;
+  for (const auto& name : names) {
+    const auto record = record_of(name);
+    if (!record || record->content.size <= largest_separate_copy || out.contains(record->content.id))
+      continue;
+    auto& newest = out[record->content.id];
+    for (const auto& twin : table.names_of(record->content.id)) {
+      if (const auto other = record_of(twin); other && other->content == record->content)
+        newest = std::max(newest, tree_time(other->time, other->content.id));
+    }
+  }
+  return out;
+}
+
 /// Paths of names whose content is not here, where an ordinary file stands that is none of ours.
 std::vector<std::pair<std::string, msg::blob_id>> find_lost_content(const tree_reading& both) {
   std::vector<std::pair<std::string, msg::blob_id>> out;
@@ -52,7 +76,7 @@ std::vector<std::pair<std::string, msg::blob_id>> find_lost_content(const tree_r
     while (here != both.present.end() && here->path < name.path)
       ++here;
     if (here != both.present.end() && here->path == name.path && name.content && name.inode == 0 &&
-        !here->ours && here->entry.what == disk_entry::kind::file)
+        (!here->ours || here->copy_of) && here->entry.what == disk_entry::kind::file)
       out.emplace_back(name.path, *name.content);
   }
   return out;
@@ -103,24 +127,31 @@ awaitable<void> tree_keeper::draw(std::vector<file_table::name> changed) {
   if (!view || facts_.closed)
     co_return;
   drop_repeated_names(changed);
+
   const bool here = draws_here();
   left_to_others_ = left_to_others_ || !here;
   if (here)
     tell(co_await adopter_.forget_named(view));
   for (std::size_t at = 0; here && at < changed.size() && !facts_.closed; at += names_drawn_together) {
-    auto work = [&disk = disk_, &blobs = blobs_, view, self = facts_.setup->self,
-                 names = part_of(changed, at, names_drawn_together)] {
-      const auto [wanted, present] = tree_reader(disk, blobs, *view).read(names);
+    const auto names = part_of(changed, at, names_drawn_together);
+    auto work = [&disk = disk_, &blobs = blobs_, view, self = facts_.setup->self, names,
+                 newest = shared_times_of(names, table_, *view)] {
+      const auto [wanted, present] = tree_reader(disk, blobs, *view).read(names, newest);
       auto picture = plan_tree(wanted, present);
       auto edited = spare_edited(*view, present, picture);
-      return std::tuple(tree_drawer(disk, blobs, self, msg::wall_ms()).carry_out(picture.steps),
+      tree_drawer drawer(disk, blobs, self, msg::wall_ms());
+      drawer.postpone_long_copies(); // downloads wait for this lane
+      auto trouble = drawer.carry_out(picture.steps);
+      return std::tuple(std::move(trouble),
                         std::ranges::count(picture.steps, tree_step::kind::set_aside, &tree_step::what) > 0,
-                        std::move(edited));
+                        std::move(edited), drawer.take_completed(), drawer.take_postponed());
     };
     const auto done = co_await worker_.run(work_lane::urgent, std::move(work));
-    const auto& [trouble, quarantined, edited] = done;
+    const auto& [trouble, quarantined, edited, completed, postponed] = done;
     tell(trouble);
+    announce(completed);
     adopter_.note_edited(edited);
+    co_await carry_out(postponed);
     count_anew_ = count_anew_ || (quarantined && facts_.status.strangers > 0); // a name took the place of one
   }
   if (std::ranges::find(changed, msg::providers_prefix, &file_table::name::prefix) != changed.end())
@@ -147,6 +178,7 @@ awaitable<void> tree_keeper::draw_all() {
     co_await draw_tree(view, false);
   }
   co_await copy_plugins(view);
+  note_complete();
   if (!facts_.closed)
     drawn_.set(view->applied_index());
 }
@@ -196,6 +228,49 @@ awaitable<bool> tree_keeper::shows(std::string path, msg::blob_id content) {
   co_return !facts_.closed && digest->digest() == content.sha256;
 }
 
+awaitable<void> tree_keeper::carry_out(const std::vector<tree_step>& steps) {
+  const auto now = msg::wall_ms(); // one directory for all that is set aside
+  for (std::size_t at = 0; at < steps.size() && !facts_.closed; at += steps_taken_together) {
+    auto work = [&disk = disk_, &blobs = blobs_, self = facts_.setup->self,
+                 some = part_of(steps, at, steps_taken_together), now] {
+      tree_drawer drawer(disk, blobs, self, now);
+      auto trouble = drawer.carry_out(some);
+      return std::pair(std::move(trouble), drawer.take_completed());
+    };
+    const auto done = co_await worker_.run(work_lane::bulk, std::move(work));
+    tell(done.first);
+    announce(done.second);
+  }
+}
+
+void tree_keeper::announce(const std::vector<tree_step>& completed) const {
+  const auto member = own_name(*facts_.setup);
+  for (const auto& step : completed)
+    tell_tree_change(config_.watchers, member, step.path,
+                     step.what == tree_step::kind::link ? std::optional(msg::blob{step.content, step.size})
+                                                        : std::nullopt);
+}
+
+/// Hashing the blobs does not cover the copies. A corrupt one loses its marker, so that it is replaced.
+awaitable<void> tree_keeper::verify_copies(msg::view_ptr view, std::string path) {
+  auto find = [&disk = disk_, &blobs = blobs_, view = std::move(view), path = std::move(path)] {
+    auto present = tree_reader(disk, blobs, *view).read_all().present;
+    std::erase_if(present,
+                  [&path](const present_path& one) { return !one.copy_of || !one.path.starts_with(path); });
+    return present;
+  };
+  const auto copies = co_await worker_.run(work_lane::bulk, std::move(find));
+  for (const auto& copy : copies) {
+    const bool right = co_await shows(copy.path, *copy.copy_of);
+    auto unmark = [&disk = disk_, copy] {
+      unmark_copy(disk, copy.path, copy.entry);
+      return true;
+    };
+    if (!right && !facts_.closed)
+      co_await worker_.run(work_lane::bulk, std::move(unmark));
+  }
+}
+
 awaitable<std::set<std::string>> tree_keeper::draw_tree(msg::view_ptr view, bool verifying) {
   auto compare = [&disk = disk_, &blobs = blobs_, view = std::move(view), verifying] {
     const auto both = tree_reader(disk, blobs, *view).read_all();
@@ -207,21 +282,17 @@ awaitable<std::set<std::string>> tree_keeper::draw_tree(msg::view_ptr view, bool
       if (verifying && step.what != tree_step::kind::remove_directory)
         out->wrong.insert(step.path);
     }
+    for (const auto& here : both.present) {
+      if (here.wrong_time && here.entry.readable)
+        out->wrong.erase(here.path);
+    }
     return out;
   };
   const auto compared = co_await worker_.run(work_lane::bulk, std::move(compare));
   const std::shared_ptr<const tree_picture> picture(compared, &compared->picture);
   adopter_.note_edited(compared->edited);
   facts_.status.strangers = picture->strangers.size();
-  const auto now = msg::wall_ms(); // one directory for all that is set aside
-  for (std::size_t at = 0; at < picture->steps.size() && !facts_.closed; at += steps_taken_together) {
-    auto work = [&disk = disk_, &blobs = blobs_, self = facts_.setup->self, picture, at, now] {
-      const std::span<const tree_step> steps(picture->steps);
-      return tree_drawer(disk, blobs, self, now)
-          .carry_out(steps.subspan(at, std::min(steps_taken_together, steps.size() - at)));
-    };
-    tell(co_await worker_.run(work_lane::bulk, std::move(work)));
-  }
+  co_await carry_out(picture->steps);
   aside_again_ = {};
   if (!compared->trouble.empty())
     tell(compared->trouble);
@@ -233,8 +304,10 @@ awaitable<std::string> tree_keeper::verify(std::string path) {
   if (!view || !draws_here())
     co_return std::string();
   undrawn_ = false;
+  co_await verify_copies(view, path);
   auto wrong = co_await draw_tree(view, true);
   co_await copy_plugins(view);
+  note_complete();
   while (path.ends_with('/'))
     path.pop_back();
   std::erase_if(wrong, [&path](const std::string& one) {
@@ -325,11 +398,19 @@ bool tree_keeper::draws_here() const {
 
 /// To the log, once as long as it stays the same. What failed is tried again by drawing everything.
 void tree_keeper::tell(const std::string& trouble) {
-  if (!trouble.empty() && !std::exchange(undrawn_, true))
-    draw_again_ = std::chrono::steady_clock::now() + draw_retry;
-  if (!trouble.empty() && trouble != trouble_)
-    msg::log_line("files_not_shown").with("reason", trouble).warn();
-  trouble_ = trouble;
+  if (trouble.empty() || std::exchange(undrawn_, true))
+    return;
+  draw_retry_ = std::clamp(2 * draw_retry_, std::chrono::seconds(1), longest_draw_retry);
+  draw_again_ = std::chrono::steady_clock::now() + draw_retry_;
+  msg::log_line("files_not_shown").with("reason", trouble).raise();
+}
+
+/// After the whole tree was compared.
+void tree_keeper::note_complete() {
+  if (undrawn_)
+    return;
+  draw_retry_ = {};
+  msg::resolve_error("files_not_shown");
 }
 
 } // namespace holdfast::transfer

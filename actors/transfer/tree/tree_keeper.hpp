@@ -31,7 +31,7 @@ public:
   /// were missed. Also finds out whether the file system tells all names apart.
   boost::asio::awaitable<void> draw_all();
   /// About every second, one call at a time: finds out who else uses this tree, and deletes what was set aside long ago.
-  /// True when everything is to be drawn anew: the tree has become this member's to draw, a minute ago something could not
+  /// True when everything is to be drawn anew: the tree has become this member's to draw, something could not
   /// be drawn, or strangers got their names and the others are to be counted.
   boost::asio::awaitable<bool> look();
   /// Returns true once the tree shows what the log holds up to this index, false at `until`.
@@ -53,12 +53,16 @@ private:
   /// When `verifying`, returns the paths that had to be changed.
   boost::asio::awaitable<std::set<std::string>> draw_tree(msg::view_ptr view, bool verifying);
   boost::asio::awaitable<void> copy_plugins(msg::view_ptr view);
+  boost::asio::awaitable<void> verify_copies(msg::view_ptr view, std::string path);
+  boost::asio::awaitable<void> carry_out(const std::vector<tree_step>& steps);
+  void announce(const std::vector<tree_step>& completed) const;
   void tell(const std::string& trouble);
+  void note_complete();
 
   runtime::watched_value<std::uint64_t> drawn_; ///< log index
   bool left_to_others_ = false;                 ///< something was not drawn here
   bool names_tried_ = false;
-  std::string trouble_;  ///< that was told last
+  std::chrono::seconds draw_retry_{0};
   bool undrawn_ = false; ///< something could not be drawn, as on a full disk
   std::chrono::steady_clock::time_point draw_again_;
   bool count_anew_ = false; ///< strangers

@@ -26,7 +26,7 @@ public:
     if (!name.content)
       out_.steps.push_back({step_kind::make_directory, name.path, {}});
     else if (name.inode != 0)
-      out_.steps.push_back({step_kind::link, name.path, *name.content});
+      out_.steps.push_back({step_kind::link, name.path, *name.content, name.mtime_ns, name.size});
   }
 
   void nameless(const present_path& here) { leaving_.push_back({&here, stands_in_the_way(here.path)}); }
@@ -42,8 +42,9 @@ public:
       leaving_.push_back({&here, true});
     } else if (!here.ours) {
       leaving_.push_back({&here, true});
-    } else if (name.inode == here.entry.inode) {
-      return;
+    } else if (name.inode == here.entry.inode || here.copy_of == name.content) {
+      if (!here.wrong_time)
+        return;
     } else if (name.inode == 0) {
       leaving_.push_back({&here, true});
     }

@@ -18,11 +18,15 @@ struct wanted_path {
   std::string path;
   std::optional<msg::blob_id> content;
   std::uint64_t inode = 0; ///< of the content here; 0: it is missing, so the path must not show anything old
+  std::int64_t mtime_ns = 0;
+  std::uint64_t size = 0;
 };
 struct present_path {
   std::string path;
   disk_entry entry;
   bool ours = false; ///< a link to something of ours, or a directory
+  std::optional<msg::blob_id> copy_of{}; ///< see tree_copies.hpp
+  bool wrong_time = false;               ///< it has the content of its name, but not the mtime
 };
 
 struct tree_step {
@@ -36,6 +40,8 @@ struct tree_step {
   kind what = kind::link;
   std::string path;
   msg::blob_id content{}; ///< of a link
+  std::int64_t mtime_ns = 0; ///< of a link; 0: any
+  std::uint64_t size = 0;
   bool operator==(const tree_step&) const = default;
 };
 

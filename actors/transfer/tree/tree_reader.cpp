@@ -1,5 +1,7 @@
 #include "actors/transfer/tree/tree_reader.hpp"
 
+#include "actors/transfer/blobs/blob_files.hpp"
+#include "actors/transfer/tree/tree_copies.hpp"
 #include "messages/file_path.hpp"
 
 #include <algorithm>
@@ -86,11 +88,11 @@ tree_reading tree_reader::read_all() {
   }
   order(out.wanted);
   order(out.present);
-  match(out);
+  match(out, {});
   return out;
 }
 
-tree_reading tree_reader::read(const std::vector<file_table::name>& names) {
+tree_reading tree_reader::read(const std::vector<file_table::name>& names, const shared_times& newest) {
   tree_reading out;
   std::set<std::string> directories; // that were looked at
   for (const auto& name : names) {
@@ -116,7 +118,7 @@ tree_reading tree_reader::read(const std::vector<file_table::name>& names) {
   }
   order(out.wanted);
   order(out.present);
-  match(out);
+  match(out, newest);
   return out;
 }
 
@@ -141,7 +143,7 @@ void tree_reader::add_names(std::string_view prefix, std::vector<wanted_path>& o
     const auto record = msg::parse_file_record(object->json);
     if (record && msg::path_defect(key).empty()) {
       add_above(key);
-      out.push_back(wanted_file(tree_path(prefix, key), record->content));
+      out.push_back(wanted_file(tree_path(prefix, key), *record));
     }
     return true;
   });
@@ -160,11 +162,12 @@ void tree_reader::add_name(const file_table::name& name, std::vector<wanted_path
     return;
   }
   if (const auto record = msg::parse_file_record(object->json))
-    out.push_back(wanted_file(tree_path(name.prefix, name.key), record->content));
+    out.push_back(wanted_file(tree_path(name.prefix, name.key), *record));
 }
 
-wanted_path tree_reader::wanted_file(std::string path, const msg::blob& content) {
-  wanted_path out{std::move(path), content.id, 0};
+wanted_path tree_reader::wanted_file(std::string path, const msg::file_record& record) {
+  const auto& content = record.content;
+  wanted_path out{std::move(path), content.id, 0, tree_time(record.time, content.id), content.size};
   if (content.id == empty_content()) {
     out.inode = inode_to_be_made;
   } else if (const auto place = blobs_.path_of(content.id); !place.empty()) {
@@ -186,7 +189,7 @@ bool tree_reader::has_directory(std::string_view prefix, std::string_view key) c
 
 void tree_reader::add_present(const std::string& path, std::vector<present_path>& out) {
   if (auto entry = disk_.look(path))
-    out.push_back({path, *entry, is_ours(*entry)});
+    out.push_back(identify(path, *entry));
 }
 
 void tree_reader::add_below(std::string path, std::vector<present_path>& out) {
@@ -198,19 +201,31 @@ void tree_reader::add_below(std::string path, std::vector<present_path>& out) {
     if (!found) // it went meanwhile, or is closed to us: then what is to stand in it fails by itself
       continue;
     for (auto& entry : *found) {
+      if (entry.name == "lost+found" && !entry.readable) // of a mounted file system
+        continue;
       auto below = directory + '/' + entry.name;
       if (entry.what == disk_entry::kind::directory)
         directories.push_back(below);
-      const bool ours = is_ours(entry);
-      out.push_back({std::move(below), std::move(entry), ours});
+      out.push_back(identify(std::move(below), std::move(entry)));
     }
   }
+}
+
+present_path tree_reader::identify(std::string path, disk_entry entry) {
+  const bool ours = is_ours(entry);
+  present_path out{std::move(path), std::move(entry), ours};
+  if (!ours && out.entry.what == disk_entry::kind::file) {
+    out.copy_of = content_of_copy(disk_, out.path, out.entry);
+    out.ours = out.copy_of || out.entry.name.starts_with(partial_copy_prefix);
+  }
+  return out;
 }
 
 bool tree_reader::is_ours(const disk_entry& entry) {
   if (entry.what != disk_entry::kind::file)
     return entry.what == disk_entry::kind::directory;
-  if (entry.size == 0 && entry.mtime_ns == empty_file_time)
+  if (entry.size == 0 &&
+      (entry.mtime_ns == empty_file_time || entry.mtime_ns % 1'000'000'000 == mark_of(empty_content())))
     return true;
   if (entry.links < 2)
     return false;
@@ -219,7 +234,15 @@ bool tree_reader::is_ours(const disk_entry& entry) {
 }
 
 /// Files that show the right content without being links to the blob, and files that are being adopted.
-void tree_reader::match(tree_reading& both) const {
+void tree_reader::match(tree_reading& both, shared_times newest) const {
+  for (const auto& one : both.wanted) {
+    if (one.size > largest_separate_copy)
+      newest[*one.content] = std::max(newest[*one.content], one.mtime_ns);
+  }
+  for (auto& one : both.wanted) {
+    if (one.size > largest_separate_copy)
+      one.mtime_ns = newest[*one.content];
+  }
   auto name = both.wanted.begin();
   for (auto& here : both.present) {
     while (name != both.wanted.end() && name->path < here.path)
@@ -234,6 +257,8 @@ void tree_reader::match(tree_reading& both) const {
       here.ours = true;
       name->inode = here.entry.inode;
     }
+    here.wrong_time = (name->inode == here.entry.inode || here.copy_of == name->content) &&
+                      !has_time(here.entry, name->mtime_ns);
   }
   for (const auto& path : read_adopting(disk_)) {
     const auto here = std::ranges::lower_bound(both.present, path, {}, path_of_present);

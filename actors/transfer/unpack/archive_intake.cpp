@@ -102,7 +102,7 @@ void archive_intake::take_data(std::string_view bytes) {
   if (!long_ && body_.size() + bytes.size() > msg::small_body) {
     part_facts facts;
     facts.id = net::random_text(24);
-    facts.wish.id = facts.id;
+    facts.wish.id = part_id_ = facts.id;
     facts.wish.principal = "system";
     facts.wish.superuser = true;
     facts.wish.key = key_;
@@ -133,6 +133,7 @@ void archive_intake::end_file() {
     if (!whole)
       return refuse(whole.failure());
     content = *whole;
+    ++added_[content.id];
   } else {
     content = {{net::sha256(body_)}, body_.size()};
     const auto written = into_.write_young(content.id, body_);
@@ -140,6 +141,7 @@ void archive_intake::end_file() {
       return refuse(written.failure());
     young_ += body_.size();
     ++young_files_;
+    added_.try_emplace(content.id);
     body_.clear();
   }
   made_.push_back(content.id);
@@ -156,7 +158,10 @@ void archive_intake::settle() {
     return refuse(synced.failure());
   young_ = 0;
   young_files_ = 0;
-  into_.hold(made_);
+  for (const auto& id : into_.hold(made_)) {
+    if (const auto own = added_.find(id); own != added_.end())
+      ++own->second;
+  }
   settled_ = std::chrono::steady_clock::now();
 }
 
@@ -178,13 +183,15 @@ void archive_intake::refuse(unsigned status, std::string text) {
   result_.why = {status, std::move(text)};
   long_.reset();
   key_.clear();
+  if (!part_id_.empty())
+    into_.drop_part(part_id_);
   from_ = nullptr;
 }
 
 void archive_intake::refuse(const wal::error& failed) {
   if (failed.kind == wal::error_kind::no_space)
     return refuse(507, "There is no disk space for the archive's contents: " + std::to_string(unpacked_) +
-                           " bytes were extracted before the disk was full");
+                           " bytes were extracted before the disk was full. " + failed.what);
   refuse(500, "The archive's contents cannot be written: " + failed.what);
 }
 

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,6 +33,9 @@ public:
   [[nodiscard]] bool ended() const { return from_ == nullptr; }
   /// Once it ended: what came out, synced and pinned here, or why not (422, 507).
   [[nodiscard]] msg::unpacked take() { return std::move(result_); }
+
+  /// The content that came out, and how often this intake pinned each.
+  [[nodiscard]] const std::map<msg::blob_id, std::uint64_t>& added() const { return added_; }
 
 private:
   bool read_more();
@@ -59,6 +63,8 @@ private:
   std::string body_;
   std::unique_ptr<part_writer> long_; ///< for a body that is longer than msg::small_body
   std::vector<msg::blob_id> made_;
+  std::map<msg::blob_id, std::uint64_t> added_;
+  std::string part_id_;     ///< of long_
   std::uint64_t young_ = 0; ///< bytes of small bodies since the last sync
   std::size_t young_files_ = 0;
   std::chrono::steady_clock::time_point settled_ = std::chrono::steady_clock::now();

@@ -136,12 +136,29 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
       out.why = {503, "The file service of this node is restarting"};
     else if (begun.work)
       out.why = {422, "The archive was not unpacked within 30 minutes: unpack it and upload its directory"};
+    if (out.why && begun.work && facts_.status.shares_tree_with.empty())
+      co_await withdraw(begun.work->added());
   } catch (const std::exception& failure) {
     out.why = {500, std::string("The archive cannot be unpacked: ") + failure.what()};
   }
   if (!out.why)
     co_await note_held(out.files);
   co_return out;
+}
+
+awaitable<void> unpacker::withdraw(std::map<msg::blob_id, std::uint64_t> added) {
+  for (auto one = added.begin(); one != added.end() && !facts_.closed && facts_.caught_up; ++one) {
+    const auto id = one->first;
+    if (table_.is_held(id) || table_.is_named(id)) // it also came some other way
+      continue;
+    auto remove = [blobs = &blobs_, id, pins = one->second] {
+      blobs->withdraw(id, pins);
+      return blobs->path_of(id).empty();
+    };
+    const bool gone = co_await worker_.run(work_lane::bulk, std::move(remove));
+    if (gone && table_.is_held(id))
+      note(id, false);
+  }
 }
 
 /// In small steps: there may be 200,000.

@@ -20,6 +20,8 @@ public:
   void take(const frames::unpack& order);
 
 private:
+  /// Frees the space and inodes that a refused archive took.
+  boost::asio::awaitable<void> withdraw(std::map<msg::blob_id, std::uint64_t> added);
   using instant = std::chrono::steady_clock::time_point;
 
   boost::asio::awaitable<msg::unpacked> take_apart(msg::blob archive, instant until);

@@ -128,7 +128,7 @@ std::string copies_text(const reply& answer) {
 class uploader {
 public:
   uploader(session& to, const upload_order& what)
-      : to_{to}, what_{what}, from_{what.file}, bar_{to.config().person.show,
+      : to_{to}, what_{what}, from_{what.file}, bar_{what.progress ? nullptr : to.config().person.show,
                                                      std::filesystem::path{what.path}.filename().string(),
                                                      from_.size()} {}
 
@@ -177,6 +177,8 @@ private:
     const auto size = from_.size();
     return {[this] {
               bar_.at(from_.at());
+              if (what_.progress)
+                what_.progress(from_.at());
               return from_.next();
             },
             size ? std::optional{*size - from_.at()} : std::nullopt};

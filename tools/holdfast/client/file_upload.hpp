@@ -21,6 +21,8 @@ struct upload_order {
   std::uint64_t whole_bytes = std::uint64_t{8} << 20;
   bool resumable = true; ///< the server may keep what arrived
   bool explode = false;  ///< the archive is unpacked next to where it is stored
+  /// Gets the bytes sent so far, in place of a progress bar for this file.
+  std::function<void(std::uint64_t)> progress{};
 };
 
 /// Returns the server's answer; null when it has no body. The stored digest is compared with that of the bytes that

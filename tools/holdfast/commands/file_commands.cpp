@@ -3,11 +3,13 @@
 #include "net/http/http_status.hpp"
 #include "tools/holdfast/client/file_download.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
+#include "tools/holdfast/client/folder_sync.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <chrono>
+#include <filesystem>
 #include <map>
 #include <ostream>
 
@@ -21,6 +23,7 @@ struct file_words {
   std::string item;
   std::vector<std::string> rest;
   bool flag = false;
+  bool delete_extra = false;
 };
 
 /// What follows `word`, as in: upload FILE as NAME. Empty: nothing was said.
@@ -87,17 +90,29 @@ void add_file_exists(CLI::App& group, const std::string& prefix, context& c) {
 
 void add_file_upload(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
-  auto* verb =
-      group.add_subcommand("upload", "upload: FILE [as DEST]; resumes on another member if one fails");
+  auto* verb = group.add_subcommand(
+      "upload", prefix == "plugin_providers"
+                    ? "upload: FILE [as DEST]; resumes on another member if one fails"
+                    : "upload: FILE or FOLDER [as DEST]; of a folder, sends only what differs");
   verb->add_option("file", w->item)->required();
   verb->add_option("words", w->rest, "as DEST");
   const bool is_provider = prefix == "plugin_providers";
-  if (!is_provider)
+  if (!is_provider) {
     verb->add_flag("--explode", w->flag, "unpack the archive next to where it is stored");
+    verb->add_flag("--delete", w->delete_extra, "delete from DEST what FOLDER does not have");
+  }
   verb->callback([w, prefix, is_provider, &c] {
     const std::string name = behind("as", w->rest, "FILE as DEST");
     if (w->item == "-" && name.empty())
       throw CLI::ValidationError("words", "expected: - as DEST");
+    std::error_code unreadable;
+    const bool folder = !is_provider && w->item != "-" && std::filesystem::is_directory(w->item, unreadable);
+    if (folder ? w->flag : w->delete_extra)
+      throw failure{w->item + (folder ? " is a folder, but --explode takes an archive"
+                                      : " is not a folder, but --delete takes one")};
+    if (folder)
+      return c.print(upload_folder(
+          c.server(), {w->item, prefix, name.empty() ? std::nullopt : std::optional(name), w->delete_extra}));
     upload_order order;
     order.file = w->item;
     order.path = join(prefix, name.empty() ? base_name(w->item) : name);
@@ -111,12 +126,16 @@ void add_file_destroy(CLI::App& group, const std::string& prefix, context& c) {
   auto w = std::make_shared<file_words>();
   auto* verb = group.add_subcommand("destroy", "delete a file or an empty directory");
   verb->alias("delete");
+  verb->add_flag("--recursive,--recurse", w->flag, "delete a directory with everything in it");
   verb->add_option("item", w->item)->required();
   verb->callback([w, prefix, &c] {
     request what;
     what.method = "DELETE";
     what.path = join(prefix, w->item);
-    c.server().call(std::move(what));
+    if (w->flag)
+      delete_recursively(c.server(), prefix, w->item);
+    else
+      c.server().call(std::move(what));
     *c.out << "Deleted " << w->item;
   });
 }

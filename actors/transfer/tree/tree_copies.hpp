@@ -1,0 +1,32 @@
+// Files of the tree that are copies rather than hard links: on another file system, beyond the limit on links, or with a
+// modification time of their own. Each has a marker, .holdfast/placed/<SHA-256 of path, size and mtime>, that holds the digest
+// of its content. A copy that was edited has no marker and so counts as untracked. Blocking; file workers only.
+#pragma once
+
+#include "actors/transfer/blobs/file_disk.hpp"
+#include "messages/file_records.hpp"
+
+#include <optional>
+
+namespace holdfast::transfer {
+
+/// Hard links share one mtime. Up to this size each name has its own, at the cost of a copy. Larger content is stored once,
+/// with the time of its newest name.
+inline constexpr std::uint64_t largest_separate_copy = std::uint64_t{256} << 10;
+
+/// Begins the name of an unfinished copy on another file system.
+inline constexpr std::string_view partial_copy_prefix = ".holdfast-partial-";
+
+/// The mtime of a name in nanoseconds: the second of its record, and the mark of its content.
+[[nodiscard]] std::int64_t tree_time(msg::log_time written, const msg::blob_id& content);
+/// Allows for file systems that keep only seconds.
+[[nodiscard]] bool has_time(const disk_entry& file, std::int64_t mtime_ns);
+
+/// Nothing unless that file is an unchanged copy.
+[[nodiscard]] std::optional<msg::blob_id> content_of_copy(file_disk& disk, const std::string& path,
+                                                          const disk_entry& file);
+[[nodiscard]] wal::status mark_copy(file_disk& disk, const std::string& path, const disk_entry& file,
+                                    const msg::blob_id& content);
+void unmark_copy(file_disk& disk, const std::string& path, const disk_entry& file);
+
+} // namespace holdfast::transfer
