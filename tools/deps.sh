@@ -15,9 +15,9 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
 packaging_packages=(build-essential debhelper patchelf)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
-  'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+  haproxy nginx-light 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus)
-bench_packages=(etcd-server etcd-client keepalived wrk nginx-light rsync syncthing postgresql
+bench_packages=(etcd-server etcd-client keepalived wrk rsync syncthing postgresql
   libnghttp2-dev nats-server redis-server time)
 
 list=no

@@ -30,6 +30,7 @@ struct arguments {
   std::vector<std::string> files;
   std::string daemon;
   std::string unsafe_daemon;
+  std::string cli;
   std::string disk_program;
   std::string keep;
   std::uint64_t seed = 1;
@@ -54,7 +55,7 @@ void write_file(const fs::path& name, const std::string& text) {
 
 std::string beside(const char* name) {
   const auto self = fs::read_symlink("/proc/self/exe").parent_path();
-  for (const auto& at : {self / name, self / ".." / "holdfastd" / name}) {
+  for (const auto& at : {self / name, self / ".." / "holdfastd" / name, self / ".." / "holdfast" / name}) {
     if (fs::exists(at))
       return fs::weakly_canonical(at).string();
   }
@@ -74,6 +75,7 @@ abilities abilities_here(const arguments& given) {
 int run_one(const arguments& given, const scenario& what, const fs::path& folder) {
   run_options options;
   options.daemon = given.daemon;
+  options.cli = given.cli;
   options.unsafe_daemon = given.unsafe_daemon;
   options.disk_program = given.disk_program.empty() ? "" : fs::absolute(given.disk_program).string();
   options.clock_shift = beside("clock_shift.so");
@@ -169,6 +171,7 @@ int show_words() {
 int main(int count, char** values) {
   arguments given;
   given.daemon = beside("holdfastd");
+  given.cli = beside("holdfast");
   given.unsafe_daemon = beside("holdfastd-unsafe");
   given.keep = fs::temp_directory_path().string();
   CLI::App app{"Runs chaos scenarios against a temporary Holdfast cluster. Exit status: 0 passed, 1 failed, "
@@ -177,6 +180,7 @@ int main(int count, char** values) {
   auto* run = app.add_subcommand("run", "Run scenarios in order");
   run->add_option("file", given.files, "scenario files")->required();
   run->add_option("--daemon", given.daemon, "the holdfastd to test")->capture_default_str();
+  run->add_option("--cli", given.cli, "the holdfast whose status report is checked")->capture_default_str();
   run->add_option("--unsafe-daemon", given.unsafe_daemon,
                   "the holdfastd built with injected bugs, for must-fail scenarios");
   run->add_option("--disk", given.disk_program,

@@ -7,6 +7,7 @@
 #include "tools/chaos/scenario/scenario_words.hpp"
 #include "tools/chaos/workload/file_clients.hpp"
 #include "tools/chaos/workload/samplers.hpp"
+#include "tools/chaos/workload/status_sampler.hpp"
 #include "tools/chaos/workload/workload.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -54,7 +55,8 @@ public:
         cluster_(io.get_executor(), config_of(what, options)), nemesis_(cluster_, options.seed),
         workload_(cluster_, what, out.record, options.seed),
         file_clients_(cluster_, what, out.record, options.seed),
-        samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }) {}
+        samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }),
+        status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder) {}
 
   asio::awaitable<void> run() {
     expect_success(true);
@@ -65,6 +67,8 @@ public:
     out_.record.load_from = now_ns();
     samplers_.start(io_.get_executor());
     workload_.start(io_.get_executor());
+    status_.start(io_.get_executor());
+    status_.begin_phase("start", settling_time());
     file_clients_.start(io_.get_executor());
     for (const auto& one : make_plan(what_, options_.seed))
       co_await carry_out(one);
@@ -76,6 +80,7 @@ public:
     co_await workload_.stop();
     co_await file_clients_.stop();
     say("the load is off, everything is healed");
+    status_.end_phase();
     co_await nemesis_.recover();
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
@@ -101,6 +106,9 @@ public:
 
 private:
   [[nodiscard]] bool reports_times() const { return options_.times == time_bounds::reported; }
+
+  /// Long enough for an election.
+  [[nodiscard]] milliseconds settling_time() const { return 2 * what_.cluster.election + 500ms; }
 
   /// Steps that are allowed to fail keep their short limits, or each would take the whole deadline.
   void expect_success(bool expected) {
@@ -166,7 +174,9 @@ private:
       auto what = one.act;
       what.drawn = what.drawn || meant_to_break(); // such a cluster may have nobody to be harmed
       expect_success(!what.drawn);
+      status_.end_phase();
       const auto event = co_await nemesis_.perform(what);
+      status_.begin_phase(event.what, settling_time());
       out_.record.events.push_back(event);
       tell(event);
       if (!event.failure.empty() && !what.drawn)
@@ -195,6 +205,8 @@ private:
         holds = have_no_parts(cluster_, std::chrono::nanoseconds{now_ns() - began});
       else if (one.condition == condition_kind::address)
         holds = co_await address_answers();
+      else if (one.condition == condition_kind::settled)
+        holds = status_.phase_checked();
       else if (one.condition == condition_kind::down)
         holds = any_is_down();
       else if (auto* active = co_await cluster_.find_active(0ms))
@@ -342,6 +354,9 @@ private:
 
   asio::awaitable<void> settle() {
     co_await learn_members();
+    status_.begin_phase("everything is healed", 0ms);
+    co_await wait_at_end(condition_kind::settled, 0);
+    co_await status_.stop();
     auto* active = co_await cluster_.find_active(cluster_.limit(1s));
     if (!active)
       co_return;
@@ -407,6 +422,7 @@ private:
   workload workload_;
   file_clients file_clients_;
   samplers samplers_;
+  status_sampler status_;
   std::vector<member_state> states_;
   std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time

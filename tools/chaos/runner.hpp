@@ -17,6 +17,7 @@ struct run_options {
   std::filesystem::path folder; ///< of this run; logs, disks, reports
   bool follow = false;          ///< print events as they happen
   time_bounds times = time_bounds::enforced;
+  std::string cli{}; ///< the holdfast whose `status` is checked; empty: none
 };
 
 struct run_outcome {

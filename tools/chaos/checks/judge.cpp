@@ -353,6 +353,8 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     judge_uploads(run, members, out.checks);
   // A must-fail scenario has to break one of the checks up to here. A cluster that only stops breaks none.
   const auto promises = out.checks.size();
+  out.checks.push_back(
+      finish("true-status", std::to_string(run.status.samples) + " reports compared", run.status.violations));
   if (what.cluster.virtual_ip)
     out.checks.push_back(judge_watch(run, times));
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));

@@ -130,6 +130,7 @@ public:
   /// Null without a virtual address.
   [[nodiscard]] const holder_watch* watch() const { return watch_.get(); }
   [[nodiscard]] cluster_health health();
+  [[nodiscard]] bool is_severed(const member& one) const { return links_ && links_->severed(one.number); }
   [[nodiscard]] api& client() { return api_; }
   [[nodiscard]] place_of_api virtual_place() const { return {virtual_address(), api_port_}; }
   [[nodiscard]] std::string virtual_address() const;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "tools/chaos/cluster/frame_rule.hpp"
+#include <stdexcept>
 
 namespace holdfast::chaos {
 
@@ -19,6 +20,10 @@ public:
   virtual void reset(unsigned at) = 0;
   /// What the member sends is limited to so many kbit/s.
   virtual void cap(unsigned at, unsigned kbit) = 0;
+  /// Larger packets to the member are dropped, and no ICMP error tells the sender.
+  virtual void limit_mtu(unsigned /*at*/, unsigned /*bytes*/) {
+    throw std::runtime_error("an MTU needs network namespaces");
+  }
   /// The member is cut off from members and clients.
   virtual void unplug(unsigned at) = 0;
   /// What happens to frames that the member sends.

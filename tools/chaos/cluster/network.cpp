@@ -139,6 +139,12 @@ void network::cap(unsigned at, unsigned kbit) {
            space(at));
 }
 
+void network::limit_mtu(unsigned at, unsigned bytes) {
+  must_run({"iptables", "-w", "-I", "INPUT", "-i", "c0", "-m", "length", "--length",
+            std::to_string(bytes + 1) + ":", "-j", "DROP"},
+           space(at));
+}
+
 void network::unplug(unsigned at) {
   if (!switch_)
     return must_run({"ip", "link", "set", "m" + std::to_string(at), "down"});

@@ -33,6 +33,7 @@ public:
   void lose(unsigned at, unsigned percent) override;
   void reset(unsigned at) override;
   void cap(unsigned at, unsigned kbit) override;
+  void limit_mtu(unsigned at, unsigned bytes) override;
   void unplug(unsigned at) override;
   /// Call it only when switched.
   [[nodiscard]] frame_rule rule(unsigned from) const override { return switch_->rule(from); }

@@ -23,6 +23,7 @@ public:
   }
   void reset(unsigned at) override {
     harmed_.insert(at);
+    severed_.insert(at);
     by_.reset(at);
   }
   void cap(unsigned at, unsigned kbit) override {
@@ -31,7 +32,13 @@ public:
   }
   void unplug(unsigned at) override {
     harmed_.insert(at);
+    severed_.insert(at);
     by_.unplug(at);
+  }
+  void limit_mtu(unsigned at, unsigned bytes) override {
+    harmed_.insert(at);
+    severed_.insert(at);
+    by_.limit_mtu(at, bytes);
   }
   [[nodiscard]] frame_rule rule(unsigned from) const override { return by_.rule(from); }
   void set_rule(unsigned from, const frame_rule& rule) override {
@@ -42,17 +49,21 @@ public:
     by_.heal();
     blocked_.clear();
     harmed_.clear();
+    severed_.clear();
   }
 
   /// Blocked links: nothing passes from the first member to the second.
   [[nodiscard]] const std::set<std::pair<unsigned, unsigned>>& blocked() const { return blocked_; }
   /// True when a fault is on all links of the member.
   [[nodiscard]] bool harmed(unsigned member) const { return harmed_.contains(member); }
+  /// True when that fault stops replication altogether.
+  [[nodiscard]] bool severed(unsigned member) const { return severed_.contains(member); }
 
 private:
   link_faults& by_;
   std::set<std::pair<unsigned, unsigned>> blocked_;
   std::set<unsigned> harmed_;
+  std::set<unsigned> severed_;
 };
 
 } // namespace holdfast::chaos

@@ -26,6 +26,9 @@ void act_on_links(link_faults& links, const action& what, const std::vector<unsi
     case action_kind::cap:
       links.cap(one, what.amount);
       break;
+    case action_kind::mtu:
+      links.limit_mtu(one, what.amount);
+      break;
     case action_kind::unplug:
       links.unplug(one);
       break;

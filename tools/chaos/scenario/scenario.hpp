@@ -130,6 +130,7 @@ enum class action_kind : std::uint8_t {
   unplug_api,
   fail_check,
   mend_check,
+  mtu,
 };
 
 struct action {
@@ -137,7 +138,7 @@ struct action {
   target who{};
   target other{};       ///< the far side of a cut
   milliseconds time{0}; ///< of a slow disk, of a clock's jump
-  unsigned amount = 0;  ///< percent, kbit/s
+  unsigned amount = 0;  ///< percent, kbit/s, bytes
   std::string word{};   ///< shape of a partition, verb of an actor, log, snapshot or file, "now" or "forced"
   std::string name{};   ///< of an actor
   bool drawn = false;   ///< by a swarm: may meet a cluster to which it cannot be done
@@ -154,7 +155,8 @@ enum class condition_kind : std::uint8_t {
   files,
   no_parts,
   in_sync,
-  down
+  down,
+  settled
 };
 
 struct swarm_spec {

@@ -374,6 +374,8 @@ private:
       act.amount = words.take_number(1, 100, "%");
     else if (part == "KBIT")
       act.amount = words.take_number(1, 10'000'000, "kbit");
+    else if (part == "BYTES")
+      act.amount = words.take_number(576, 1499);
     else if (part == "NAME")
       act.name = words.take("an actor's name");
     else if (part.find('|') != std::string_view::npos)

@@ -31,6 +31,7 @@ constexpr auto table = std::to_array<action_word>({
     {"lose", lose, "PERCENT at WHO", false, "drop this share of what arrives"},
     {"reset", reset, "WHO", false, "reject its TCP traffic with RST"},
     {"cap", cap, "WHO to KBIT", false, "limit what it sends"},
+    {"mtu", mtu, "BYTES at WHO", true, "MTU black hole: silently drop larger packets that arrive"},
     {"delay", delay, "WHO by TIME", false, "delay each frame it sends by TIME"},
     {"jitter", jitter, "WHO by TIME", false, "delay each frame it sends by up to TIME"},
     {"reorder", reorder, "PERCENT at WHO", true,
@@ -96,7 +97,8 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
                                                            {"files", condition_kind::files},
                                                            {"no-parts", condition_kind::no_parts},
                                                            {"in-sync", condition_kind::in_sync},
-                                                           {"down", condition_kind::down}});
+                                                           {"down", condition_kind::down},
+                                                           {"settled", condition_kind::settled}});
 
 constexpr auto faults = std::to_array<std::string_view>(
     {"kill", "term", "pause", "cut", "block", "isolate", "partition", "lose", "transfer", "member",
@@ -128,7 +130,7 @@ action_kind find_swarm_action(std::string_view fault) {
 }
 
 std::string_view condition_words() {
-  return "active|new-active|serving|writes|address|snapshot|files|no-parts|in-sync|down";
+  return "active|new-active|serving|writes|address|snapshot|files|no-parts|in-sync|down|settled";
 }
 
 condition_kind find_condition(std::string_view word) {
@@ -144,9 +146,9 @@ std::string_view word_of(condition_kind what) {
 }
 
 bool is_network_fault(action_kind what) {
-  static constexpr action_kind all[] = {cut,     block,     isolate,    unplug,    partition,
-                                        lose,    reset,     cap,        delay,     jitter,
-                                        reorder, duplicate, hold_queue, block_api, unplug_api};
+  static constexpr action_kind all[] = {cut,        block,     isolate,    unplug, partition, lose,
+                                        reset,      cap,       delay,      jitter, reorder,   duplicate,
+                                        hold_queue, block_api, unplug_api, mtu};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
@@ -156,7 +158,7 @@ bool harms_guard(action_kind what) {
 
 bool needs_frames(action_kind what) {
   return what == unplug || what == reorder || what == duplicate || what == hold_queue || what == block_api ||
-         what == unplug_api;
+         what == unplug_api || what == mtu;
 }
 
 bool needs_switch(action_kind what) {
@@ -208,6 +210,8 @@ std::string to_text(const action& what) {
       out += std::to_string(what.amount) + "%";
     else if (part == "KBIT")
       out += std::to_string(what.amount) + "kbit";
+    else if (part == "BYTES")
+      out += std::to_string(what.amount);
     else if (part == "NAME")
       out += what.name;
     else if (part.find('|') != std::string_view::npos)

@@ -4,6 +4,7 @@
 
 #include "tools/chaos/checks/files.hpp"
 #include "tools/chaos/checks/holders.hpp"
+#include "tools/chaos/checks/status_report.hpp"
 #include "tools/chaos/client/history.hpp"
 #include "tools/chaos/workload/added.hpp"
 #include "tools/chaos/workload/writers.hpp"
@@ -54,6 +55,7 @@ struct run_record {
   holder_record address; ///< the virtual one
   std::int64_t load_from = 0;
   std::int64_t load_until = 0;
+  status_record status;
 };
 
 struct latency_summary {
