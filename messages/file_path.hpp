@@ -13,6 +13,9 @@ inline constexpr std::size_t longest_file_path = 1000;
 inline constexpr std::size_t longest_path_component = 255;
 /// Names in a path. A request for a deeper one finds no route (actors/api/http/router.cpp), not even to delete the file.
 inline constexpr std::size_t deepest_file_path = 60;
+/// Hard links share one mtime. Up to this size each name in the tree has its own, at the cost of a copy. Larger content is stored
+/// once, with the time of its newest name.
+inline constexpr std::size_t largest_separate_copy = std::size_t{1} << 20;
 /// Directory of `transfer` beside the files, closed to other users.
 inline constexpr std::string_view private_directory = ".holdfast";
 /// Stands in the folder of plugin providers, and names those that came from clients. Whoever runs programs as root keeps

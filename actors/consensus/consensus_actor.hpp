@@ -62,7 +62,7 @@ struct consensus_config {
   /// The loop that serves clients adds one at each request_pulse. It stays 0 where that loop runs this actor too.
   std::shared_ptr<std::atomic<std::uint64_t>> request_turns = std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
-  msg::vip_clients_actor clients; ///< outlives restarts; may be null
+  msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;

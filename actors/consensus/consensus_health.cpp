@@ -296,8 +296,10 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
   std::ranges::sort(followers, {},
                     [](const successor_candidate& one) { return std::tuple(one.health, one.peer.behind); });
   for (const auto& one : followers) {
-    if (!one.observer && one.health != standing::useless && can_take_over(one, config_.limits) &&
-        peers_.contains(one.peer.id) && objection_to(one.peer.id).empty())
+    // A new leader counts every member as just heard; only an acknowledgement proves it.
+    if (one.peer.match.value > 0 && !one.observer && one.health != standing::useless &&
+        can_take_over(one, config_.limits) && peers_.contains(one.peer.id) &&
+        objection_to(one.peer.id).empty())
       into.successors.push_back(to_string(one.peer.id));
   }
 }

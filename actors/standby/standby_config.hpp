@@ -59,7 +59,7 @@ struct standby_config {
   std::string file_root{};
   std::string
       former_url{}; ///< this node's API before its address changed; if it is a clone, the original runs there
-  msg::vip_clients_actor clients; ///< outlives restarts; may be null
+  msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
 };
 
 } // namespace holdfast::standby

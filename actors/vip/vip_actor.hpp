@@ -48,7 +48,7 @@ struct vip_config {
   msg::notice_sink_actor watchers;
   /// Called when the guard cannot be replaced any more: the process must hand over, end and be started again.
   std::function<void()> end_daemon;
-  msg::vip_clients_actor clients; ///< outlives restarts; may be null
+  msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
 };
 
 class vip_impl final : public runtime::counting_actor<vip_self::base> {

@@ -77,9 +77,9 @@ std::optional<fs::path> unmounted_fstab_entry(const fs::path& directory) {
 
 std::optional<fs::path> unmounted_since_last_start(const base_layout& layout, const std::string& directory) {
   std::ifstream recorded(layout.raft + "/mounts");
-  std::string kind;
-  for (fs::path user, target; recorded >> kind >> target >> user;) {
-    if (user == directory && mount_at(target) < (kind == "bind" ? mount_kind::bind : mount_kind::device))
+  std::string type;
+  for (fs::path user, target; recorded >> type >> target >> user;) {
+    if (user == directory && mount_at(target) < (type == "bind" ? mount_kind::bind : mount_kind::device))
       return target;
   }
   return std::nullopt;
@@ -152,9 +152,9 @@ std::string record_mounts(const base_layout& layout) {
   std::ostringstream lines;
   for (const auto& directory : data_directories(layout)) {
     for (const auto& path : with_parents(resolved(directory))) {
-      const auto kind = seen.insert(path).second ? mount_at(path) : mount_kind::none;
-      if (kind != mount_kind::none && directory != layout.root)
-        lines << (kind == mount_kind::bind ? "bind " : "device ") << path << ' ' << std::quoted(directory)
+      const auto type = seen.insert(path).second ? mount_at(path) : mount_kind::none;
+      if (type != mount_kind::none && directory != layout.root)
+        lines << (type == mount_kind::bind ? "bind " : "device ") << path << ' ' << std::quoted(directory)
               << '\n';
     }
   }

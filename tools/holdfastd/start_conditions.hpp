@@ -17,7 +17,7 @@ namespace holdfast::daemon {
 [[nodiscard]] std::optional<msg::fatal_report> missing_mount(const base_layout& layout);
 
 /// Records in raft/mounts which directories are on file systems of their own, so that the next start can tell a late mount
-/// from lost data. Returns an error, or an empty string.
+/// from lost data. Each line is `device|bind "MOUNT POINT" "DIRECTORY"`. Returns an error, or an empty string.
 [[nodiscard]] std::string record_mounts(const base_layout& layout);
 
 } // namespace holdfast::daemon

@@ -70,9 +70,10 @@ public:
       return;
     }
     draft_.expect_unchanged(store_, same_directory);
-    const auto previous = before               ? before->time
-                          : deleted != nullptr ? deleted->of(store_, path)
-                                               : std::nullopt;
+    auto previous = before ? before->time : deleted != nullptr ? deleted->of(store_, path) : std::nullopt;
+    if (before &&
+        before->content.size > msg::largest_separate_copy) // another name may have raised its mtime just now
+      previous->ms = std::max(previous->ms, now_.ms);
     draft_.put(
         store_, path,
         msg::to_json(msg::file_record{content, previous ? msg::next_file_time(*previous, now_) : now_}));

@@ -30,10 +30,11 @@ boost::asio::awaitable<void> backup_care::look() {
     *left = sweep_backups(how);
     return left->error;
   };
-  const auto error = co_await files_.run(std::move(sweep));
-  msg::log_line("backup_not_deleted")
-      .with("advice", "delete it manually: it contains keys and password hashes")
-      .track(error);
+  if (const auto error = co_await files_.run(std::move(sweep)); !error.empty())
+    msg::log_line("backup_not_deleted")
+        .with("reason", error)
+        .with("advice", "delete it manually: it contains keys and password hashes")
+        .warn();
   bytes_ = left->bytes;
 }
 

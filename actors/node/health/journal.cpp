@@ -141,9 +141,14 @@ void journal::work(const std::shared_ptr<state>& with) {
   bool told = false;
   std::unique_lock lock(with->guard);
   for (;;) {
-    with->changed.wait(
-        lock, [&] { return with->ending || with->written < with->newest || !with->readers.empty(); });
-    if (with->written < with->newest) {
+    const auto has_work = [&] {
+      return with->ending || with->written < with->newest || !with->readers.empty();
+    };
+    // After a failure, an empty write finds out when the disk works again.
+    const bool retry = told && !with->changed.wait_for(lock, std::chrono::seconds(2), has_work);
+    if (!retry)
+      with->changed.wait(lock, has_work);
+    if (retry || with->written < with->newest) {
       const auto entries = with->after(with->written);
       lock.unlock();
       torn = !append_to_file(with->folder, entries, torn);
@@ -156,7 +161,8 @@ void journal::work(const std::shared_ptr<state>& with) {
       if (!torn)
         msg::resolve_error("journal_not_written");
       lock.lock();
-      with->written = entries.back().number;
+      if (!entries.empty())
+        with->written = entries.back().number;
     } else if (!with->readers.empty()) {
       auto reader = std::move(with->readers.front());
       with->readers.pop_front();

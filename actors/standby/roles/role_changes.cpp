@@ -58,6 +58,9 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
     if (!known)
       co_return refuse_switch(409, "This node is still reading its log: try again in a moment");
   }
+  if (wish.active && !wish.force && facts_.role.role == standby_role::passive &&
+      !config_.ha_state()->virt_interface.empty())
+    co_await await_demotion();
   const auto asked_at = std::chrono::steady_clock::now(); // whoever was killed a moment ago answers no more
   co_await held->nodes->ask_all(answers_limit);
   auto sink = facts_.sink;
@@ -88,6 +91,19 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
         .info();
   auto answer = co_await carry_out(plan, wish);
   co_return answer;
+}
+
+/// A demotion through the virtual IP responds before it is complete, and the promotion may follow at once.
+awaitable<void> role_keeper::await_demotion() {
+  const auto held = state_;
+  const auto until = std::chrono::steady_clock::now() + release_limit;
+  for (auto now = until - release_limit; !facts_.closed && now < until;
+       now = std::chrono::steady_clock::now()) {
+    co_await held->nodes->ask_all(short_question);
+    if (std::ranges::count(heard_and_followed(now), standby_role::active, &heard_epoch::role) == 0)
+      co_return;
+    co_await rest(between_role_looks);
+  }
 }
 
 /// A node that yielded takes its role back when nobody says that he was promoted. Just after its start it knows nobody to ask.

@@ -82,6 +82,7 @@ private:
   heard_and_followed(std::chrono::steady_clock::time_point since = {}) const;
   /// False: the store has not come up to the end of the log.
   boost::asio::awaitable<bool> learn_others();
+  work_t await_demotion();
   answer_t carry_out(const role_answer& plan, const msg::change_standby_role& wish);
   answer_t give_up(bool force, bool dry_run, std::string warning);
   answer_t take_over(bool force, std::string warning);

@@ -4,15 +4,14 @@
 #pragma once
 
 #include "actors/transfer/blobs/file_disk.hpp"
+#include "messages/file_path.hpp"
 #include "messages/file_records.hpp"
 
 #include <optional>
 
 namespace holdfast::transfer {
 
-/// Hard links share one mtime. Up to this size each name has its own, at the cost of a copy. Larger content is stored once,
-/// with the time of its newest name.
-inline constexpr std::uint64_t largest_separate_copy = std::uint64_t{256} << 10;
+using msg::largest_separate_copy;
 
 /// Begins the name of an unfinished copy on another file system.
 inline constexpr std::string_view partial_copy_prefix = ".holdfast-partial-";

@@ -6,6 +6,7 @@
 #include "tools/holdfast/client/folder_sync.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <chrono>
@@ -217,6 +218,26 @@ missing_files count_missing(const value& told, bool all) {
   return out;
 }
 
+/// Why a member's tree lacks content that it has. Empty if none does, as far as this user can find out.
+std::string tree_error(context& c, bool all) {
+  std::string out;
+  const auto look = [&out](session& member) {
+    const document health = member.get("system/consensus/health");
+    for_each_in(health, "Errors", [&](const value& error) {
+      if (text(error, "Event") == "files_not_shown")
+        out = "the file tree of " + text(health, "Name") + " is out of date: " + text(error, "Reason");
+    });
+  };
+  try {
+    look(c.server());
+    const document peers = all ? c.server().members() : document{rapidjson::kArrayType};
+    for (const auto& peer : peers.GetArray())
+      look(*session_with(c, peer, std::chrono::seconds(3)));
+  } catch (const failure&) { // health needs another permission, and members may be behind a balancer
+  }
+  return out;
+}
+
 void wait_for_files(context& c, bool all, const std::string& limit) {
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::seconds between_looks{1};
@@ -226,8 +247,11 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   progress_bar bar{c.config.person.show, "files", std::nullopt};
   for (;;) {
     const auto now = count_missing(c.server().get(files_status_path), all);
-    if (now.names == 0 && now.unheard.empty())
+    const auto unplaced = now.names == 0 && now.unheard.empty() ? tree_error(c, all) : "";
+    if (now.names == 0 && now.unheard.empty() && unplaced.empty())
       return;
+    if (!unplaced.empty() && (limit.empty() || clock::now() > end))
+      throw failure{unplaced};
     if (!now.lost.empty())
       throw failure{"the content of " + now.lost +
                     " is lost: no copy is left. Upload it again, or delete it"};
