@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Disk full and I/O errors on the log: the node stops acknowledging, says why, ends with an exit code of its own,
+"""Disk full and I/O errors on the log: the node stops acknowledging, says why, waits for space or exits,
 and loses nothing acknowledged.
 
     disk_faults.py DAEMON full|eio
@@ -14,7 +14,7 @@ import sys
 from harness import Workplace, need_program, need_root, wait_for
 from timing import sized
 
-EXIT_LOG_IO, EXIT_DISK_FULL = 74, 75  # messages/fatal.hpp, docs/reference/exit-codes.md
+EXIT_LOG_IO = 74  # messages/fatal.hpp, docs/reference/exit-codes.md
 
 
 def write_until_refused(node, size, limit=20000):
@@ -56,10 +56,10 @@ def full(place):
         text = json.dumps(refusal)
         assert isinstance(refusal, dict) and refusal["Code"] in (503, 507) and "space" in text.lower(), text
         wait_for(lambda: "space" in node.log_text().lower(), 5, "the log to say that the disk is full")
-        code = node.wait_end(60)
-        assert code == EXIT_DISK_FULL, f"ended with {code}:\n{node.log_tail()}"
-        assert "free disk space" in node.log_text(), "the log does not say what to do"
+        node.client().call("DELETE", f"profiles/{acknowledged.pop()}")
         subprocess.run(["mount", "-o", "remount,size=200m", str(node.root)], check=True)
+        wait_for(lambda: node.client().request("POST", "/api/v3/profiles", {"Name": "resumed"})[0] == 201, 5, "writes to resume")
+        node.kill()
         node.start()
         all_there(node, acknowledged)
         status, _, _ = node.client().request("POST", "/api/v3/profiles", {"Name": "after"})

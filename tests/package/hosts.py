@@ -65,13 +65,16 @@ class Host:
         self.process = subprocess.Popen(self.boot, stdin=subprocess.DEVNULL)
         return self
 
-    def wait_booted(self):
+    def wait_init(self):
         def init():
             if self.process.poll() is not None:
                 skip("systemd cannot be started in namespaces here")
             found = output_of(["pgrep", "-P", str(self.process.pid), "-x", "systemd"], check=False)
             return found and int(found)
         self.init = wait_for(init, DEADLINE, f"systemd on {self.name}", step=0.1)
+
+    def wait_booted(self):
+        self.wait_init()
         wait_for(lambda: self.run("systemctl is-system-running", check=False).strip() in ("running", "degraded"), DEADLINE,
                  f"{self.name} to boot", step=0.3)
 
@@ -96,7 +99,6 @@ class Host:
         wait_for(lambda: self.run(f"{command}; echo ok", check=False).endswith("ok\n"), DEADLINE, f"`{command}` on {self.name}", step=0.5)
 
     def wait_serving(self):
-        """The unit counts as started once the daemon listens, but a new node answers 503 until it has stored its first user."""
         self.wait_until("holdfast info get")
 
     def write(self, path, text, mode="644"):

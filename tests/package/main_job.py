@@ -13,6 +13,7 @@ import re
 import signal
 import sys
 import tempfile
+import time
 
 from hosts import Host
 
@@ -20,7 +21,7 @@ from hosts import Host
 from cluster_tools import expect
 from harness import PASSWORD, USER, wait_for
 from timing import DEADLINE
-from vip_rig import Rig
+from vip_rig import Rig, sh
 
 INSTALL = {
     "packages": "apt-get install -y --no-install-recommends /srv/holdfastd_*.deb /srv/holdfast_*.deb",
@@ -35,7 +36,7 @@ def form_cluster(rig, hosts, source):
         host.wait_booted()
         host.run(INSTALL[source])
         host.run(f"sed -i s/^RS_STATIC_IP=.*/RS_STATIC_IP={host.address}/ /etc/default/holdfast; systemctl restart holdfastd")
-        host.wait_serving()
+        host.run("holdfast info get")  # the unit is ready only once logins work
         cluster = f"HaID site VirtAddr {rig.cidr}" if host is hosts[0] else ""
         hosts[0].run(f"holdfast system ha enroll https://{host.address}:8092 {USER} {PASSWORD} "
                      f"ConsensusAddr 10.88.0.1{host.k}:8093 VirtInterface c0 {cluster}")
@@ -80,6 +81,40 @@ def run_backup_unit(hosts):
     saver.run("holdfast backup verify /var/backups/holdfast")
 
 
+def boot_with_late_network(rig, hosts):
+    def addresses(verb):
+        for host in hosts:
+            sh(f"ip -n {rig.ns(host.k)} addr {verb} {host.address}/24 dev c0")
+            sh(f"ip -n {rig.ns(host.k)} addr {verb} 10.88.0.1{host.k}/24 dev r0")
+
+    for host in hosts:
+        host.__exit__(None)
+    addresses("del")
+    for host in hosts:
+        host.__enter__().wait_init()
+    time.sleep(60)
+    for host in hosts:
+        expect(host.unit("StatusText").startswith("waiting: ConsensusAddr"), f"{host.name} says {host.unit('StatusText')}")
+    addresses("add")
+    for host in hosts:
+        host.wait_until("holdfast status | grep 'failure tolerance 1'")
+        expect(host.unit("NRestarts") == "0", f"the daemon on {host.name} exited")
+    active_among(rig, hosts).run(f"holdfast -E https://{rig.vip}:8092 profiles create after-the-power-failure")
+    print("all hosts booted with their network 60 s late, and the cluster returned")
+
+
+def use_unit_features(host):
+    """On a new standalone node: port 443, a login directly after the start, reload, and a check that looks for root's process."""
+    host.write("/usr/local/bin/check", "#!/bin/sh\ntest -d /proc/1 && touch /var/lib/dr-provision/checked\n", "755")
+    host.write("/etc/default/holdfast", "RS_API_PORT=443\nRS_HEALTH_CHECK=/usr/local/bin/check\n")
+    host.run("systemctl stop holdfastd; rm -r /var/lib/dr-provision; systemctl start holdfastd; "
+             f"holdfast -E https://127.0.0.1:443 users password {USER} a-new-password")
+    before = host.unit("MainPID")
+    host.run("systemctl reload holdfastd")
+    host.wait_until("journalctl -u holdfastd | grep api_certificate_read; test -e /var/lib/dr-provision/checked")
+    expect(host.unit("MainPID") == before, "reload restarted the daemon")
+
+
 def upgrade_from_another_folder(host):
     before = host.unit("MainPID")
     host.run("cp -a /opt/holdfast-* '/srv/next release'; '/srv/next release/install.sh'")
@@ -107,6 +142,9 @@ def main():
         print(f"three members from the {source}: {hosts[0].run('holdfastd --version')}", end="", flush=True)
         survive_kill(rig, hosts, hashlib.sha256((root / "srv/ipxe.iso").read_bytes()).hexdigest())
         run_backup_unit(hosts)
+        if source == "packages":
+            boot_with_late_network(rig, hosts)
+            use_unit_features(hosts[0])
         if source == "tarball":
             upgrade_from_another_folder(hosts[0])
 

@@ -229,15 +229,15 @@ TEST_CASE("one cause moves the role once a minute; after three moves it stays fo
           "moves it") {
   past_moves past;
   const raft::instant start{1'000'000};
-  past.note("R12", start);
-  CHECK(goes_to(ill_with("R12"), past, start + 59s) == 0);
-  CHECK(goes_to(ill_with("R8"), past, start + 59s) == 2);
-  CHECK(goes_to(ill_with("R12"), past, start + 61s) == 2);
+  past.note("R3", start);
+  CHECK(goes_to(ill_with("R3"), past, start + 59s) == 0);
+  CHECK(goes_to(ill_with("R11"), past, start + 59s) == 2);
+  CHECK(goes_to(ill_with("R3"), past, start + 61s) == 2);
   past.note("lost", start + 2min);
-  past.note("R8", start + 5min);
+  past.note("R11", start + 5min);
   past.note("R9", start + 11min);
   CHECK_FALSE(past.too_often(start + 11min));
-  past.note("R12", start + 14min);
+  past.note("R3", start + 14min);
   CHECK(past.too_often(start + 73min));
   CHECK(goes_to(ill_with("R5"), past, start + 73min) == 0);
   CHECK(goes_to(ill_with("R6"), past, start + 15min) == 2);
@@ -245,7 +245,20 @@ TEST_CASE("one cause moves the role once a minute; after three moves it stays fo
   CHECK(goes_to(ill_with("R5"), past, start + 75min) == 2);
   past.note("asked", start + 20min);
   CHECK(goes_to(ill_with("R5"), past, start + 20min) == 2);
-  CHECK(past.counts().at("R12") == 2);
+  CHECK(past.counts().at("R3") == 2);
+}
+
+TEST_CASE("a failing health check moves the role every time, unless it fails wherever the role goes") {
+  past_moves past;
+  raft::instant now{1'000'000};
+  for (int move = 0; move < 20; ++move) {
+    past.note("R12", now = now + 12s);
+    CHECK(goes_to(ill_with("R12"), past, now + 5s) == 2);
+  }
+  for (int move = 0; move < 7; ++move)
+    past.note("R12", now = now + 5s);
+  CHECK(goes_to(ill_with("R12"), past, now + 5s) == 0);
+  CHECK(goes_to(ill_with("R12"), past, now + 61s) == 2);
 }
 
 TEST_CASE("of 10,000 random digests none moves the role to a member that is as ill or worse") {
