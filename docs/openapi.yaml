@@ -547,13 +547,14 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     post:
       summary: "Store a file, whole or not at all; or name content again (from, move); or unpack an archive beside it (explode)."
-      parameters: [{name: from, in: query, schema: {type: string}}, {name: move, in: query, schema: {type: string}}, {name: explode, in: query, schema: {type: string}}]
+      parameters: [{name: from, in: query, schema: {type: string}}, {name: move, in: query, schema: {type: string}}, {name: directory, in: query, schema: {type: string}}, {name: explode, in: query, schema: {type: string}}]
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "201": {description: It has its name., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: "Remove a file or an empty directory."
+      summary: "Remove a file or an empty directory; with recursive, a directory and its contents."
+      parameters: [{name: recursive, in: query, schema: {type: string}}]
       responses:
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
@@ -576,13 +577,14 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     post:
       summary: "Store an ISO, whole or not at all; or name content again (from, move); or unpack an archive beside it (explode)."
-      parameters: [{name: from, in: query, schema: {type: string}}, {name: move, in: query, schema: {type: string}}, {name: explode, in: query, schema: {type: string}}]
+      parameters: [{name: from, in: query, schema: {type: string}}, {name: move, in: query, schema: {type: string}}, {name: directory, in: query, schema: {type: string}}, {name: explode, in: query, schema: {type: string}}]
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "201": {description: It has its name., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: "Remove an ISO or an empty directory."
+      summary: "Remove an ISO or an empty directory; with recursive, a directory and its contents."
+      parameters: [{name: recursive, in: query, schema: {type: string}}]
       responses:
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
