@@ -31,9 +31,7 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
   const auto its = standing_of(other.digest, present.needs_address);
   if (present.own.cannot_serve || present.own.low_space || present.own.draining)
     return its <= standing::ill;
-  if (is_outage(rule)) // a slow member is better than none
-    return its <= standing::ill && other.digest && !other.digest->fit_alone &&
-           !is_unavailable(*other.digest) && !other.digest->shows(rule);
+
   if (its != standing::well)
     return false;
   if (rule == 0)

@@ -99,7 +99,8 @@ awaitable<enrolment_ground> enrolment::ground() {
   out.drp_id = config_.drp_id;
   out.members = known_.members() ? known_.members()->members.size() : 1;
   out.removed = (known_.members() && known_.members()->removed) || known_.told_out;
-  out.can_bind = net::can_bind;
+  // With ip_nonlocal_bind any address can be bound, but the next start would wait for it.
+  out.can_bind = [host](const std::string& ip) { return host->has_address(ip) && net::can_bind(ip); };
   co_return out;
 }
 

@@ -27,8 +27,7 @@ void check_consensus_addr(const msg::ha_state& posted, const enrolment_ground& g
                   "[fd00::5]:8093");
     return;
   }
-  // With ip_nonlocal_bind any address can be bound, but the next start would wait for it.
-  if (!ground.can_bind(at->address) || !missing_address(posted, ground.host).empty())
+  if (!ground.can_bind(at->address))
     out.push_back("ConsensusAddr " + at->address +
                   " is not an address of this host: use one of its static addresses");
   auto enrolled = posted;

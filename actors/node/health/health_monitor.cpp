@@ -44,11 +44,14 @@ void note_in_journal(const findings::told_finding& told) {
     return;
   const bool began = told.ended_ms == 0;
   const auto about = told.member_name.empty() ? std::string() : " on " + told.member_name;
+  // The journals of all members are shown together, also while the others do have a quorum.
+  const auto what =
+      told.found.rule->id == "no-quorum" ? "this member does not reach a majority" : told.found.what;
   msg::log_line(began ? "finding_began" : "finding_ended")
       .with("rule", told.found.rule->id)
       .with("member", told.member_name)
       .journal("finding " + std::string(told.found.rule->id) +
-               (began ? " began" + about + ": " + told.found.what : " ended" + about))
+               (began ? " began" + about + ": " + what : " ended" + about))
       .info();
 }
 

@@ -89,12 +89,7 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
       },
       [this](flush_atom) { flush(); },
       [this](hint_atom) { save_hint(); },
-      [this](space_atom) {
-        check_space();
-        if (low_space_.empty() && !full_since_)
-          config_.reserve->refill();
-        delayed_send(this, std::chrono::milliseconds(500), space_atom::value);
-      },
+      [this](space_atom) { watch_space(); },
       [this](reclaim_atom) { reclaim(); },
       [this](base_atom) {
         base_retry_pending_ = false;
@@ -181,6 +176,13 @@ void log_writer_impl::flush() {
   if (low_space_.empty())
     note_space_returned();
   send(consensus_, msg::full_atom::value, false, low_space_);
+}
+
+void log_writer_impl::watch_space() {
+  check_space();
+  if (low_space_.empty() && !full_since_)
+    config_.reserve->refill();
+  delayed_send(this, std::chrono::milliseconds(500), space_atom::value);
 }
 
 void log_writer_impl::check_space() {

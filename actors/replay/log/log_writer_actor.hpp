@@ -121,6 +121,7 @@ private:
   void flush();
   [[nodiscard]] std::string perform_waiting();
   [[nodiscard]] std::string short_of_space();
+  void watch_space();
   void check_space();
   void met_full_disk(const std::string& what);
   void await_base(std::uint64_t index, const msg::frame_ptr& encoded_config, const msg::view_ptr& view);

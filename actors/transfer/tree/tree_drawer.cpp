@@ -119,6 +119,12 @@ wal::status tree_drawer::remove(const std::string& path) {
 }
 
 wal::status tree_drawer::place(const tree_step& step) {
+  if (step.first_link) { // the common case: new content under a new name
+    const auto from = blobs_.path_of(step.content);
+    (void)disk_.set_time(from, step.mtime_ns); // if only this fails, the next comparison reports it
+    if (disk_.link(from, step.path))
+      return {};
+  }
   const auto present = disk_.look(step.path);
   const auto copy_of = present ? content_of_copy(disk_, step.path, *present) : std::nullopt;
   wal::status done;

@@ -26,7 +26,8 @@ public:
     if (!name.content)
       out_.steps.push_back({step_kind::make_directory, name.path, {}});
     else if (name.inode != 0)
-      out_.steps.push_back({step_kind::link, name.path, *name.content, name.mtime_ns, name.size});
+      out_.steps.push_back({step_kind::link, name.path, *name.content, name.mtime_ns, name.size,
+                            name.unlinked && linked_.insert(name.inode).second});
   }
 
   void nameless(const present_path& here) { leaving_.push_back({&here, stands_in_the_way(here.path)}); }
@@ -94,6 +95,7 @@ private:
   }
 
   tree_picture out_;
+  std::unordered_set<std::uint64_t> linked_;
   std::vector<leaving_path> leaving_;
   std::set<std::string_view> taken_by_files_;
 };

@@ -20,6 +20,7 @@ struct wanted_path {
   std::uint64_t inode = 0; ///< of the content here; 0: it is missing, so the path must not show anything old
   std::int64_t mtime_ns = 0;
   std::uint64_t size = 0;
+  bool unlinked = false; ///< its content has no link in the tree yet
 };
 struct present_path {
   std::string path;
@@ -42,6 +43,7 @@ struct tree_step {
   msg::blob_id content{}; ///< of a link
   std::int64_t mtime_ns = 0; ///< of a link; 0: any
   std::uint64_t size = 0;
+  bool first_link = false; ///< no other name can be affected by the time of this one
   bool operator==(const tree_step&) const = default;
 };
 

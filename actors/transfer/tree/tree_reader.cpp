@@ -171,8 +171,10 @@ wanted_path tree_reader::wanted_file(std::string path, const msg::file_record& r
   if (content.id == empty_content()) {
     out.inode = inode_to_be_made;
   } else if (const auto place = blobs_.path_of(content.id); !place.empty()) {
-    if (const auto there = disk_.look(place))
+    if (const auto there = disk_.look(place)) {
       out.inode = there->inode;
+      out.unlinked = there->links == 1 && !was_written_to(*there, content.id);
+    }
   }
   return out;
 }

@@ -123,6 +123,7 @@ bool script_runner::start(mono_ns now, const std::string& script, const std::str
   }
   output_ = net::unique_fd{ends[0]};
   const net::unique_fd write_end{ends[1]};
+  ::fcntl(write_end.get(), F_SETFL, 0); // programs do not expect EAGAIN from their output
   std::array<std::string, 7> words{"/bin/sh", "-c", "sudo " + sudo + "; . \"$0\"", script, action,
                                    interface, cidr};
   const auto argv = pointers_to(words);

@@ -352,6 +352,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
   case jitter:
   case reorder:
   case duplicate:
+  case mtu:
     act_on_links(*cluster_.links(), what, numbers(whom), {});
     break;
   case transfer:

@@ -97,6 +97,7 @@ enum class action_kind : std::uint8_t {
   jitter,
   reorder,
   duplicate,
+  mtu,
   heal,
   fill,
   empty,
@@ -130,7 +131,6 @@ enum class action_kind : std::uint8_t {
   unplug_api,
   fail_check,
   mend_check,
-  mtu,
 };
 
 struct action {

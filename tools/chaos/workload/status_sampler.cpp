@@ -113,16 +113,18 @@ asio::awaitable<std::optional<status_sample>> status_sampler::sample() {
   out.writes_work = co_await can_write();
   out.true_tolerance = true_tolerance(truth());
   const auto members = reachable();
-  const auto place =
-      cluster_.place(members.empty() ? *cluster_.members().front() : *members[turn_ % members.size()]);
+  if (members.empty()) // status would fall back to the default endpoint, which is not ours
+    co_return std::nullopt;
+  std::string endpoints = "RS_ENDPOINTS=";
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const auto place = cluster_.place(*members[(turn_ + at) % members.size()]);
+    endpoints += (at == 0 ? "https://" : " https://") + place.address + ":" + std::to_string(place.port);
+  }
   const auto file = folder_ / "status.txt";
   std::filesystem::remove(file);
   child_process status;
   // Without the operator's own endpoint, token and cache.
-  status.start({{"env", "-i", "COLUMNS=400", cli_, "--insecure", "-E",
-                 "https://" + place.address + ":" + std::to_string(place.port), "status"},
-                {},
-                file.string()});
+  status.start({{"env", "-i", "COLUMNS=400", endpoints, cli_, "--insecure", "status"}, {}, file.string()});
   while (status.running() && phase == phase_ && !stopping_)
     co_await sleep_for(20ms);
   if (status.running())

@@ -1,4 +1,4 @@
-#include "tools/holdfastd/start_conditions.hpp"
+#include "tools/holdfastd/start/start_conditions.hpp"
 
 #include "actors/cluster/files/state_file.hpp"
 #include "net/address.hpp"
