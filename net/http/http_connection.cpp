@@ -361,12 +361,13 @@ asio::awaitable<void> http_connection::linger() {
   expire_in(leaving_ ? shared_->limits().stop_linger : shared_->limits().linger_time);
   if (watching_ && !co_await fill())
     co_return;
+  shut_down_ = true;
   error_code ec;
   co_await stream_->shutdown(ec);
   auto& socket = stream_->next_layer();
   error_code ignored;
   socket.shutdown(tcp::socket::shutdown_send, ignored);
-  shut_down_ = true;
+
   std::array<char, 4096> scrap;
   ec = {};
   while (!ec)

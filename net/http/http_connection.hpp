@@ -86,7 +86,8 @@ public:
   void leave();
   [[nodiscard]] bool arrived_at(std::string_view ip) const;
   /// Starts or continues to end the connection, for http_server::vacate(). True once the client has been told all.
-  [[nodiscard]] bool wind_down();
+  /// While `patient`, a busy client may send one more request, so that a response tells it of the close.
+  [[nodiscard]] bool wind_down(bool patient);
   /// As abort(), but with a TCP reset, which does not queue behind unsent data.
   void reset();
   /// It leaves the fast path, if it is on it.
@@ -178,7 +179,7 @@ private:
   bool gone_ = false;
   bool close_after_ = false;
   bool upgraded_ = false;
-  bool shut_down_ = false; ///< its last bytes are with the kernel
+  bool shut_down_ = false; ///< its last response is with the kernel
   std::chrono::steady_clock::time_point busy_since_;
   bool between_ = false;                    ///< between two requests, waiting for the next one's first byte
   bool leaving_ = false;                    ///< told to end while between two requests

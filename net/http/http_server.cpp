@@ -278,6 +278,7 @@ asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseco
   constexpr auto removal_time = std::chrono::milliseconds(100);
   const auto self = state_;
   const auto end = steady_clock::now() + limit;
+  const auto patient_until = steady_clock::now() + std::chrono::milliseconds(20);
   self->vacated_ip = ip;
   self->vacated_until = end + removal_time;
   std::vector<std::shared_ptr<http_connection>> affected;
@@ -285,7 +286,8 @@ asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseco
                        [&ip](const auto& one) { return one->arrived_at(ip); });
   asio::steady_timer pause(self->shared->executor);
   for (;;) {
-    std::erase_if(affected, [](const auto& one) { return one->wind_down(); });
+    const bool patient = steady_clock::now() < patient_until;
+    std::erase_if(affected, [patient](const auto& one) { return one->wind_down(patient); });
     if (affected.empty() || self->dead || steady_clock::now() >= end)
       break;
     pause.expires_after(std::chrono::milliseconds(1));

@@ -26,9 +26,9 @@ bool http_connection::arrived_at(std::string_view ip) const {
   return same_ip(local_ip_, ip);
 }
 
-bool http_connection::wind_down() {
+bool http_connection::wind_down(bool patient) {
   constexpr std::uint16_t service_restart = 1012;
-  close_after_ = true;
+
   if (const auto session = socket_.lock()) {
     session->close_with(service_restart, "the virtual IP is moving: reconnect");
     return session->close_sent() && is_delivered(session->socket());
@@ -36,17 +36,19 @@ bool http_connection::wind_down() {
   if (gone_ || upgraded_)
     return true;
   if (fast_) {
+    busy_since_ = shared_->now;
     recall();
     return false;
   }
+  close_after_ = true;
+  const bool recent = shared_->now - busy_since_ <= std::chrono::seconds(1);
   if (shut_down_)
     return stream_ && is_delivered(stream_->next_layer());
-  if (between_ && !leaving_)
+  if (between_ && !leaving_ && !(patient && recent))
     leave();
   // Transfers and long polls would only delay the move. Their clients resume them.
   const bool long_running = !idle_ && exchange_ && exchange_->connection != nullptr &&
-                            (exchange_->head_.method == http_method::get || !body_done_) &&
-                            shared_->now - busy_since_ > std::chrono::seconds(1);
+                            (exchange_->head_.method == http_method::get || !body_done_) && !recent;
   if (long_running)
     reset();
   return long_running;

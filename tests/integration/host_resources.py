@@ -105,6 +105,7 @@ def test_descriptors(place, _):
     writer = node.client(timeout=2)
     wait_for(lambda: quietly(lambda: writer.call("GET", "info")), 10, "a connection")
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, 256))
+    equal(status_of(writer, "GET", "isos/large"), 503)
     with contextlib.suppress(AssertionError, *TRANSPORT):
         write_past_compaction(writer, "p")
     wait_for(lambda: "log_waits_for_descriptors" in node.log_text(), 10, "the log to wait")

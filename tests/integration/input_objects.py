@@ -127,7 +127,7 @@ def test_limits(place, holdfast):
 
 
 def test_out_of_memory(place, _):
-    if "ASAN_OPTIONS" in os.environ:
+    if "log_path" in os.environ.get("ASAN_OPTIONS", ""):  # newer Meson always sets the variable
         return skip_part("a sanitizer's shadow memory does not fit into RLIMIT_DATA")
     cores = ",".join(map(str, sorted(os.sched_getaffinity(0))[:2]))  # thread stacks count against the limit
     client = place.node().start(wrapper=["taskset", "-c", cores, "prlimit", "--data=682000000"]).client()

@@ -21,7 +21,7 @@ exec unshare --pid --mount --uts --ipc --cgroup --fork --kill-child bash -ec '
     touch dev/$device
     mount --bind /dev/$device dev/$device
   done
-  mkdir dev/pts dev/shm .old
+  mkdir -p dev/pts dev/shm .old
   mount -t devpts -o newinstance,ptmxmode=0666 devpts dev/pts
   ln -s pts/ptmx dev/ptmx
   echo "$3" >etc/hostname

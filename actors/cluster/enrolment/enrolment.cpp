@@ -217,10 +217,10 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::ha_state posted) {
     co_return refused(422, used_by);
   const auto api_url = enrolled_state(here.current, posted, config_.api_port).api_url;
   std::string api_error;
-  if (!joins) // the active member probes a joining node
+  if (!joins && posted_beside(posted, "Force") != "true") // the active member probes a joining node
     api_error = co_await try_api(config_.executor, api_url);
   if (!api_error.empty())
-    co_return refused(422, api_error);
+    co_return refused(422, api_error + ". If only other hosts can reach that address, add Force true");
   msg::cluster_answer out;
   if (joins)
     out = co_await joins_.enter_cluster(std::move(posted));

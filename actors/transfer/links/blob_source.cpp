@@ -80,11 +80,17 @@ awaitable<msg::source_result> sources::open(msg::blob what) {
       out->reader = std::move(*found);
       out->what = {id, out->reader->size()};
       out->doubtful = blobs->is_doubtful(id);
+    } else if (const int error = found.failure().system_error; error == EMFILE || error == ENFILE) {
+      out = nullptr;
     }
     return out;
   };
   const auto here = co_await worker_.run(work_lane::urgent, std::move(look));
   msg::source_result out;
+  if (!here) {
+    out.why = {503, "This member has run out of file descriptors; try again"};
+    co_return out;
+  }
   if (here->reader) {
     out.size = here->what.size;
     out.from = std::make_shared<whole_source>(*this, here);

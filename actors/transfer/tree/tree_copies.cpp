@@ -39,9 +39,18 @@ wal::status mark_copy(file_disk& disk, const std::string& path, const disk_entry
                       const msg::blob_id& content) {
   if (auto made = disk.make_directory(area_path("placed"), 0700); !made)
     return made;
+  unmark_copy(disk, path, file); // a marker may be linked to others
   const auto marker = disk.open(copy_marker(path, file), wal::open_mode::create);
   return marker ? (*marker)->write_at(0, std::as_bytes(std::span(content.sha256)))
                 : wal::status(marker.failure());
+}
+
+wal::status link_copy(file_disk& disk, const std::string& from, const std::string& to) {
+  const auto file = disk.look(from);
+  if (!file)
+    return file.failure();
+  const auto marked = disk.link(copy_marker(from, *file), copy_marker(to, *file));
+  return marked ? disk.link(from, to) : marked;
 }
 
 void unmark_copy(file_disk& disk, const std::string& path, const disk_entry& file) {

@@ -26,6 +26,8 @@ inline constexpr std::string_view partial_copy_prefix = ".holdfast-partial-";
                                                           const disk_entry& file);
 [[nodiscard]] wal::status mark_copy(file_disk& disk, const std::string& path, const disk_entry& file,
                                     const msg::blob_id& content);
+/// Gives the copy at `from` a further name, which must be new.
+[[nodiscard]] wal::status link_copy(file_disk& disk, const std::string& from, const std::string& to);
 void unmark_copy(file_disk& disk, const std::string& path, const disk_entry& file);
 
 } // namespace holdfast::transfer

@@ -128,7 +128,7 @@ wal::status tree_drawer::place(const tree_step& step) {
   const auto present = disk_.look(step.path);
   const auto copy_of = present ? content_of_copy(disk_, step.path, *present) : std::nullopt;
   wal::status done;
-  if (copy_of == step.content) {
+  if (copy_of == step.content && present->links == 1) {
     done = stamp_copy(step, step.path);
   } else {
     done = put_link(step, present ? &*present : nullptr);
@@ -175,6 +175,9 @@ wal::status tree_drawer::put_link(const tree_step& step, const disk_entry* prese
 }
 
 wal::status tree_drawer::put_copy(const tree_step& step) {
+  auto& twin = copied_[{step.content, step.mtime_ns}];
+  if (step.size > 0 && !twin.empty() && link_copy(disk_, twin, step.path))
+    return {};
   if (postpones_ && step.size > largest_separate_copy)
     return too_long();
   // The kernel refuses a rename across mounts before it looks for the source, which does not exist here.
@@ -189,7 +192,9 @@ wal::status tree_drawer::put_copy(const tree_step& step) {
     done = stamp_copy(step, temporary);
   if (done)
     done = disk_.rename(temporary, step.path);
-  if (!done)
+  if (done)
+    twin = step.path;
+  else
     (void)disk_.unlink(temporary);
   return done;
 }

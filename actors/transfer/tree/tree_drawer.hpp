@@ -5,6 +5,7 @@
 #include "actors/transfer/tree/tree_plan.hpp"
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 
@@ -47,6 +48,7 @@ private:
   std::string temporary_; ///< path of what is about to get its name
   std::string aside_;     ///< directory
   std::string partial_;   ///< name of an unfinished copy on another file system
+  std::map<std::pair<msg::blob_id, std::int64_t>, std::string> copied_; ///< paths, by content and mtime
   bool postpones_ = false;
   std::vector<tree_step> postponed_;
   std::vector<tree_step> completed_;
