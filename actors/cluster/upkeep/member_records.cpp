@@ -219,17 +219,13 @@ awaitable<void> member_records::refresh_own(const msg::consensus_status& status)
   // An active of version 0.1.0 does not keep what it does not know: it is not told twice a second for ever.
   constexpr int told_often_enough = 5;
   const auto now = std::chrono::steady_clock::now();
-  if (told_in_vain_ >= told_often_enough && now - told_at_ < seldom) {
-    own.starts = stored.starts;
-    own.public_key = stored.public_key;
-    own.trust_rank = stored.trust_rank;
-    own.format = stored.format;
-    if (own == stored)
-      co_return;
-  }
+  if (told_in_vain_ >= told_often_enough && now - told_at_ < seldom && own == last_accepted_)
+    co_return;
   told_at_ = now;
-  if (co_await announce(status))
+  if (co_await announce(status)) {
     ++told_in_vain_;
+    last_accepted_ = std::move(own);
+  }
 }
 
 awaitable<bool> member_records::announce(const msg::consensus_status& status) {

@@ -35,6 +35,7 @@ private:
 
   int told_in_vain_ = 0; ///< how often the present active was told this node's record and did not keep it
   std::chrono::steady_clock::time_point told_at_;
+  msg::member_record last_accepted_; ///< as sent; an older active node stores only the fields it knows
   net::log_limiter key_lines_{std::chrono::minutes(10)};
 };
 
