@@ -2,10 +2,10 @@
 // Atom names carry at most ten characters (CAF 0.17).
 #pragma once
 
-#include "messages/member_digest.hpp"
-#include "messages/object_view.hpp"
 #include "messages/read.hpp"
-#include "messages/transaction.hpp"
+#include "store/member_digest.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
 
 #include <caf/all.hpp>
 

@@ -111,7 +111,7 @@ struct dissolve_cluster {
   static constexpr std::string_view name = "dissolve";
   std::string principal;
 };
-/// The backup timer of this node asks whether it is the one to act (messages/backup_record.hpp).
+/// The backup timer of this node asks whether it is the one to act (store/backup_record.hpp).
 struct take_backup_turn {
   static constexpr std::string_view name = "backup";
   bool made = false; ///< it has just completed a backup

@@ -9,9 +9,9 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "messages/entry_kinds.hpp"
 #include "messages/log_digest.hpp"
-#include "messages/state_image.hpp"
+#include "store/entry_kinds.hpp"
+#include "store/state_image.hpp"
 
 #include <raft/codec.hpp>
 #include <raft/core.hpp>

@@ -5,8 +5,8 @@
 // Names are no business of this room: they are objects of the store (file_records.hpp).
 #pragma once
 
-#include "messages/file_records.hpp"
 #include "messages/links.hpp"
+#include "store/file_records.hpp"
 
 #include <caf/all.hpp>
 

@@ -1,7 +1,7 @@
 // What watchers of events are told though no object changed (contract §6): something happened on a member.
 #pragma once
 
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <caf/all.hpp>
 

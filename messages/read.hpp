@@ -2,7 +2,7 @@
 // can name them without CAF.
 #pragma once
 
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <cstdint>
 #include <string>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "messages/trust_status.hpp"
+#include "store/trust_status.hpp"
 
 #include <caf/all.hpp>
 

@@ -2,14 +2,14 @@
 // may have it. Also what stands in the place of consensus on a node that follows, and how the log's writer hands out its log.
 #pragma once
 
-#include "messages/apply_gate.hpp"
 #include "messages/cluster.hpp"
 #include "messages/consensus.hpp"
 #include "messages/files.hpp"
-#include "messages/standby_records.hpp"
-#include "messages/stream_frame.hpp"
 #include "messages/supervision.hpp"
 #include "messages/vip.hpp"
+#include "messages/write_bar.hpp"
+#include "store/standby_records.hpp"
+#include "store/stream_frame.hpp"
 
 #include <caf/all.hpp>
 

@@ -34,7 +34,7 @@ using supervised_actor = lease_source_actor::extend<
     caf::reacts_to<listener_atom, std::uint32_t>,
     /// The active member (raft id) to which this member's calls fail; empty: none. Holds for three seconds.
     caf::reacts_to<unreached_atom, std::string>,
-    /// From links: a member's raft id and its digest (messages/member_digest.hpp).
+    /// From links: a member's raft id and its digest (store/member_digest.hpp).
     caf::reacts_to<digest_atom, std::string, std::string>,
     /// This member is no candidate for the active role for so many seconds from now; 0 ends that.
     caf::replies_to<drain_atom, std::uint32_t>::with<admin_result>>;

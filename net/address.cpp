@@ -1,6 +1,6 @@
 #include "net/address.hpp"
 
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -1,8 +1,8 @@
 #include "net/api_token.hpp"
 
-#include "messages/json_text.hpp"
-#include "net/base64.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
 
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>

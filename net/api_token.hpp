@@ -9,8 +9,8 @@
 // Requirements: TOK-06.
 #pragma once
 
-#include "messages/result.hpp"
-#include "messages/system_secrets.hpp"
+#include "store/system_secrets.hpp"
+#include "util/result.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,6 @@
 #include "net/loop_pool.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>
 #include <pthread.h>

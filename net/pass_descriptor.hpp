@@ -1,7 +1,7 @@
 // How a process hands an open file to another one, over a Unix socket (SCM_RIGHTS, unix(7)). Any thread.
 #pragma once
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <sys/socket.h>
 #include <sys/uio.h>

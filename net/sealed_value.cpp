@@ -1,8 +1,8 @@
 #include "net/sealed_value.hpp"
 
-#include "net/base64.hpp"
-#include "net/digest.hpp"
-#include "net/random.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
+#include "util/base64.hpp"
 
 #include <sodium.h>
 

@@ -1,11 +1,11 @@
 #include "actors/api/actor_clients.hpp"
 
 #include "actors/api/api_listener.hpp"
-#include "messages/log_line.hpp"
-#include "messages/transaction_codec.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
+#include "store/transaction_codec.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::api {
 

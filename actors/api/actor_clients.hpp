@@ -3,12 +3,12 @@
 
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/system/node_client.hpp"
+#include "actors/runtime/asker.hpp"
 #include "messages/actors.hpp"
 #include "messages/consensus.hpp"
 #include "messages/console_actor.hpp"
 #include "messages/supervision.hpp"
-#include "messages/view_slot.hpp"
-#include "runtime/asker.hpp"
+#include "store/view_slot.hpp"
 
 #include <filesystem>
 #include <functional>

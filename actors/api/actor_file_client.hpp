@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/files/file_client.hpp"
-#include "runtime/asker.hpp"
+#include "actors/runtime/asker.hpp"
 
 namespace holdfast::api {
 

@@ -1,13 +1,13 @@
 #include "actors/api/all_routes.hpp"
 
-#include "actors/api/content/content_routes.hpp"
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
-#include "actors/api/jobs/job_routes.hpp"
-#include "actors/api/machines/machine_routes.hpp"
 #include "actors/api/objects/object_routes.hpp"
-#include "actors/api/params/param_routes.hpp"
-#include "actors/api/system/absent_routes.hpp"
+#include "actors/api/rebar/absent_routes.hpp"
+#include "actors/api/rebar/content/content_routes.hpp"
+#include "actors/api/rebar/jobs/job_routes.hpp"
+#include "actors/api/rebar/machines/machine_routes.hpp"
+#include "actors/api/rebar/params/param_routes.hpp"
 #include "actors/api/system/interfaces.hpp"
 #include "actors/api/system/validation_routes.hpp"
 

@@ -4,10 +4,10 @@
 #pragma once
 
 #include "actors/api/api_listener.hpp"
+#include "actors/runtime/counting_actor.hpp"
 #include "messages/actors.hpp"
 #include "messages/notice.hpp"
 #include "messages/vip.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,20 +1,20 @@
 #include "actors/api/api_instance.hpp"
 
+#include "actors/api/access/bootstrap.hpp"
 #include "actors/api/access/foreign_page.hpp"
 #include "actors/api/all_routes.hpp"
-#include "actors/api/content/bootstrap.hpp"
-#include "actors/api/content/builtin_objects.hpp"
-#include "actors/api/content/feature_flags.hpp"
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
 #include "actors/api/objects/object_routes.hpp"
+#include "actors/api/rebar/content/builtin_objects.hpp"
+#include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
-#include "messages/log_line.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
-#include "net/random.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/api/access/auth.hpp"
+#include "actors/api/access/bootstrap.hpp"
 #include "actors/api/console/console_routes.hpp"
-#include "actors/api/content/bootstrap.hpp"
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/events/event_relay.hpp"
 #include "actors/api/events/log_ring.hpp"

@@ -2,8 +2,8 @@
 
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
-#include "messages/log_line.hpp"
 #include "messages/vip.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::api {
 

@@ -1,6 +1,6 @@
 #include "actors/api/listener_probe.hpp"
-#include "messages/log_line.hpp"
 #include "messages/vitals.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

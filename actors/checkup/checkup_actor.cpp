@@ -2,8 +2,8 @@
 
 #include "actors/checkup/check_program.hpp"
 #include "actors/checkup/link_carrier.hpp"
-#include "messages/log_line.hpp"
-#include "runtime/counting_actor.hpp"
+#include "actors/runtime/counting_actor.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -3,9 +3,9 @@
 // operator's program may all keep it waiting.
 #pragma once
 
+#include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/time_histogram.hpp"
 #include "messages/supervision.hpp"
-#include "runtime/actor_directory.hpp"
-#include "runtime/time_histogram.hpp"
 
 #include <chrono>
 #include <cstdint>

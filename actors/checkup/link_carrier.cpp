@@ -1,6 +1,6 @@
 #include "actors/checkup/link_carrier.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

@@ -1,7 +1,7 @@
 #include "actors/cluster/cluster.hpp"
 
 #include "actors/cluster/own_record.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

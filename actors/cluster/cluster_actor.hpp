@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/cluster/cluster.hpp"
+#include "actors/runtime/counting_actor.hpp"
 #include "messages/supervision.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <map>
 #include <memory>

@@ -1,23 +1,23 @@
 // What the daemon gives the cluster to work with, and what was loaded for it at the start.
 #pragma once
 
-#include "actors/cluster/files/host_facts.hpp"
-#include "actors/cluster/files/join_file.hpp"
-#include "actors/cluster/files/state_repairs.hpp"
+#include "actors/runtime/asker.hpp"
+#include "actors/runtime/published.hpp"
+#include "actors/runtime/shared/state_verdict.hpp"
+#include "actors/runtime/watched_value.hpp"
 #include "messages/cluster.hpp"
 #include "messages/files.hpp"
 #include "messages/installed_program.hpp"
 #include "messages/notice.hpp"
 #include "messages/routing_view.hpp"
-#include "messages/standby_records.hpp"
-#include "messages/state_verdict.hpp"
 #include "messages/vip.hpp"
 #include "net/peer/peer_link.hpp"
 #include "net/tls/signature.hpp"
 #include "net/tls/tls_context.hpp"
-#include "runtime/asker.hpp"
-#include "runtime/published.hpp"
-#include "runtime/watched_value.hpp"
+#include "nodefiles/host_facts.hpp"
+#include "nodefiles/join_file.hpp"
+#include "nodefiles/state_repairs.hpp"
+#include "store/standby_records.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

@@ -1,7 +1,7 @@
 #include "actors/cluster/entitlement.hpp"
 
-#include "messages/json_text.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

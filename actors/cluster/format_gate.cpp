@@ -1,8 +1,8 @@
 #include "actors/cluster/format_gate.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 namespace holdfast::cluster {
 

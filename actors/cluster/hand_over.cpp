@@ -1,7 +1,7 @@
 // Requirements: STA-07, STA-08, STA-09, STA-10, OBS-08.
 #include "actors/cluster/hand_over.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

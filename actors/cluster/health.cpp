@@ -1,9 +1,9 @@
 #include "actors/cluster/health.hpp"
 
 #include "actors/cluster/own_record.hpp"
-#include "messages/error_table.hpp"
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/error_table.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <sys/utsname.h>
 

@@ -5,7 +5,7 @@
 #include "actors/cluster/upkeep/backup_care.hpp"
 #include "actors/cluster/upkeep/trust_watch.hpp"
 #include "actors/cluster/vip_calls.hpp"
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::cluster {
 

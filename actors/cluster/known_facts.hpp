@@ -4,7 +4,7 @@
 
 #include "actors/cluster/cluster_config.hpp"
 #include "actors/cluster/enrolment/enrolment_step.hpp"
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 #include <map>
 

@@ -2,7 +2,7 @@
 // two releases run side by side.
 #include "actors/cluster/cluster.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,8 @@
 #include "actors/cluster/member_client.hpp"
 
-#include "messages/json_text.hpp"
 #include "net/http/http_client.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::cluster {
 

@@ -1,8 +1,8 @@
 #include "actors/cluster/member_links.hpp"
 
 #include "actors/cluster/trust_view.hpp"
-#include "net/ip_text.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "util/ip_text.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // The files of this member, written on a thread of their own, and the state it runs with. Loop thread only.
 #pragma once
 
-#include "actors/cluster/files/ha_state_store.hpp"
 #include "actors/cluster/known_facts.hpp"
+#include "nodefiles/ha_state_store.hpp"
 
 #include <boost/asio/thread_pool.hpp>
 

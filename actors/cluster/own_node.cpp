@@ -1,8 +1,8 @@
 #include "actors/cluster/own_node.hpp"
 
 #include "actors/cluster/upkeep/change_fate.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,8 +1,8 @@
 #include "actors/cluster/own_record.hpp"
 
-#include "messages/entry_kinds.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/base64.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/base64.hpp"
+#include "util/wall_clock.hpp"
 #include <algorithm>
 
 namespace holdfast::cluster {

@@ -1,10 +1,10 @@
 #include "actors/cluster/removal.hpp"
 
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
-#include "messages/fault_tolerance.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "net/ip_text.hpp"
+#include "store/fault_tolerance.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 

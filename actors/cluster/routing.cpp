@@ -1,9 +1,9 @@
 #include "actors/cluster/routing.hpp"
 
 #include "actors/cluster/own_record.hpp"
-#include "messages/log_line.hpp"
-#include "net/ip_text.hpp"
 #include "net/peer/peer_hello.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 #include "actors/cluster/trust_exchange.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "net/base64.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
-#include "net/random.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <charconv>

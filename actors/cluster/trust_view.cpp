@@ -1,9 +1,9 @@
 #include "actors/cluster/trust_view.hpp"
 
-#include "messages/entry_kinds.hpp"
-#include "net/base64.hpp"
-#include "net/random.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/random.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/base64.hpp"
 
 namespace holdfast::cluster {
 

@@ -2,10 +2,10 @@
 // Requirements: REM-07, TLS-11.
 #pragma once
 
-#include "messages/cluster_records.hpp"
-#include "messages/ha_state.hpp"
-#include "messages/trust_rules.hpp"
-#include "net/tls/identity.hpp"
+#include "crypto/identity.hpp"
+#include "store/cluster_records.hpp"
+#include "store/ha_state.hpp"
+#include "store/trust_rules.hpp"
 
 #include <optional>
 #include <string>

@@ -1,8 +1,8 @@
 #include "actors/cluster/vip_calls.hpp"
 
-#include "actors/cluster/files/host_facts.hpp"
 #include "actors/cluster/trust_view.hpp"
-#include "messages/json_text.hpp"
+#include "nodefiles/host_facts.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::cluster {
 

@@ -16,14 +16,14 @@
 #include "actors/consensus/role_rules.hpp"
 #include "actors/consensus/successor.hpp"
 #include "actors/consensus/write_marker.hpp"
+#include "actors/runtime/counting_actor.hpp"
 #include "messages/consensus.hpp"
-#include "messages/fatal.hpp"
 #include "messages/files.hpp"
 #include "messages/links.hpp"
 #include "messages/standby.hpp"
-#include "messages/view_slot.hpp"
 #include "messages/vip.hpp"
-#include "runtime/counting_actor.hpp"
+#include "store/view_slot.hpp"
+#include "util/fatal.hpp"
 
 #include <raft/codec.hpp>
 #include <raft/core.hpp>

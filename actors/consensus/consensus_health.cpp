@@ -3,7 +3,7 @@
 // Requirements: C-22, PRE-12.
 #include "actors/consensus/consensus_actor.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,7 +1,7 @@
 // The steps of a planned switchover: clients leave the virtual IP, the address is released, and leadership moves.
 #include "actors/consensus/consensus_actor.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::consensus {
 

@@ -2,7 +2,7 @@
 // last 64 the one with the shortest way gives the offset, and half of that way is its error. Pure: times are handed in.
 #pragma once
 
-#include "messages/member_digest.hpp"
+#include "store/member_digest.hpp"
 
 #include <raft/core.hpp>
 

@@ -1,5 +1,3 @@
-# consensus: the raft core's owner. Built in actors/.
-consensus_sources = files('activation.cpp', 'consensus_actor.cpp', 'consensus_output.cpp', 'consensus_role.cpp', 'held_entries.cpp',
-  'write_marker.cpp',
-  'consensus_health.cpp', 'consensus_successor.cpp', 'digest_book.cpp', 'own_health.cpp', 'role_rules.cpp',
-  'proposal_indexes.cpp', 'redundancy.cpp', 'consensus_switchover.cpp')
+consensus_sources = files('activation.cpp', 'consensus_actor.cpp', 'consensus_health.cpp', 'consensus_output.cpp',
+  'consensus_role.cpp', 'consensus_successor.cpp', 'consensus_switchover.cpp', 'digest_book.cpp', 'held_entries.cpp',
+  'own_health.cpp', 'proposal_indexes.cpp', 'redundancy.cpp', 'role_rules.cpp', 'write_marker.cpp')

@@ -5,8 +5,8 @@
 // late second, however long it was.
 #pragma once
 
-#include "messages/member_digest.hpp"
 #include "messages/vitals.hpp"
+#include "store/member_digest.hpp"
 
 #include <raft/core.hpp>
 

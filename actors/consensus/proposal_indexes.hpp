@@ -7,7 +7,7 @@
 // Pure: one owner.
 #pragma once
 
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <cstdint>
 #include <deque>

@@ -3,7 +3,7 @@
 // Requirements: C-22, PRE-12.
 #pragma once
 
-#include "messages/member_digest.hpp"
+#include "store/member_digest.hpp"
 
 #include <raft/core.hpp>
 

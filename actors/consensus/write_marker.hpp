@@ -1,9 +1,9 @@
-// Leaves the marks of consensus (runtime/mark_ring.hpp): one for each batch of entries that takes a step. Its time is that at which
+// Leaves the marks of consensus (actors/runtime/mark_ring.hpp): one for each batch of entries that takes a step. Its time is that at which
 // the actor began with the present message, so a mark reads no clock. The actor's thread.
 #pragma once
 
-#include "runtime/actor_directory.hpp"
-#include "runtime/mark_ring.hpp"
+#include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/mark_ring.hpp"
 
 #include <raft/message.hpp>
 #include <raft/output.hpp>

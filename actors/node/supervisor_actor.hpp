@@ -13,9 +13,9 @@
 #pragma once
 
 #include "actors/node/restart_policy.hpp"
+#include "actors/runtime/counting_actor.hpp"
 #include "messages/actors.hpp"
-#include "messages/fatal.hpp"
-#include "runtime/counting_actor.hpp"
+#include "util/fatal.hpp"
 
 #include <chrono>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "actors/peer/bulk_frame.hpp"
 
-#include "messages/wire.hpp"
+#include "util/wire.hpp"
 
 namespace holdfast::peer {
 

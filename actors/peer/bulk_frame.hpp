@@ -1,4 +1,4 @@
-// Snapshot bytes on a bulk link. Body of a frame of type frame_chunk, fields as in messages/wire.hpp:
+// Snapshot bytes on a bulk link. Body of a frame of type frame_chunk, fields as in util/wire.hpp:
 //
 //   u64   snapshot id
 //   u64   index
@@ -22,7 +22,7 @@ namespace holdfast::peer {
 
 inline constexpr std::uint8_t frame_raft = 2;  ///< one raft::message in raft::encode form
 inline constexpr std::uint8_t frame_chunk = 3; ///< bulk links alone
-/// What a member says of itself, at most max_digest bytes; for consensus and vip (messages/member_digest.hpp).
+/// What a member says of itself, at most max_digest bytes; for consensus and vip (store/member_digest.hpp).
 inline constexpr std::uint8_t frame_digest = 4;
 inline constexpr std::size_t max_digest = 256;
 /// What happened to the virtual address on a member, for watchers of events (actors/vip/vip_notice.hpp).

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "actors/peer/bulk_frame.hpp"
+#include "actors/runtime/counting_actor.hpp"
 #include "messages/links.hpp"
 #include "net/peer/peer_link.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <raft/codec.hpp>
 

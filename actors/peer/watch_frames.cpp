@@ -1,6 +1,6 @@
 #include "actors/peer/watch_frames.hpp"
 
-#include "messages/wire.hpp"
+#include "util/wire.hpp"
 
 #include <algorithm>
 

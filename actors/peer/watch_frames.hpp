@@ -1,4 +1,4 @@
-// The two frames of a watch between members, fields as in messages/wire.hpp. The watcher asks again and again, and each question
+// The two frames of a watch between members, fields as in util/wire.hpp. The watcher asks again and again, and each question
 // says all that its answer needs. So neither a lost frame nor a restart on the other side loses a watch.
 //
 //   frame_watch   u64 id; text watcher; text actor; u64 run; u64 number (the life that is watched)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "messages/view_slot.hpp"
+#include "store/view_slot.hpp"
 
 #include <caf/all.hpp>
 

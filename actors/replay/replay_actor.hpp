@@ -14,15 +14,15 @@
 
 #include "actors/replay/change_feed.hpp"
 #include "actors/replay/compaction_policy.hpp"
-#include "actors/replay/log/base_payload.hpp"
 #include "actors/replay/secrets/secret_seal.hpp"
-#include "actors/replay/store/large_entry.hpp"
-#include "actors/replay/store/object_store.hpp"
+#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/shared/state_verdict.hpp"
+#include "actors/runtime/spare_nodes.hpp"
 #include "messages/consensus.hpp"
-#include "messages/fatal.hpp"
-#include "messages/state_verdict.hpp"
-#include "runtime/counting_actor.hpp"
-#include "runtime/spare_nodes.hpp"
+#include "store/base_payload.hpp"
+#include "store/large_entry.hpp"
+#include "store/object_store.hpp"
+#include "util/fatal.hpp"
 
 #include <chrono>
 #include <deque>

@@ -1,10 +1,10 @@
 #include "actors/rotation/root_rotation.hpp"
 
 #include "actors/rotation/token_plan.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "crypto/random.hpp"
 #include "net/api_token.hpp"
-#include "net/random.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -5,12 +5,12 @@
 
 #include "actors/rotation/rotation_news.hpp"
 #include "actors/rotation/trust_records.hpp"
+#include "actors/runtime/asker.hpp"
+#include "actors/runtime/watched_value.hpp"
 #include "messages/links.hpp"
 #include "messages/notice.hpp"
 #include "messages/rotation.hpp"
-#include "messages/system_secrets.hpp"
-#include "runtime/asker.hpp"
-#include "runtime/watched_value.hpp"
+#include "store/system_secrets.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

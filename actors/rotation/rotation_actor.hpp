@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/rotation/root_rotation.hpp"
-#include "runtime/counting_actor.hpp"
+#include "actors/runtime/counting_actor.hpp"
 
 #include <memory>
 

@@ -1,9 +1,9 @@
 #include "actors/rotation/rotation_news.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/trust_rules.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/trust_rules.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -10,7 +10,7 @@
 // Requirements: TLS-03, TLS-04, TLS-05.
 #pragma once
 
-#include "messages/trust_rules.hpp"
+#include "store/trust_rules.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -4,8 +4,8 @@
 // Requirements: TOK-01, TOK-02, TOK-03, TOK-04.
 #pragma once
 
-#include "messages/cluster_records.hpp"
-#include "messages/system_secrets.hpp"
+#include "store/cluster_records.hpp"
+#include "store/system_secrets.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "actors/rotation/trust_records.hpp"
 
-#include "messages/standby_records.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/standby_records.hpp"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/rotation/rotation_plan.hpp"
-#include "messages/cluster_records.hpp"
 #include "messages/rotation.hpp"
+#include "store/cluster_records.hpp"
 
 #include <functional>
 #include <vector>

@@ -1,8 +1,8 @@
 #include "actors/standby/standby.hpp"
 
 #include "actors/standby/standby_json.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/post.hpp>
 

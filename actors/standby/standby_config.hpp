@@ -1,15 +1,16 @@
 // What the daemon gives the room `standby` to work with.
 #pragma once
 
+#include "actors/runtime/asker.hpp"
+#include "actors/runtime/bulk_pace.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/watched_value.hpp"
 #include "actors/standby/sink/contact_call.hpp"
-#include "messages/ha_state.hpp"
+#include "crypto/identity.hpp"
 #include "messages/notice.hpp"
 #include "messages/standby.hpp"
-#include "net/tls/identity.hpp"
 #include "net/tls/tls_context.hpp"
-#include "runtime/asker.hpp"
-#include "runtime/bulk_pace.hpp"
-#include "runtime/watched_value.hpp"
+#include "store/ha_state.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 
@@ -54,7 +55,7 @@ struct standby_config {
   std::shared_ptr<runtime::bulk_pace> pace;
   /// Held as long as work is under way: the end of the loop waits for its release.
   std::shared_ptr<void> life;
-  /// `head` behind a door (runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
+  /// `head` behind a door (actors/runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
   msg::sink_actor head_door;
   std::string file_root{};
   std::string

@@ -2,8 +2,8 @@
 // streams come back by themselves.
 #pragma once
 
+#include "actors/runtime/counting_actor.hpp"
 #include "actors/standby/standby.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <memory>
 

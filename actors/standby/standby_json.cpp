@@ -1,6 +1,6 @@
 #include "actors/standby/standby_json.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <vector>
 

@@ -1,10 +1,10 @@
 #include "actors/standby/standby_part.hpp"
 
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/base64.hpp"
-#include "net/random.hpp"
-#include "runtime/counting_actor.hpp"
+#include "actors/runtime/counting_actor.hpp"
+#include "crypto/random.hpp"
+#include "util/base64.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/host_name.hpp>

@@ -3,8 +3,8 @@
 // Requirements: PRE-06, PRE-07, STA-08.
 #pragma once
 
-#include "messages/file_records.hpp"
 #include "messages/files.hpp"
+#include "store/file_records.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,7 +1,7 @@
 #include "actors/transfer/member_events.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <memory>
 #include <utility>

@@ -1,13 +1,13 @@
-# transfer: files, ISOs, plugin providers and long job logs on every member. Built in actors/.
-transfer_sources = files(
-  'file_table.cpp', 'file_worker.cpp', 'transfer.cpp', 'transfer_actor.cpp', 'transfer_look.cpp', 'transfer_names.cpp', 'transfer_part.cpp',
-  'blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/blob_checks.cpp', 'blobs/blob_files.cpp', 'blobs/blob_scrub.cpp', 'blobs/body_rules.cpp', 'blobs/part_file.cpp', 'blobs/part_list.cpp', 'blobs/write_behind.cpp',
-  'blobs/young_bodies.cpp',
-  'links/blob_source.cpp', 'links/files_frame.cpp', 'links/followed_upload.cpp', 'links/link_pace.cpp', 'links/network_window.cpp', 'links/pull_plan.cpp', 'links/pulled_blob.cpp', 'links/puller.cpp', 'links/read_through.cpp',
-  'member_events.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp', 'links/upload_landing.cpp',
-  'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp', 'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_copies.cpp', 'tree/tree_drawer.cpp',
-  'tree/tree_keeper.cpp', 'tree/tree_owners.cpp', 'tree/tree_plan.cpp', 'tree/tree_reader.cpp',
-  'unpack/archive_intake.cpp', 'unpack/archive_names.cpp', 'unpack/archive_reader.cpp', 'unpack/archive_rules.cpp',
-  'unpack/archive_source.cpp', 'unpack/explode_child.cpp', 'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')
-# holdfastd-unsafe puts its own in place of these.
+transfer_sources = files('blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/blob_checks.cpp', 'blobs/blob_files.cpp',
+  'blobs/blob_scrub.cpp', 'blobs/body_rules.cpp', 'blobs/part_file.cpp', 'blobs/part_list.cpp', 'blobs/write_behind.cpp',
+  'blobs/young_bodies.cpp', 'file_table.cpp', 'file_worker.cpp', 'links/blob_source.cpp', 'links/files_frame.cpp',
+  'links/followed_upload.cpp', 'links/link_pace.cpp', 'links/network_window.cpp', 'links/pull_plan.cpp', 'links/pulled_blob.cpp',
+  'links/puller.cpp', 'links/read_through.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp',
+  'links/upload_landing.cpp', 'member_events.cpp', 'transfer.cpp', 'transfer_actor.cpp', 'transfer_look.cpp',
+  'transfer_names.cpp', 'transfer_part.cpp', 'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp',
+  'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_copies.cpp', 'tree/tree_drawer.cpp', 'tree/tree_keeper.cpp',
+  'tree/tree_owners.cpp', 'tree/tree_plan.cpp', 'tree/tree_reader.cpp', 'unpack/archive_intake.cpp', 'unpack/archive_names.cpp',
+  'unpack/archive_reader.cpp', 'unpack/archive_rules.cpp', 'unpack/archive_source.cpp', 'unpack/explode_child.cpp',
+  'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')
 transfer_faulty_sources = files('blobs/posix_disk.cpp', 'blobs/sweep_rules.cpp', 'links/upload_rules.cpp')
+transfer_needs = [archive_dep]

@@ -12,8 +12,8 @@
 // Loop thread only; never blocks. Nothing is begun after close().
 #pragma once
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/transfer_part.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

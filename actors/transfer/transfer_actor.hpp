@@ -2,8 +2,8 @@
 // and decides nothing itself. Restarts alone; what was under way is found on the disk.
 #pragma once
 
+#include "actors/runtime/counting_actor.hpp"
 #include "actors/transfer/transfer.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <memory>
 #include <utility>

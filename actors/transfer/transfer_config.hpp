@@ -1,12 +1,12 @@
 // What the daemon gives the room of files to work with.
 #pragma once
 
+#include "actors/runtime/asker.hpp"
+#include "actors/runtime/bulk_pace.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/transfer/file_worker.hpp"
-#include "messages/apply_gate.hpp"
 #include "messages/files.hpp"
 #include "messages/notice.hpp"
-#include "runtime/asker.hpp"
-#include "runtime/bulk_pace.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

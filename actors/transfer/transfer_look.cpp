@@ -2,8 +2,8 @@
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/transfer_names.hpp"
 #include "actors/transfer/transfer_parts.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -1,9 +1,9 @@
 #include "actors/transfer/transfer_names.hpp"
 
 #include "actors/transfer/tree/tree_copies.hpp"
-#include "messages/comparable_view.hpp"
-#include "net/base64.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/comparable_view.hpp"
+#include "util/base64.hpp"
 
 #include <algorithm>
 #include <utility>

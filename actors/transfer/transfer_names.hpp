@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/transfer/file_table.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <optional>
 #include <set>

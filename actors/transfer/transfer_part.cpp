@@ -1,6 +1,6 @@
 #include "actors/transfer/transfer_part.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

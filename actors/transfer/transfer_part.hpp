@@ -5,8 +5,8 @@
 #include "actors/transfer/file_table.hpp"
 #include "actors/transfer/file_worker.hpp"
 #include "actors/transfer/transfer_config.hpp"
-#include "messages/object_view.hpp"
 #include "messages/standby.hpp"
+#include "store/object_view.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

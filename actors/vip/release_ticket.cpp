@@ -1,7 +1,7 @@
 #include "actors/vip/release_ticket.hpp"
 
 #include "actors/vip/guard/short_text.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>

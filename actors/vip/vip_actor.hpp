@@ -2,6 +2,7 @@
 // cluster, the guard and the members say, asks vip_lease what follows, and passes that on.
 #pragma once
 
+#include "actors/runtime/counting_actor.hpp"
 #include "actors/vip/guard_link.hpp"
 #include "actors/vip/holder_search.hpp"
 #include "actors/vip/ticket_book.hpp"
@@ -9,7 +10,6 @@
 #include "actors/vip/vip_lease.hpp"
 #include "actors/vip/vip_notice.hpp"
 #include "messages/vip.hpp"
-#include "runtime/counting_actor.hpp"
 
 #include <spdlog/common.h>
 

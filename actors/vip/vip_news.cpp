@@ -2,8 +2,8 @@
 // the log and told to the watchers of every member.
 #include "actors/vip/guard/script_runner.hpp"
 #include "actors/vip/vip_actor.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -2,7 +2,7 @@
 // node's own with the guard, and judges and relays those of others.
 #include "actors/vip/release_ticket.hpp"
 #include "actors/vip/vip_actor.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <utility>
 

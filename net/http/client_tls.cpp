@@ -1,7 +1,7 @@
 #include "net/http/client_tls.hpp"
 
+#include "crypto/openssl_text.hpp"
 #include "net/peer/peer_tls.hpp"
-#include "net/tls/openssl_text.hpp"
 #include "net/tls/pem.hpp"
 #include "util/text_input.hpp"
 

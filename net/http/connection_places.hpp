@@ -3,7 +3,7 @@
 // cluster count by themselves. Pure; one thread.
 #pragma once
 
-#include "messages/limits.hpp"
+#include "util/limits.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,12 +1,12 @@
 #include "net/http/http_client.hpp"
 
-#include "net/base64.hpp"
+#include "crypto/random.hpp"
 #include "net/http/client_connection.hpp"
 #include "net/http/client_tls.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/websocket_session.hpp"
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
+#include "util/base64.hpp"
+#include "util/ip_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 

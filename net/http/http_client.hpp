@@ -6,10 +6,10 @@
 // first.
 #pragma once
 
-#include "messages/trust_rules.hpp"
+#include "crypto/identity.hpp"
 #include "net/address.hpp"
 #include "net/http/http_exchange.hpp"
-#include "net/tls/identity.hpp"
+#include "store/trust_rules.hpp"
 
 #include <chrono>
 #include <cstddef>

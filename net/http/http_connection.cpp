@@ -1,12 +1,12 @@
 #include "net/http/http_connection.hpp"
 
-#include "messages/log_line.hpp"
 #include "net/http/connection_exchange.hpp"
 #include "net/http/fast_connection.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
 #include "net/http/websocket_session.hpp"
 #include "net/peer/peer_tls.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/string.hpp>

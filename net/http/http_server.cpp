@@ -1,9 +1,9 @@
 #include "net/http/http_server.hpp"
 
-#include "messages/log_line.hpp"
 #include "net/http/http_connection.hpp"
 #include "net/http/websocket_session.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

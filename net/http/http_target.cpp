@@ -1,6 +1,6 @@
 #include "net/http/http_target.hpp"
 
-#include "messages/hex.hpp"
+#include "util/hex.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,8 +1,8 @@
 // Decoding of a request target into the path and the query a route may see. Pure; any thread. Fuzzed.
 #pragma once
 
-#include "messages/utf8.hpp"
 #include "net/http/http_exchange.hpp"
+#include "util/utf8.hpp"
 
 #include <string>
 #include <string_view>

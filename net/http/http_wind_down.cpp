@@ -3,7 +3,7 @@
 
 #include "net/http/connection_exchange.hpp"
 #include "net/http/websocket_session.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>

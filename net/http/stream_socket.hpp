@@ -1,10 +1,10 @@
-// A websocket that carries frames of the log's stream (messages/stream_frame.hpp), one binary message each. Either side. Sends
+// A websocket that carries frames of the log's stream (store/stream_frame.hpp), one binary message each. Either side. Sends
 // wait until the other side takes them, so a slow consumer holds one message in memory and no more. Event loop only; one
 // coroutine reads and one writes.
 #pragma once
 
-#include "messages/stream_frame.hpp"
 #include "net/http/http_exchange.hpp"
+#include "store/stream_frame.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -3,7 +3,7 @@
 // connection. Pure; one thread.
 #pragma once
 
-#include "messages/limits.hpp"
+#include "util/limits.hpp"
 
 #include <cstddef>
 #include <deque>

@@ -1,7 +1,7 @@
 #include "net/http/websocket_frames.hpp"
 
-#include "net/base64.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "util/base64.hpp"
 
 #include <openssl/evp.h>
 #include <wslay/wslay.h>

@@ -3,14 +3,14 @@
 // frames mean is the user's business. Everything happens on the loop thread of the executor; no call blocks.
 #pragma once
 
-#include "messages/limits.hpp"
-#include "messages/trust_rules.hpp"
+#include "crypto/identity.hpp"
 #include "net/address.hpp"
 #include "net/peer/peer_frame.hpp"
 #include "net/peer/peer_hello.hpp"
-#include "net/tls/identity.hpp"
 #include "net/tls/refusal_book.hpp"
 #include "net/tls/tls_context.hpp"
+#include "store/trust_rules.hpp"
+#include "util/limits.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

@@ -1,11 +1,11 @@
 // What listener, diallers and links of one peer network share. Internal to the room; loop thread only.
 #pragma once
 
-#include "messages/log_line.hpp"
 #include "net/log_limiter.hpp"
 #include "net/peer/peer_link.hpp"
 #include "net/peer/peer_tls.hpp"
 #include "net/tls/tls_stream.hpp"
+#include "util/log_line.hpp"
 
 #include <list>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "net/peer/peer_tls.hpp"
 
-#include "net/tls/openssl_text.hpp"
+#include "crypto/openssl_text.hpp"
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>

@@ -1,8 +1,8 @@
 // The TLS side of a peer link: contexts, and verdicts in words people can act on. Internal to the room.
 #pragma once
 
+#include "crypto/identity.hpp"
 #include "net/peer/peer_link.hpp"
-#include "net/tls/identity.hpp"
 
 #include <optional>
 #include <string>
@@ -34,7 +34,7 @@ private:
 void believe_roots(SSL_CTX* context, const std::vector<certificate>& roots, const msg::trust_facts_ptr& trust,
                    int verify, const std::shared_ptr<refusal_book>& refusals = nullptr);
 /// After a handshake in such a context: why the other side is not the member that its certificate names
-/// (messages/trust_rules.hpp). Empty: it is.
+/// (store/trust_rules.hpp). Empty: it is.
 [[nodiscard]] std::string judge_member(SSL* ssl, const certificate_info& shown);
 
 /// What a completed handshake proved about the other side.

@@ -1,10 +1,10 @@
 #include "net/tls/api_certificate.hpp"
 
-#include "net/ip_text.hpp"
-#include "net/tls/openssl_text.hpp"
+#include "crypto/openssl_text.hpp"
 #include "net/tls/pem.hpp"
-#include "net/unique_fd.hpp"
+#include "util/ip_text.hpp"
 #include "util/text_input.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>

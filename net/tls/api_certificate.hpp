@@ -1,7 +1,7 @@
 // The API's certificate files: taken as they are when given, made when both are missing.
 #pragma once
 
-#include "net/tls/identity.hpp"
+#include "crypto/identity.hpp"
 #include "net/tls/tls_context.hpp"
 
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "net/tls/cluster_front.hpp"
 
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 
 namespace holdfast::net {
 

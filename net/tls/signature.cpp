@@ -1,8 +1,8 @@
 #include "net/tls/signature.hpp"
 
-#include "net/tls/certificate_memory.hpp"
+#include "crypto/certificate_memory.hpp"
 
-#include "net/tls/openssl_text.hpp"
+#include "crypto/openssl_text.hpp"
 #include "net/tls/pem.hpp"
 
 #include <openssl/bio.h>

@@ -2,7 +2,7 @@
 // Ed25519 signatures (RFC 8032) and the fingerprint of a PEM certificate. Pure; any thread.
 #pragma once
 
-#include "net/tls/identity.hpp"
+#include "crypto/identity.hpp"
 
 #include <cstdint>
 #include <memory>

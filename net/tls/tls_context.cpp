@@ -1,6 +1,6 @@
 #include "net/tls/tls_context.hpp"
 
-#include "net/tls/openssl_text.hpp"
+#include "crypto/openssl_text.hpp"
 #include "net/tls/pem.hpp"
 
 #include <boost/asio/ssl/context.hpp>

@@ -1,7 +1,10 @@
-# Readers for the text and values that users supply, shared by the daemon and the CLI.
+# Text, JSON, values, logging and process spawning.
 project('util', 'cpp', default_options: ['cpp_std=c++20', 'warning_level=3'])
 
-util_inc = include_directories('include')
-util_lib = static_library('holdfast_util', 'src/paths.cpp', 'src/text_input.cpp', 'src/timestamp.cpp', 'src/unicode.cpp', 'src/values.cpp',
-  include_directories: util_inc, dependencies: dependency('libutf8proc'), cpp_args: ['-Wconversion', '-Wshadow'])
-util_dep = declare_dependency(link_with: util_lib, include_directories: util_inc)
+sources = files('src/base64.cpp', 'src/error_table.cpp', 'src/hex.cpp', 'src/ip_text.cpp', 'src/json_reader.cpp',
+  'src/json_text.cpp', 'src/log_line.cpp', 'src/logged_fields.cpp', 'src/paths.cpp', 'src/text_input.cpp', 'src/timestamp.cpp',
+  'src/unicode.cpp', 'src/utf8.cpp', 'src/uuid.cpp', 'src/values.cpp', 'src/wire.cpp', 'src/work_meter.cpp')
+needs = [dependency('libutf8proc'), dependency('RapidJSON'), dependency('spdlog'), dependency('fmt')]
+json_reader_sources = files('src/json_reader.cpp', 'src/work_meter.cpp') # a test compiles them with sanitizers
+lib = static_library('holdfast_util', sources, include_directories: 'include', dependencies: needs)
+util_dep = declare_dependency(link_with: lib, include_directories: 'include', dependencies: needs)

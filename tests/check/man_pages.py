@@ -55,7 +55,7 @@ def main():
     codes = re.findall(r"^  \w+ = (\d+),", (pathlib.Path(root) / "messages" / "fatal.hpp").read_text(), re.M)
     assert len(codes) > 5, "no exit codes found"
     told = set(re.findall(r"^\.B (\d+)$", section(man / "holdfastd.8", "EXIT STATUS"), re.M))
-    bad += [f"holdfastd.8 and messages/fatal.hpp differ about exit code {code}" for code in sorted(told ^ set(codes))]
+    bad += [f"holdfastd.8 and subprojects/util/include/util/fatal.hpp differ about exit code {code}" for code in sorted(told ^ set(codes))]
     bad += [f"{cli} --help says '{words}'" for words in wrong_articles(cli)]
     for line in bad:
         print(line)

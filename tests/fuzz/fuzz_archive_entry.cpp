@@ -2,7 +2,7 @@
 // leaves its folder.
 #include "actors/transfer/unpack/archive_rules.hpp"
 
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // DER certificates as they come with an introduction: parsed and described, or refused; nothing else.
-#include "net/tls/identity.hpp"
+#include "crypto/identity.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

@@ -3,7 +3,7 @@
 #include "actors/api/access/authorization.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/api_token.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

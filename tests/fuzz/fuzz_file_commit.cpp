@@ -1,7 +1,7 @@
 // The commit of files that a member asks the active node for. Nothing crashes; what is taken means the same when it is
 // said again, and no path in it leaves the tree.
 #include "actors/api/files/commit_rules.hpp"
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <string_view>

@@ -1,8 +1,8 @@
 // Paths of files from the network: whatever is accepted stays below the directory it is meant for.
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
-#include "messages/utf8.hpp"
 #include "tests/fuzz/seeds.hpp"
+#include "util/utf8.hpp"
 
 #include <filesystem>
 #include <string_view>

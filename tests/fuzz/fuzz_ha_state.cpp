@@ -1,6 +1,6 @@
 // ha-state.json from the disk, old forms included: what is read can be written and reads the same again, and
 // every other text is refused with a reason.
-#include "messages/ha_state.hpp"
+#include "store/ha_state.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

@@ -3,7 +3,7 @@
 #include "actors/consensus/digest_book.hpp"
 #include "actors/peer/watch_frames.hpp"
 #include "actors/vip/vip_notice.hpp"
-#include "messages/member_digest.hpp"
+#include "store/member_digest.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

@@ -1,7 +1,7 @@
 // The small files a node keeps in raft/ beside its metadata. What a disk, or a hand, made of them crashes
 // nobody; what is accepted is written back as it was read.
-#include "actors/cluster/files/join_file.hpp"
-#include "actors/cluster/files/state_repairs.hpp"
+#include "nodefiles/join_file.hpp"
+#include "nodefiles/state_repairs.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

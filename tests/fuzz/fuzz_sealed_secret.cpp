@@ -1,9 +1,9 @@
 // Sealed secrets as a damaged or hostile log may hold them: as the text of a sealed object, as an object of the store
 // and as the record of the seal. Nothing but what was sealed is ever opened, and readers always find something.
 #include "actors/replay/secrets/secret_seal.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "messages/cluster_records.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "store/object_store.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 // Snapshots, fed in two pieces: what is accepted must be written again as the very same bytes.
-#include "actors/replay/store/object_store.hpp"
-#include "actors/replay/store/snapshot_codec.hpp"
-#include "actors/replay/store/state_hash.hpp"
+#include "store/object_store.hpp"
+#include "store/snapshot_codec.hpp"
+#include "store/state_hash.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <algorithm>

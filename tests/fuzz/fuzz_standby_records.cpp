@@ -1,6 +1,6 @@
 // What the store and raft/standby.json say of a synchronous pair: any text is read or refused, and what is read is written and
 // read again as the same.
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

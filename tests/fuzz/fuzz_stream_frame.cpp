@@ -1,5 +1,5 @@
 // Frames of the log's stream: no input reads outside its bytes, and what decodes encodes to the same bytes.
-#include "messages/stream_frame.hpp"
+#include "store/stream_frame.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

@@ -1,5 +1,5 @@
 // Payloads of log entries: what decodes must encode to the very same bytes, and nothing may crash.
-#include "messages/entry_kinds.hpp"
+#include "store/entry_kinds.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // What anybody may send to ask for the cluster's roots: without a member's signature it gets none, whatever it looks like.
-#include "messages/json_text.hpp"
 #include "tests/fuzz/seeds.hpp"
 #include "tests/unit/cluster/asked_member.hpp"
+#include "util/json_text.hpp"
 
 using namespace holdfast;
 using holdfast::fuzz::require;

@@ -1,8 +1,8 @@
 // Lists of trust roots as the store, another member or a file gives them: refused, or read to something that can be shown,
 // ranked and written again. The one that signs and the newest one are always believed.
-#include "messages/cluster_records.hpp"
-#include "messages/trust_status.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "store/trust_status.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

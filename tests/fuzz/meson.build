@@ -1,18 +1,18 @@
 # Fuzz targets. With -Dfuzz=true (clang) each links libFuzzer; otherwise it links a small driver that runs the
 # target's seeds and a few thousand mutations of them as an ordinary test.
 fuzz_targets = {
-  'archive_entry': [node_dep],
+  'archive_entry': [transfer_dep],
   'backup_record': [cli_dep],
   'chaos_scenario': [chaos_check_dep],
   'certificate': [net_dep],
   'claim_frame': [vip_dep],
-  'content_pack': [api_dep, object_store_dep],
+  'content_pack': [api_dep, messages_dep],
   'credentials': [api_dep],
   'entitlement': [cluster_dep],
   'event_registration': [api_dep],
   'file_commit': [api_dep],
   'file_path': [messages_dep],
-  'files_frame': [node_dep],
+  'files_frame': [transfer_dep],
   'guard_protocol': [vip_dep],
   'ha_state': [messages_dep],
   'http_target': [net_dep],
@@ -21,7 +21,7 @@ fuzz_targets = {
   'member_words': [vip_dep],
   'node_files': [cluster_dep],
   'object_body': [api_dep],
-  'part_facts': [node_dep],
+  'part_facts': [transfer_dep],
   'peer_frame': [net_dep],
   'peer_hello': [net_dep],
   'release_ticket': [vip_dep],
@@ -30,10 +30,10 @@ fuzz_targets = {
   'standby_records': [messages_dep],
   'stream_frame': [messages_dep],
   'transaction': [messages_dep],
-  'trust_request': [node_dep],
+  'trust_request': [cluster_dep],
   'trust_roots': [net_dep],
   'upload_headers': [api_dep],
-  'snapshot': [object_store_dep],
+  'snapshot': [messages_dep],
 }
 if get_option('fuzz')
   fuzz_arguments = ['-fsanitize=fuzzer,address,undefined']
@@ -53,15 +53,15 @@ endforeach
 
 # With the address sanitizer in every build, for what a client sends comes here first. Unoptimized: g++ 12 -O2 leaves
 # the check of some accesses out.
-json_text_sources = files('fuzz_json_text.cpp', '../../actors/api/text/json_value.cpp', '../../messages/work_meter.cpp',
-  '../../messages/json_reader.cpp')
+json_text_sources = files('fuzz_json_text.cpp', '../../actors/api/text/json_value.cpp')
+json_text_sources += subproject('util').get_variable('json_reader_sources')
 json_text_arguments = fuzz_arguments + ['-fsanitize=address,undefined', '-fno-sanitize-recover=all',
   '-fno-sanitize=pointer-overflow'] # RapidJSON adds to null where it has no memory yet
 if not get_option('fuzz')
   json_text_sources += files('replay_main.cpp')
 endif
 fuzz_json_text = executable('fuzz_json_text', json_text_sources, include_directories: root_inc,
-  dependencies: rapidjson_dep, cpp_args: json_text_arguments, link_args: json_text_arguments,
+  dependencies: util_dep.partial_dependency(includes: true, compile_args: true), cpp_args: json_text_arguments, link_args: json_text_arguments,
   override_options: ['optimization=0'])
 if not get_option('fuzz')
   test('fuzz json_text', fuzz_json_text, suite: ['pure', 'sanitize'], timeout: 60)

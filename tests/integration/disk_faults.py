@@ -14,7 +14,7 @@ import sys
 from harness import Workplace, need_program, need_root, wait_for
 from timing import sized
 
-EXIT_LOG_IO = 74  # messages/fatal.hpp, docs/reference/exit-codes.md
+EXIT_LOG_IO = 74  # subprojects/util/include/util/fatal.hpp, docs/reference/exit-codes.md
 
 
 def write_until_refused(node, size, limit=20000):

@@ -27,7 +27,7 @@ MOST_LOG = 16 << 20  # two generations of it, each with its snapshot; all that i
 
 
 def number(value):
-    """As messages/wire.hpp has it: seven bits a byte, the lowest first."""
+    """As subprojects/util/include/util/wire.hpp has it: seven bits a byte, the lowest first."""
     out = b""
     while value > 0x7F:
         out += bytes([value & 0x7F | 0x80])

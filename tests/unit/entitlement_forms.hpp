@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/cluster/entitlement.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include <openssl/bio.h>
 #include <openssl/pem.h>

@@ -4,8 +4,8 @@
 #include "actors/api/objects/object_list.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "actors/api/text/json_patch.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "messages/transaction_codec.hpp"
+#include "store/object_store.hpp"
+#include "store/transaction_codec.hpp"
 
 #include <benchmark/benchmark.h>
 

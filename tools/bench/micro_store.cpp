@@ -1,6 +1,6 @@
 // Costs of the object store by itself: apply, read, scan, snapshot, load. Google Benchmark.
-#include "actors/replay/store/object_store.hpp"
-#include "actors/replay/store/snapshot_codec.hpp"
+#include "store/object_store.hpp"
+#include "store/snapshot_codec.hpp"
 
 #include <benchmark/benchmark.h>
 

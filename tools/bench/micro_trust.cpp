@@ -2,8 +2,8 @@
 // member's certificate with its TLS contexts anew (at most 2 ms).
 #include "actors/rotation/rotation_plan.hpp"
 #include "actors/rotation/token_plan.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/peer/peer_link.hpp"
-#include "net/tls/trust_roots.hpp"
 
 #include <benchmark/benchmark.h>
 

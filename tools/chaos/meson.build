@@ -2,11 +2,11 @@
 chaos_pure_lib = static_library('holdfast_chaos_pure',
   'workload/added.cpp', 'checks/files.cpp', 'cluster/frame_rule.cpp', 'checks/health.cpp', 'checks/holders.cpp', 'cluster/json_edit.cpp', 'checks/judge.cpp', 'checks/leader_log.cpp', 'faults/link_actions.cpp', 'checks/linearizability.cpp', 'client/outcome.cpp', 'scenario/plan.cpp', 'report/report_html.cpp', 'report/report_json.cpp',
   'report/report_text.cpp', 'scenario/scenario_lexer.cpp', 'scenario/scenario_parser.cpp', 'scenario/scenario_words.cpp', 'checks/secrets.cpp', 'checks/status_report.cpp', 'workload/timeline.cpp', 'workload/writers.cpp',
-  include_directories: root_inc, dependencies: rapidjson_dep)
-chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: rapidjson_dep)
+  include_directories: root_inc, dependencies: util_dep)
+chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
-chaos_host_lib = static_library('holdfast_chaos_host', 'cluster/holder_watch.cpp', 'cluster/process_family.cpp', 'cluster/tap_switch.cpp', include_directories: root_inc)
-chaos_host_dep = declare_dependency(link_with: chaos_host_lib, include_directories: root_inc)
+chaos_host_lib = static_library('holdfast_chaos_host', 'cluster/holder_watch.cpp', 'cluster/process_family.cpp', 'cluster/tap_switch.cpp', include_directories: root_inc, dependencies: util_dep)
+chaos_host_dep = declare_dependency(link_with: chaos_host_lib, include_directories: root_inc, dependencies: util_dep)
 chaos_exe = executable('holdfast-chaos',
   'client/api.cpp', 'checks/held_files.cpp', 'cluster/cgroup.cpp', 'cluster/child_process.cpp', 'cluster/cluster.cpp', 'faults/disk_faults.cpp', 'faults/file_faults.cpp', 'faults/guard_faults.cpp', 'cluster/link_proxy.cpp', 'main.cpp',
   'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp', 'runner.cpp', 'workload/file_clients.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',

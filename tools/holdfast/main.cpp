@@ -1,6 +1,6 @@
 #include "tools/holdfast/client/https_transport.hpp"
 #include "tools/holdfast/run.hpp"
-#include "tools/holdfastd/standard_streams.hpp"
+#include "util/standard_streams.hpp"
 
 #include <csignal>
 #include <cstdlib>

@@ -1,10 +1,10 @@
 #include "tools/holdfast/run.hpp"
 
-#include "messages/version.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
+#include "tools/version/version.hpp"
 
 #include <algorithm>
 #include <ostream>

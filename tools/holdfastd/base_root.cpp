@@ -1,6 +1,6 @@
 #include "tools/holdfastd/base_root.hpp"
 
-#include "actors/cluster/files/state_file.hpp"
+#include "nodefiles/state_file.hpp"
 #include "util/paths.hpp"
 
 #include <fcntl.h>

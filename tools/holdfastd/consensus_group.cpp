@@ -1,9 +1,9 @@
 #include "consensus_group.hpp"
 
-#include "actors/cluster/files/tree_backup.hpp"
 #include "actors/replay/log/log_adoption.hpp"
 #include "actors/replay/log/log_cutting.hpp"
-#include "messages/log_line.hpp"
+#include "nodefiles/tree_backup.hpp"
+#include "util/log_line.hpp"
 
 #include <atomic>
 #include <filesystem>

@@ -7,9 +7,9 @@
 #include "actors/node/supervisor_actor.hpp"
 #include "actors/replay/log/log_writer_actor.hpp"
 #include "actors/replay/replay_actor.hpp"
+#include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/relay.hpp"
 #include "actors/standby/sink/sink_impl.hpp"
-#include "runtime/actor_directory.hpp"
-#include "runtime/relay.hpp"
 
 #include <functional>
 #include <memory>

@@ -13,7 +13,7 @@ namespace holdfast::daemon {
 void ignore_signals_until_served();
 
 /// Takes the base root, starts everything, serves until SIGTERM or SIGINT, ends everything. Returns the exit
-/// code (messages/fatal.hpp). Main thread; the log must be set up. `warnings` are logged first.
+/// code (util/fatal.hpp). Main thread; the log must be set up. `warnings` are logged first.
 /// `guard` was forked before; this process gives its own rights up here.
 [[nodiscard]] int run_daemon(const settings& settings, const std::vector<std::string>& warnings,
                              vip::guard_handle guard);

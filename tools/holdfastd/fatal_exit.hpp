@@ -2,7 +2,7 @@
 // then the exit code. No destructor runs, nothing more is written and nobody is answered.
 #pragma once
 
-#include "messages/fatal.hpp"
+#include "util/fatal.hpp"
 
 namespace holdfast::daemon {
 

@@ -4,7 +4,7 @@
 #include "daemon.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/settings.hpp"
-#include "tools/holdfastd/standard_streams.hpp"
+#include "util/standard_streams.hpp"
 
 #include <jemalloc/jemalloc.h>
 #include <spdlog/spdlog.h>

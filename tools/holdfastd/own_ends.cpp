@@ -1,7 +1,7 @@
 #include "tools/holdfastd/own_ends.hpp"
 
-#include "messages/wall_clock.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,15 +1,15 @@
 #include "pair_start.hpp"
 
-#include "actors/cluster/files/tree_backup.hpp"
 #include "actors/standby/roles/presence.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/sink/first_contact.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/file_records.hpp"
-#include "messages/log_line.hpp"
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "nodefiles/tree_backup.hpp"
+#include "store/enrolment_state.hpp"
+#include "store/entry_kinds.hpp"
+#include "store/file_records.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 #include "util/paths.hpp"
 
 #include <boost/asio/co_spawn.hpp>

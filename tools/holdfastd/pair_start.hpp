@@ -4,7 +4,7 @@
 //   raft/reset       a reset in progress: the folder for the old data on the first line, then the new ha-state.json
 #pragma once
 
-#include "actors/cluster/files/ha_state_store.hpp"
+#include "nodefiles/ha_state_store.hpp"
 #include "prepare.hpp"
 
 #include <optional>

@@ -1,16 +1,16 @@
 // What a start settles before any thread exists: the base root is ours, who this node is, what it runs with.
 #pragma once
 
-#include "actors/cluster/files/host_facts.hpp"
-#include "actors/cluster/files/instance_lock.hpp"
-#include "actors/cluster/files/join_file.hpp"
 #include "actors/standby/roles/role_plan.hpp"
-#include "messages/fatal.hpp"
-#include "messages/ha_state.hpp"
 #include "net/tls/signature.hpp"
 #include "net/tls/tls_context.hpp"
+#include "nodefiles/host_facts.hpp"
+#include "nodefiles/instance_lock.hpp"
+#include "nodefiles/join_file.hpp"
+#include "store/ha_state.hpp"
 #include "tools/holdfastd/base_root.hpp"
 #include "tools/holdfastd/settings.hpp"
+#include "util/fatal.hpp"
 
 #include <optional>
 

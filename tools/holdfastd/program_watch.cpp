@@ -1,9 +1,9 @@
 #include "tools/holdfastd/program_watch.hpp"
 
-#include "messages/entry_kinds.hpp"
-#include "messages/json_text.hpp"
 #include "net/peer/peer_hello.hpp"
-#include "net/unique_fd.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/json_text.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>

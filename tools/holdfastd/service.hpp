@@ -6,9 +6,10 @@
 #include "actors/api/api_actor.hpp"
 #include "actors/api/listener_probe.hpp"
 #include "actors/cluster/cluster_actor.hpp"
-#include "actors/node/health/health_actor.hpp"
+#include "actors/health/health_actor.hpp"
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
+#include "actors/runtime/actor_host.hpp"
 #include "actors/standby/standby_impl.hpp"
 #include "actors/transfer/transfer_actor.hpp"
 #include "actors/vip/vip_actor.hpp"
@@ -16,7 +17,6 @@
 #include "net/event_loop.hpp"
 #include "prepare.hpp"
 #include "program_watch.hpp"
-#include "runtime/actor_host.hpp"
 #include "signal_inbox.hpp"
 
 #include <boost/asio/steady_timer.hpp>

@@ -1,6 +1,6 @@
 // How the root supervisor starts each room but the API, and what each is given.
+#include "actors/runtime/door.hpp"
 #include "fatal_exit.hpp"
-#include "runtime/door.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 

@@ -1,8 +1,8 @@
 // What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
 #include "actors/checkup/checkup_actor.hpp"
-#include "net/ip_text.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/own_ends.hpp"
+#include "util/ip_text.hpp"
 
 #include <utility>
 

@@ -1,11 +1,11 @@
 // What the daemon tells those who watch it from outside the API: Prometheus and the service manager.
-#include "messages/log_line.hpp"
-#include "messages/system_secrets.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
+#include "store/system_secrets.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/service_notify.hpp"
 #include "tools/holdfastd/status_text.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -1,13 +1,13 @@
 #include "tools/holdfastd/settings.hpp"
 
-#include "messages/fatal.hpp"
-#include "messages/version.hpp"
-#include "net/ip_text.hpp"
 #include "tools/holdfastd/command_line.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/foreign_options.hpp"
 #include "tools/holdfastd/program_watch.hpp"
 #include "tools/holdfastd/settings_table.hpp"
+#include "tools/version/version.hpp"
+#include "util/fatal.hpp"
+#include "util/ip_text.hpp"
 #include "util/paths.hpp"
 
 #include <unistd.h>

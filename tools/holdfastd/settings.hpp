@@ -5,7 +5,7 @@
 // Requirements: CFG-01, CFG-02, CFG-15.
 #pragma once
 
-#include "actors/cluster/files/ha_options.hpp"
+#include "nodefiles/ha_options.hpp"
 
 #include <chrono>
 #include <cstdint>

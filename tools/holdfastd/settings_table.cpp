@@ -1,6 +1,6 @@
 #include "tools/holdfastd/settings_table.hpp"
 
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 #include "util/values.hpp"
 
 #include <array>

@@ -3,10 +3,10 @@
 // they do nothing. None of them ends it unasked.
 // Requirements: D-02, SYN-12.
 #include "daemon.hpp"
-#include "messages/log_line.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/service_notify.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

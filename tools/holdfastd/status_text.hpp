@@ -4,7 +4,7 @@
 
 #include "messages/actors.hpp"
 #include "messages/installed_program.hpp"
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
 
 #include <string>
 

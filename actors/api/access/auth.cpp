@@ -4,11 +4,11 @@
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/hex.hpp"
-#include "messages/log_line.hpp"
-#include "net/digest.hpp"
-#include "net/random.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
+#include "store/cluster_records.hpp"
+#include "util/hex.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -87,7 +87,7 @@ bool ends_machine_tokens(const msg::change& one) {
   return !before || !after || json::text_at(*before, "Secret") != json::text_at(*after, "Secret");
 }
 
-/// Other secrets change every day and open nothing here (messages/cluster_records.hpp). These two are also written
+/// Other secrets change every day and open nothing here (store/cluster_records.hpp). These two are also written
 /// anew, with equal contents, when the log's secrets get another key: then streams end once too often.
 bool signs_tokens(const msg::change& one) {
   return one.prefix == secrets_prefix &&

@@ -8,7 +8,7 @@
 #include "actors/api/access/login_gate.hpp"
 #include "actors/api/access/recent_table.hpp"
 #include "actors/api/http/router.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -1,7 +1,7 @@
 #include "actors/api/access/authorization.hpp"
 
 #include "net/api_token.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include <algorithm>
 

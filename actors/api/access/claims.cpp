@@ -1,6 +1,6 @@
 #include "actors/api/access/claims.hpp"
 
-#include "messages/work_meter.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 

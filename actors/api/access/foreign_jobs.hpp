@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/api/access/identity.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <string_view>
 

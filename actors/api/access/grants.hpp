@@ -5,8 +5,8 @@
 
 #include "actors/api/access/claims.hpp"
 #include "actors/api/http/request_context.hpp"
-#include "messages/object_view.hpp"
-#include "messages/transaction.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
 
 #include <optional>
 #include <string>

@@ -2,8 +2,8 @@
 
 #include "actors/api/access/grants.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "messages/cluster_records.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/cluster_records.hpp"
 
 #include <algorithm>
 

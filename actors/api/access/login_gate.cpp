@@ -2,9 +2,9 @@
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/http/error_body.hpp"
-#include "messages/log_line.hpp"
 #include "net/address.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>

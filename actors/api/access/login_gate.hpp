@@ -4,8 +4,8 @@
 
 #include "actors/api/access/auth_throttle.hpp"
 #include "actors/api/access/login_line.hpp"
-#include "messages/limits.hpp"
 #include "net/log_limiter.hpp"
+#include "util/limits.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

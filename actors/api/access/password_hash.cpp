@@ -1,9 +1,9 @@
 #include "actors/api/access/password_hash.hpp"
 
-#include "messages/hex.hpp"
-#include "messages/limits.hpp"
-#include "net/digest.hpp"
-#include "net/random.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
+#include "util/hex.hpp"
+#include "util/limits.hpp"
 
 #include <openssl/evp.h>
 

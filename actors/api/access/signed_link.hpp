@@ -4,8 +4,8 @@
 // Requirement: API-38.
 #pragma once
 
-#include "messages/system_secrets.hpp"
 #include "net/http/http_exchange.hpp"
+#include "store/system_secrets.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/api/access/standby_access.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "net/base64.hpp"
+#include "store/cluster_records.hpp"
+#include "util/base64.hpp"
 
 namespace holdfast::api {
 

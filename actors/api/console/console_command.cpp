@@ -1,6 +1,6 @@
 #include "actors/api/console/console_command.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // What a client of the console's stream may send (definitions/command of docs/console.schema.json). Pure; any thread.
 #pragma once
 
-#include "messages/result.hpp"
+#include "util/result.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "actors/api/console/console_outlet.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,8 +2,8 @@
 #include "actors/api/console/console_session.hpp"
 
 #include "actors/api/http/client_address.hpp"
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 

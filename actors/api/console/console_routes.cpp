@@ -1,7 +1,7 @@
 #include "actors/api/console/console_routes.hpp"
 
 #include "actors/api/console/console_session.hpp"
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

@@ -6,7 +6,7 @@
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
 #include "actors/api/console/console_routes.hpp"
-#include "runtime/watched_value.hpp"
+#include "actors/runtime/watched_value.hpp"
 
 #include <map>
 

@@ -1,8 +1,8 @@
 // The part of a console's session that looks inside: the steps of a write, the slowest writes, and the messages of an actor.
 #include "actors/api/console/console_session.hpp"
 
-#include "messages/json_text.hpp"
-#include "runtime/message_recorder.hpp"
+#include "actors/runtime/message_recorder.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 // thread.
 #pragma once
 
-#include "messages/limits.hpp"
+#include "util/limits.hpp"
 
 #include <memory>
 #include <optional>

@@ -61,7 +61,7 @@ public:
     /// From 1 on; a later stream has a higher one.
     [[nodiscard]] std::uint64_t id() const { return id_; }
     /// Why another pattern of so many bytes is refused, or empty. Asked before the pattern is parsed, so that
-    /// a refused one costs nothing. The limits are rows of messages/limits.hpp.
+    /// a refused one costs nothing. The limits are rows of util/limits.hpp.
     [[nodiscard]] std::string objection(std::size_t size) const;
     /// Adds a pattern to which objection() had none.
     void add(event_pattern pattern);

@@ -1,8 +1,8 @@
 #include "actors/api/events/event_text.hpp"
 
 #include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/newer_kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/api/rebar/newer_kinds.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 

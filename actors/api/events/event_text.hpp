@@ -1,9 +1,9 @@
 // One event on the wire (contract §6): Time, Type, Action, Key, Principal, Object, Original. Pure.
 #pragma once
 
-#include "messages/object_view.hpp"
-#include "messages/result.hpp"
-#include "messages/transaction.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
+#include "util/result.hpp"
 
 #include <optional>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // thread; readers copy. Lines are cut at a fixed length, so memory is bounded by lines × length.
 #pragma once
 
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <spdlog/sinks/base_sink.h>
 

@@ -1,7 +1,7 @@
 #include "actors/api/events/missed_keys.hpp"
 
 #include "actors/api/objects/kinds.hpp"
-#include "messages/entry_kinds.hpp"
+#include "store/entry_kinds.hpp"
 
 #include <span>
 #include <variant>

@@ -4,8 +4,8 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/json_text.hpp"
+#include "store/cluster_records.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

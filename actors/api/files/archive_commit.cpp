@@ -4,10 +4,10 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/text/json_texts.hpp"
-#include "messages/file_path.hpp"
-#include "messages/work_meter.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/file_path.hpp"
 #include "util/values.hpp"
+#include "util/work_meter.hpp"
 
 #include <set>
 

@@ -2,7 +2,7 @@
 #include "actors/api/files/commit_rules.hpp"
 
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 #include <algorithm>

@@ -4,10 +4,10 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/object_records.hpp"
-#include "messages/file_path.hpp"
-#include "messages/json_text.hpp"
-#include "messages/work_meter.hpp"
-#include "net/base64.hpp"
+#include "store/file_path.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <set>

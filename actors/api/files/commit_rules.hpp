@@ -13,8 +13,8 @@
 
 #include "actors/api/http/deleted_files.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "messages/file_records.hpp"
 #include "messages/routing_view.hpp"
+#include "store/file_records.hpp"
 
 #include <optional>
 #include <string>

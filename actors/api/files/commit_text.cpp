@@ -2,11 +2,11 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/file_path.hpp"
-#include "messages/json_text.hpp"
-#include "messages/work_meter.hpp"
-#include "net/base64.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/file_path.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
+#include "util/work_meter.hpp"
 
 #include <utility>
 

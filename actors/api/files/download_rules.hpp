@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/api/http/etag.hpp"
-#include "messages/file_records.hpp"
 #include "net/http/http_exchange.hpp"
+#include "store/file_records.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "actors/api/files/file_lists.hpp"
 
 #include "actors/api/text/json_value.hpp"
-#include "messages/json_text.hpp"
-#include "messages/work_meter.hpp"
+#include "util/json_text.hpp"
+#include "util/work_meter.hpp"
 
 #include <utility>
 

@@ -1,8 +1,8 @@
 // What clients see of names (contract §4, §5.3). `prefix` is msg::public_name everywhere here. Pure; any thread.
 #pragma once
 
-#include "messages/file_records.hpp"
-#include "messages/object_view.hpp"
+#include "store/file_records.hpp"
+#include "store/object_view.hpp"
 
 #include <functional>
 #include <optional>

@@ -6,8 +6,8 @@
 #include "actors/api/files/upload_conditions.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "messages/file_path.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "store/file_path.hpp"
 
 namespace holdfast::api {
 

@@ -4,8 +4,8 @@
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/json_text.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
 
 #include <utility>
 #include <vector>

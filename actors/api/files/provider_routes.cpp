@@ -4,9 +4,9 @@
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "messages/file_path.hpp"
-#include "messages/json_text.hpp"
-#include "messages/work_meter.hpp"
+#include "store/file_path.hpp"
+#include "util/json_text.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 

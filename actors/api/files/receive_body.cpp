@@ -4,8 +4,8 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
-#include "messages/file_path.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/file_path.hpp"
 
 #include <algorithm>
 #include <chrono>

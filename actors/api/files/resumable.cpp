@@ -1,8 +1,8 @@
 #include "actors/api/files/resumable.hpp"
 
 #include "actors/api/http/error_body.hpp"
-#include "messages/hex.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
+#include "util/hex.hpp"
 
 #include <charconv>
 

@@ -6,8 +6,8 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "net/base64.hpp"
 #include "net/http/http_target.hpp"
+#include "util/base64.hpp"
 
 #include <algorithm>
 #include <charconv>

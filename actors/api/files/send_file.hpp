@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "messages/file_records.hpp"
+#include "store/file_records.hpp"
 
 #include <string>
 

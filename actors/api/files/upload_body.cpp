@@ -2,7 +2,7 @@
 
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/text/text_trim.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 #include "util/values.hpp"
 
 #include <openssl/evp.h>

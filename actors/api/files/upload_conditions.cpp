@@ -3,9 +3,9 @@
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/http/etag.hpp"
-#include "messages/hex.hpp"
-#include "net/base64.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "util/base64.hpp"
+#include "util/hex.hpp"
 
 namespace holdfast::api {
 

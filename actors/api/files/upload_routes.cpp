@@ -5,8 +5,8 @@
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "messages/json_text.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 #include <array>
 
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 namespace holdfast::api {

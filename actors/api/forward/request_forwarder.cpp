@@ -1,8 +1,8 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
 #include "actors/api/http/etag.hpp"
-#include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

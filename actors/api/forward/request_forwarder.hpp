@@ -13,8 +13,8 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/repeatable_exchange.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/runtime/watched_value.hpp"
 #include "net/http/http_client.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <chrono>
 #include <functional>

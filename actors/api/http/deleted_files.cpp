@@ -1,6 +1,6 @@
 #include "actors/api/http/deleted_files.hpp"
 
-#include "messages/file_records.hpp"
+#include "store/file_records.hpp"
 #include <utility>
 
 namespace holdfast::api {

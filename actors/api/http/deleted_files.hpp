@@ -2,7 +2,7 @@
 // must get a later time. Thread-safe.
 #pragma once
 
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <map>
 #include <mutex>

@@ -1,7 +1,7 @@
 #include "actors/api/http/error_body.hpp"
 
-#include "messages/utf8_repair.hpp"
 #include "net/http/http_status.hpp"
+#include "util/utf8_repair.hpp"
 
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>

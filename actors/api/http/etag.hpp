@@ -1,8 +1,8 @@
 // ETags and long polling (contract §3.7, RFC 9110 §8.8.3, RFC 7240). Pure.
 #pragma once
 
-#include "messages/file_records.hpp"
-#include "messages/transaction.hpp"
+#include "store/file_records.hpp"
+#include "store/transaction.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "actors/api/http/fair_queue.hpp"
 
-#include "messages/limits.hpp"
+#include "util/limits.hpp"
 
 #include <algorithm>
 #include <cmath>

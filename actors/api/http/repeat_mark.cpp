@@ -1,6 +1,6 @@
 #include "actors/api/http/repeat_mark.hpp"
 
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 namespace holdfast::api {
 namespace {

@@ -3,9 +3,9 @@
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/http/write_book.hpp"
-#include "messages/transaction_codec.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
+#include "store/transaction_codec.hpp"
 #include "util/unicode.hpp"
 #include "util/values.hpp"
 

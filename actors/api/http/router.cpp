@@ -1,7 +1,7 @@
 #include "actors/api/http/router.hpp"
 
 #include "actors/api/http/write_book.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <spdlog/spdlog.h>
 

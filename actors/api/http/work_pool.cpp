@@ -1,9 +1,9 @@
 #include "actors/api/http/work_pool.hpp"
 
 #include "actors/api/http/error_body.hpp"
-#include "messages/json_memory.hpp"
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/json_memory.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/redirect_error.hpp>

@@ -3,10 +3,10 @@
 // Event loop only.
 #pragma once
 
-#include "runtime/actor_directory.hpp"
-#include "runtime/mark_ring.hpp"
-#include "runtime/recording.hpp"
-#include "runtime/time_histogram.hpp"
+#include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/mark_ring.hpp"
+#include "actors/runtime/recording.hpp"
+#include "actors/runtime/time_histogram.hpp"
 
 #include <chrono>
 #include <deque>

@@ -1,14 +1,14 @@
 #include "actors/api/objects/filters.hpp"
 
 #include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/network/network_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
-#include "messages/limits.hpp"
-#include "messages/uuid.hpp"
-#include "messages/work_meter.hpp"
+#include "actors/api/rebar/network/network_rules.hpp"
 #include "net/http/http_status.hpp"
+#include "util/limits.hpp"
 #include "util/timestamp.hpp"
+#include "util/uuid.hpp"
 #include "util/values.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <array>

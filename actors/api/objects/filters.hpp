@@ -7,8 +7,8 @@
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/text_pattern.hpp"
-#include "messages/object_view.hpp"
-#include "messages/result.hpp"
+#include "store/object_view.hpp"
+#include "util/result.hpp"
 
 #include <functional>
 #include <optional>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/api/objects/filters.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <string>
 #include <string_view>

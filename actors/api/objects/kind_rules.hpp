@@ -1,10 +1,10 @@
 // What a kind of object brings beyond its row in kinds.hpp: functions that every write calls at fixed
-// points. Null: nothing special. The rules are gathered in actors/api/rules_of_kinds.cpp, where all folders
+// points. Null: nothing special. The rules are gathered in actors/api/rebar/rules_of_kinds.cpp, where all folders
 // of the API are visible. Pure: any thread, no clock.
 #pragma once
 
 #include "actors/api/text/json_value.hpp"
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <optional>
 #include <string>

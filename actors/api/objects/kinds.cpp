@@ -2,7 +2,7 @@
 
 #include "actors/api/objects/kind_fields.hpp"
 #include "actors/api/objects/kind_rules.hpp"
-#include "actors/api/objects/newer_kinds.hpp"
+#include "actors/api/rebar/newer_kinds.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "actors/api/objects/name_rules.hpp"
 
-#include "messages/uuid.hpp"
+#include "util/uuid.hpp"
 #include "util/values.hpp"
 
 #include <arpa/inet.h>

@@ -1,7 +1,7 @@
 #include "actors/api/objects/object_defaults.hpp"
 
 #include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/network/network_rules.hpp"
+#include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/text/stored_json.hpp"
 
 namespace holdfast::api {

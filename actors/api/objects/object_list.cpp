@@ -2,7 +2,7 @@
 
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_sight.hpp"
-#include "messages/work_meter.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -5,7 +5,7 @@
 
 #include "actors/api/objects/filters.hpp"
 #include "actors/api/text/stored_array.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -7,9 +7,9 @@
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "messages/file_records.hpp"
-#include "messages/work_meter.hpp"
 #include "net/http/http_status.hpp"
+#include "store/file_records.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -5,7 +5,7 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <optional>
 #include <string>

@@ -2,9 +2,9 @@
 
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/text/go_time.hpp"
-#include "messages/limits.hpp"
-#include "messages/uuid.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/uuid.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 namespace {

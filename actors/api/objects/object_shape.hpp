@@ -5,7 +5,7 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/result.hpp"
+#include "util/result.hpp"
 
 #include <string>
 

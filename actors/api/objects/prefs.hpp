@@ -2,8 +2,8 @@
 // Val, Meta}; the two secrets go to `_secrets` and are never read back. Pure; any thread.
 #pragma once
 
-#include "messages/object_view.hpp"
-#include "messages/transaction.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
 
 #include <map>
 #include <string>

@@ -2,9 +2,9 @@
 
 #include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/objects/proposed/proposed_writes.hpp"
-#include "messages/json_text.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>

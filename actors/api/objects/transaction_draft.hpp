@@ -3,8 +3,8 @@
 // with exactly the revision that was seen. Pure: one owner.
 #pragma once
 
-#include "messages/object_view.hpp"
-#include "messages/transaction.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
 
 #include <functional>
 #include <map>

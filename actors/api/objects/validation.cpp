@@ -6,8 +6,8 @@
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "messages/file_records.hpp"
-#include "messages/work_meter.hpp"
+#include "store/file_records.hpp"
+#include "util/work_meter.hpp"
 
 #include <map>
 #include <set>

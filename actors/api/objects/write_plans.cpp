@@ -11,9 +11,9 @@
 #include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
-#include "net/base64.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
-#include "net/random.hpp"
+#include "util/base64.hpp"
 
 namespace holdfast::api {
 namespace {

@@ -8,8 +8,8 @@
 #include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "messages/object_view.hpp"
 #include "net/http/http_status.hpp"
+#include "store/object_view.hpp"
 
 #include <functional>
 #include <string>

@@ -2,14 +2,14 @@
 #include "actors/api/system/system_services.hpp"
 
 #include "actors/api/objects/secure/secure_values.hpp"
-#include "messages/backup_record.hpp"
-#include "messages/log_line.hpp"
-#include "messages/param_secret.hpp"
-#include "messages/system_secrets.hpp"
-#include "net/digest.hpp"
-#include "net/random.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "store/backup_record.hpp"
+#include "store/param_secret.hpp"
+#include "store/system_secrets.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::api {
 

@@ -1,19 +1,19 @@
 // system/consensus/*: what a member knows of its cluster, and the calls that change the cluster.
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
-#include "actors/api/content/bootstrap.hpp"
-#include "actors/api/jobs/job_log.hpp"
+#include "actors/api/access/bootstrap.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/json_text.hpp"
-#include "messages/limits.hpp"
-#include "messages/log_line.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "store/enrolment_state.hpp"
+#include "util/json_text.hpp"
+#include "util/limits.hpp"
+#include "util/log_line.hpp"
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,8 +1,8 @@
 #include "actors/api/system/deferred_switchover.hpp"
 
 #include "actors/api/text/json_value.hpp"
-#include "messages/log_line.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "messages/utf8.hpp"
+#include "util/utf8.hpp"
 
 #include <string>
 

@@ -1,9 +1,9 @@
 #include "actors/api/system/metrics.hpp"
 
-#include "actors/api/jobs/job_log.hpp"
 #include "actors/api/objects/kinds.hpp"
-#include "messages/backup_record.hpp"
-#include "messages/wall_clock.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "store/backup_record.hpp"
+#include "util/wall_clock.hpp"
 
 #include <unistd.h>
 

@@ -6,12 +6,12 @@
 #include "messages/actors.hpp"
 #include "messages/console.hpp"
 #include "messages/files.hpp"
-#include "messages/measured_view.hpp"
-#include "messages/object_view.hpp"
 #include "messages/standby.hpp"
-#include "messages/trust_status.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_server.hpp"
+#include "store/measured_view.hpp"
+#include "store/object_view.hpp"
+#include "store/trust_status.hpp"
 
 #include <optional>
 #include <string>

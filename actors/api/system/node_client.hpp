@@ -5,16 +5,16 @@
 #include "messages/actors.hpp"
 #include "messages/cluster.hpp"
 #include "messages/console.hpp"
-#include "messages/ha_state.hpp"
 #include "messages/license.hpp"
 #include "messages/log_digest.hpp"
-#include "messages/object_view.hpp"
 #include "messages/rotation.hpp"
 #include "messages/standby.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_server.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/tls_context.hpp"
+#include "store/ha_state.hpp"
+#include "store/object_view.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

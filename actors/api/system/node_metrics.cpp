@@ -1,6 +1,6 @@
 #include "actors/api/system/node_metrics.hpp"
 
-#include "messages/wall_clock.hpp"
+#include "util/wall_clock.hpp"
 
 #include <sys/resource.h>
 #include <sys/stat.h>

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "actors/api/system/metrics_writer.hpp"
+#include "actors/runtime/latency_buckets.hpp"
 #include "messages/actors.hpp"
 #include "messages/console.hpp"
 #include "messages/installed_program.hpp"
-#include "runtime/latency_buckets.hpp"
 
 #include <cstdint>
 #include <map>

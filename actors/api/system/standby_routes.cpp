@@ -3,12 +3,12 @@
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/events/object_stream.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/limits.hpp"
-#include "net/base64.hpp"
 #include "net/http/stream_socket.hpp"
 #include "net/tls/signature.hpp"
+#include "store/cluster_records.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/base64.hpp"
+#include "util/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -1,12 +1,12 @@
-#include "actors/api/content/builtin_objects.hpp"
 #include "actors/api/files/file_client.hpp"
+#include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/openapi_text.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/system_secrets.hpp"
 #include "net/http/http_status.hpp"
+#include "store/enrolment_state.hpp"
+#include "store/system_secrets.hpp"
 
 namespace holdfast::api {
 

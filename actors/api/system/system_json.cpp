@@ -1,11 +1,11 @@
 #include "actors/api/system/system_json.hpp"
 
-#include "actors/api/content/features.hpp"
 #include "actors/api/objects/scopes.hpp"
-#include "messages/fault_tolerance.hpp"
-#include "messages/json_text.hpp"
-#include "messages/limits.hpp"
+#include "actors/api/rebar/content/features.hpp"
 #include "net/tls/signature.hpp"
+#include "store/fault_tolerance.hpp"
+#include "util/json_text.hpp"
+#include "util/limits.hpp"
 
 #include <cmath>
 

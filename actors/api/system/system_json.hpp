@@ -4,10 +4,10 @@
 
 #include "actors/api/system/node_client.hpp"
 #include "messages/actors.hpp"
-#include "messages/ha_state.hpp"
-#include "messages/object_view.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_exchange.hpp"
+#include "store/ha_state.hpp"
+#include "store/object_view.hpp"
 
 #include <cstdint>
 #include <optional>

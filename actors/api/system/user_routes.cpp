@@ -12,11 +12,11 @@
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
-#include "net/random.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <charconv>

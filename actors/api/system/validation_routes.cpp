@@ -5,8 +5,8 @@
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/validation.hpp"
-#include "messages/json_text.hpp"
-#include "messages/work_meter.hpp"
+#include "util/json_text.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -2,7 +2,7 @@
 // 0001-01-01T00:00:00Z when unset. Pure: no clock.
 #pragma once
 
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <compare>
 #include <cstdint>

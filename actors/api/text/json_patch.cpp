@@ -1,7 +1,7 @@
 #include "actors/api/text/json_patch.hpp"
 
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <charconv>

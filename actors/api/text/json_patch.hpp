@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/api/text/json_value.hpp"
-#include "messages/result.hpp"
+#include "util/result.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/api/text/json_value.hpp"
 
-#include "messages/json_reader.hpp"
-#include "messages/work_meter.hpp"
+#include "util/json_reader.hpp"
+#include "util/work_meter.hpp"
 
 #include <rapidjson/prettywriter.h>
 #include <rapidjson/reader.h>

@@ -3,7 +3,7 @@
 // Pure: any thread, no clock.
 #pragma once
 
-#include "messages/result.hpp"
+#include "util/result.hpp"
 
 #include <rapidjson/document.h>
 

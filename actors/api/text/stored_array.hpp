@@ -3,7 +3,7 @@
 // Pure; one thread at a time.
 #pragma once
 
-#include "messages/object_record.hpp"
+#include "store/object_record.hpp"
 
 #include <cstddef>
 #include <cstdint>

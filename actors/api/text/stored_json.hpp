@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/text/json_value.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <optional>
 #include <string_view>

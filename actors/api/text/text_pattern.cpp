@@ -1,7 +1,7 @@
 #include "actors/api/text/text_pattern.hpp"
 
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <re2/re2.h>
 

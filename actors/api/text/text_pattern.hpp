@@ -2,7 +2,7 @@
 // its dialect is that of Go, in which clients of the original write. Pure: any thread.
 #pragma once
 
-#include "messages/result.hpp"
+#include "util/result.hpp"
 
 #include <memory>
 #include <string>

@@ -1,17 +1,17 @@
 // Requirements: SEL-01, SEL-02, SEL-03, SEL-08, PRE-01, CFG-16.
 #include "actors/cluster/enrolment/enrolment.hpp"
 
-#include "actors/cluster/enrolment/founding.hpp"
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/cluster/own_record.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
+#include "crypto/random.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/address.hpp"
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "nodefiles/founding.hpp"
+#include "store/enrolment_state.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 

@@ -1,9 +1,9 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 
-#include "actors/cluster/files/ha_state_store.hpp"
-#include "messages/entry_kinds.hpp"
-#include "net/digest.hpp"
-#include "net/ip_text.hpp"
+#include "crypto/digest.hpp"
+#include "nodefiles/ha_state_store.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/ip_text.hpp"
 
 #include <algorithm>
 

@@ -4,12 +4,12 @@
 // Requirements: LOG-04, C-05.
 #pragma once
 
-#include "actors/cluster/files/host_facts.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/ha_state.hpp"
 #include "messages/links.hpp"
 #include "messages/log_digest.hpp"
 #include "net/peer/peer_hello.hpp"
+#include "nodefiles/host_facts.hpp"
+#include "store/cluster_records.hpp"
+#include "store/ha_state.hpp"
 
 #include <cstdint>
 #include <functional>

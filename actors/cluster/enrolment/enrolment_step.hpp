@@ -9,8 +9,8 @@
 //                           going_back -> at_rest          not taken in: the old data return
 #pragma once
 
-#include "actors/cluster/files/join_file.hpp"
-#include "runtime/watched_value.hpp"
+#include "actors/runtime/watched_value.hpp"
+#include "nodefiles/join_file.hpp"
 
 #include <optional>
 #include <variant>

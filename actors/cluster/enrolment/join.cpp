@@ -5,15 +5,15 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/base64.hpp"
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "store/enrolment_state.hpp"
+#include "util/base64.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 

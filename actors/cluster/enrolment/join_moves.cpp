@@ -1,7 +1,7 @@
 #include "actors/cluster/enrolment/join_moves.hpp"
 
-#include "actors/cluster/files/tree_backup.hpp"
-#include "messages/log_line.hpp"
+#include "nodefiles/tree_backup.hpp"
+#include "util/log_line.hpp"
 
 #include <utility>
 

@@ -1,12 +1,12 @@
 #include "actors/cluster/enrolment/join_tickets.hpp"
 
 #include "actors/cluster/trust_view.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
-#include "net/random.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 namespace holdfast::cluster {
 

@@ -3,8 +3,8 @@
 // stays the member it is, with its log (TLS-08).
 #include "actors/cluster/enrolment/join.hpp"
 
-#include "messages/log_line.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::cluster {
 

@@ -1,9 +1,9 @@
 #include "actors/cluster/operation/address_change.hpp"
 
 #include "actors/cluster/own_record.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::cluster {
 

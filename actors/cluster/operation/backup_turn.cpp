@@ -2,9 +2,9 @@
 
 #include "actors/cluster/operation/turn_rules.hpp"
 #include "actors/cluster/own_record.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 namespace holdfast::cluster {
 

@@ -1,8 +1,8 @@
 #include "actors/cluster/operation/departure.hpp"
 
 #include "actors/cluster/operation/dissolution.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::cluster {
 

@@ -1,8 +1,8 @@
 #include "actors/cluster/operation/dissolution.hpp"
 
-#include "messages/backup_record.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/json_text.hpp"
+#include "store/backup_record.hpp"
+#include "store/cluster_records.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::cluster {
 

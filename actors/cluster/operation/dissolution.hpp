@@ -7,8 +7,8 @@
 // Requirements: C-18.
 #pragma once
 
-#include "messages/ha_state.hpp"
-#include "messages/object_view.hpp"
+#include "store/ha_state.hpp"
+#include "store/object_view.hpp"
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "actors/cluster/operation/turn_rules.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

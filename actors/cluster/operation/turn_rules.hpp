@@ -2,7 +2,7 @@
 // and writes the outcome into the store, so that its successor goes by it:
 //
 //   _cluster  restart  {Member, Starts, Version, AtMs}   (restart_record)
-//   _cluster  backup   see messages/backup_record.hpp
+//   _cluster  backup   see store/backup_record.hpp
 //
 // Times are since the Unix epoch. One that lies in the future counts as if it were as far in the past, so that a wrong clock
 // holds nobody's turn for ever. Pure; any thread.
@@ -10,9 +10,9 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "messages/backup_record.hpp"
-#include "messages/cluster_records.hpp"
 #include "messages/links.hpp"
+#include "store/backup_record.hpp"
+#include "store/cluster_records.hpp"
 
 #include <cstdint>
 #include <string>

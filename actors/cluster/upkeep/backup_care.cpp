@@ -1,7 +1,7 @@
 #include "actors/cluster/upkeep/backup_care.hpp"
 
-#include "actors/cluster/files/old_backups.hpp"
-#include "messages/log_line.hpp"
+#include "nodefiles/old_backups.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 

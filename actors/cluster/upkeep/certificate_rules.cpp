@@ -1,9 +1,9 @@
 #include "actors/cluster/upkeep/certificate_rules.hpp"
 
-#include "messages/entry_kinds.hpp"
-#include "net/ip_text.hpp"
-#include "net/tls/certificate_memory.hpp"
+#include "crypto/certificate_memory.hpp"
 #include "net/tls/signature.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/ip_text.hpp"
 
 #include <string>
 

@@ -2,8 +2,8 @@
 // from the system's random source; any thread.
 #pragma once
 
-#include "messages/cluster_records.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "store/cluster_records.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,8 +1,8 @@
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 
-#include "actors/cluster/files/certificate_file.hpp"
 #include "actors/cluster/upkeep/certificate_rules.hpp"
-#include "messages/log_line.hpp"
+#include "nodefiles/certificate_file.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::cluster {
 

@@ -1,8 +1,8 @@
 #include "actors/cluster/upkeep/copies.hpp"
 
 #include "actors/cluster/upkeep/copied_members.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <utility>
 

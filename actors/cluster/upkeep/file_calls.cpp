@@ -1,7 +1,7 @@
 #include "actors/cluster/upkeep/file_calls.hpp"
 
-#include "net/ip_text.hpp"
 #include "net/peer/peer_hello.hpp"
+#include "util/ip_text.hpp"
 
 #include <algorithm>
 

@@ -3,13 +3,13 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/standby_records.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/base64.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "store/standby_records.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 #include "actors/cluster/upkeep/start_comparison.hpp"
 
-#include "actors/cluster/files/start_count.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
+#include "nodefiles/start_count.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <map>

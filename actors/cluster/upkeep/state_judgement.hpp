@@ -5,7 +5,7 @@
 // up. Pure.
 #pragma once
 
-#include "messages/entry_kinds.hpp"
+#include "store/entry_kinds.hpp"
 
 #include <algorithm>
 #include <vector>

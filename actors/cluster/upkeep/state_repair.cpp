@@ -1,9 +1,9 @@
 #include "actors/cluster/upkeep/state_repair.hpp"
 
-#include "actors/cluster/files/damaged_log.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "nodefiles/damaged_log.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 

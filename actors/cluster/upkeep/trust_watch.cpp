@@ -1,7 +1,7 @@
 #include "actors/cluster/upkeep/trust_watch.hpp"
 
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <set>

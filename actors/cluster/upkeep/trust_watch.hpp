@@ -5,9 +5,9 @@
 #pragma once
 
 #include "actors/cluster/cluster_part.hpp"
-#include "messages/json_text.hpp"
-#include "messages/trust_status.hpp"
 #include "net/log_limiter.hpp"
+#include "store/trust_status.hpp"
+#include "util/json_text.hpp"
 
 #include <deque>
 

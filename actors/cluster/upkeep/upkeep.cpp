@@ -1,13 +1,13 @@
 #include "actors/cluster/upkeep/upkeep.hpp"
 
 #include "actors/cluster/enrolment/join_tickets.hpp"
-#include "actors/cluster/files/damaged_log.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
-#include "messages/backup_record.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/ip_text.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "nodefiles/damaged_log.hpp"
+#include "store/backup_record.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 

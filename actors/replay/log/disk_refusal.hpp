@@ -1,7 +1,7 @@
 // Why a node does not start on what it finds on its disk, in words for the operator.
 #pragma once
 
-#include "messages/fatal.hpp"
+#include "util/fatal.hpp"
 
 #include <wal/types.hpp>
 

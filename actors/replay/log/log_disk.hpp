@@ -4,9 +4,9 @@
 // one.
 #pragma once
 
-#include "actors/replay/log/base_payload.hpp"
 #include "actors/replay/log/node_meta.hpp"
 #include "messages/consensus.hpp"
+#include "store/base_payload.hpp"
 
 #include <wal/log.hpp>
 

@@ -1,6 +1,6 @@
 #include "actors/replay/log/log_reserve.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <fcntl.h>
 #include <sys/statvfs.h>

@@ -2,7 +2,7 @@
 // kernel frees it when the daemon exits and the next start can use it.
 #pragma once
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 #include "wal/file_system.hpp"
 
 #include <mutex>

@@ -1,6 +1,6 @@
 #include "actors/replay/log/log_writer_actor.hpp"
 
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <utility>

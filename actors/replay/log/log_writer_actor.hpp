@@ -12,13 +12,13 @@
 #include "actors/replay/log/log_disk.hpp"
 #include "actors/replay/log/log_reserve.hpp"
 #include "actors/replay/log/snapshot_job.hpp"
-#include "messages/apply_gate.hpp"
+#include "actors/runtime/bulk_pace.hpp"
+#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/lane.hpp"
+#include "actors/runtime/latency_buckets.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/time_histogram.hpp"
 #include "messages/standby.hpp"
-#include "runtime/bulk_pace.hpp"
-#include "runtime/counting_actor.hpp"
-#include "runtime/lane.hpp"
-#include "runtime/latency_buckets.hpp"
-#include "runtime/time_histogram.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -38,7 +38,7 @@ struct log_writer_config {
   wal::log_options options;
   raft::limits limits;
   msg::fatal_handler fatal;
-  /// The lane of consensus, if the writer may run it on the spot after a sync (runtime/lane.hpp); else null.
+  /// The lane of consensus, if the writer may run it on the spot after a sync (actors/runtime/lane.hpp); else null.
   runtime::lane* core = nullptr;
   /// Free bytes of the file system the log is on; empty: not looked at. Below the floor nothing new is
   /// accepted, so that a write is refused as surely not done and none is caught in the middle. It is asked after

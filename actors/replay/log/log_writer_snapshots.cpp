@@ -1,8 +1,8 @@
 // The half of log_writer that deals with bases: written at a cut, sent to a member, received from one.
 #include "actors/replay/log/log_writer_actor.hpp"
 
-#include "messages/log_line.hpp"
-#include "runtime/spawn_function.hpp"
+#include "actors/runtime/spawn_function.hpp"
+#include "util/log_line.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // The log's writer as a source of streams: what it hands out is on its own disk, so no consumer can hold what a restart here
 // has lost. Requirements: PRE-03.
 #include "actors/replay/log/log_writer_actor.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 

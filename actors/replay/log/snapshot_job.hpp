@@ -2,9 +2,9 @@
 // loop waits for it. It holds an O(1) view of the state, which delays no writer.
 #pragma once
 
-#include "actors/replay/log/base_payload.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "runtime/bulk_pace.hpp"
+#include "actors/runtime/bulk_pace.hpp"
+#include "store/base_payload.hpp"
+#include "store/object_store.hpp"
 
 #include <wal/log.hpp>
 

@@ -1,8 +1,8 @@
 #include "actors/replay/secrets/secret_seal.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/json_text.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <charconv>

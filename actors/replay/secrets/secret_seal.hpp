@@ -8,7 +8,7 @@
 //
 //   _secrets  seal    {"CleanFrom":generation,"Wraps":{"<root number>":base64}}
 //                     one key, wrapped for each of the cluster's roots: whoever holds any of them opens everything
-//   _secrets  others  {"Sealed":base64} (net/tls/seal.hpp)
+//   _secrets  others  {"Sealed":base64} (crypto/seal.hpp)
 //
 // The key is replaced when a root leaves the list, and after a removal, when a newer root signs than those that the
 // removed member has. Each transaction that changes a secret writes `seal` anew and expects it as it was, so two at
@@ -22,10 +22,10 @@
 // One owner; no thread of its own, no clock.
 #pragma once
 
-#include "actors/replay/store/store_state.hpp"
-#include "messages/ha_state.hpp"
-#include "messages/result.hpp"
-#include "net/tls/seal.hpp"
+#include "crypto/seal.hpp"
+#include "store/ha_state.hpp"
+#include "store/store_state.hpp"
+#include "util/result.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -46,7 +46,7 @@ struct seal_record {
   bool operator==(const seal_record&) const = default;
 };
 inline constexpr std::string_view seal_name = "seal";
-/// The first format of the log in which secrets are sealed (messages/entry_kinds.hpp).
+/// The first format of the log in which secrets are sealed (store/entry_kinds.hpp).
 inline constexpr std::uint64_t sealed_format = 2;
 
 [[nodiscard]] std::string to_json(const seal_record& record);

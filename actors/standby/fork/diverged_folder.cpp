@@ -1,6 +1,6 @@
 #include "actors/standby/fork/diverged_folder.hpp"
-#include "messages/file_records.hpp"
-#include "net/base64.hpp"
+#include "store/file_records.hpp"
+#include "util/base64.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

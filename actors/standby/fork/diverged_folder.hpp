@@ -2,8 +2,8 @@
 // text answers with what failed, for people; empty: nothing did. Requirements: C-11.
 #pragma once
 
-#include "actors/standby/fork/diverged_file.hpp"
-#include "messages/transaction.hpp"
+#include "nodefiles/diverged_file.hpp"
+#include "store/transaction.hpp"
 
 #include <wal/file_system.hpp>
 

@@ -2,11 +2,11 @@
 
 #include "actors/standby/fork/diverged_folder.hpp"
 #include "actors/standby/roles/role_keeper.hpp"
-#include "messages/comparable_view.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/comparable_view.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -4,8 +4,8 @@
 // Requirements: SYN-11, C-11.
 #pragma once
 
-#include "actors/standby/fork/diverged_file.hpp"
 #include "actors/standby/standby_part.hpp"
+#include "nodefiles/diverged_file.hpp"
 
 #include <functional>
 #include <memory>

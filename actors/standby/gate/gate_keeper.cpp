@@ -1,8 +1,8 @@
 #include "actors/standby/gate/gate_keeper.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/log_line.hpp"
 #include "messages/read.hpp"
+#include "store/cluster_records.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -2,7 +2,7 @@
 // --ha-sync-wait after it was written. Pure: the caller tells the time. Requirements: SYN-16, D-13, C-25.
 #pragma once
 
-#include "messages/apply_gate.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
 #include "messages/standby.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "actors/standby/roles/epoch_answer.hpp"
 
-#include "messages/json_text.hpp"
-#include "net/base64.hpp"
 #include "net/tls/signature.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
 
 #include <cstddef>
 #include <initializer_list>

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "actors/standby/roles/role_plan.hpp"
-#include "net/tls/identity.hpp"
+#include "crypto/identity.hpp"
 
 #include <optional>
 #include <string>

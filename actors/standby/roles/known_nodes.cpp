@@ -1,7 +1,7 @@
 #include "actors/standby/roles/known_nodes.hpp"
 
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "util/ip_text.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -1,9 +1,9 @@
 #include "actors/standby/roles/presence.hpp"
 
 #include "actors/standby/sink/first_contact.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
-#include "net/random.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -7,8 +7,8 @@
 // replayed; a proven request makes the receiver probe the caller. Requirements: SYN-11.
 #pragma once
 
-#include "messages/json_text.hpp"
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

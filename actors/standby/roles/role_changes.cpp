@@ -1,6 +1,6 @@
 #include "actors/standby/roles/role_state.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -2,7 +2,7 @@
 // Blocking. The daemon reads it before any actor lives.
 #pragma once
 
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
 
 #include <wal/file_system.hpp>
 

@@ -1,5 +1,5 @@
 #include "actors/standby/roles/role_state.hpp"
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 
 #include <algorithm>
 #include <tuple>

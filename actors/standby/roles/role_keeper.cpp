@@ -3,10 +3,10 @@
 #include "actors/standby/roles/epoch_answer.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/roles/role_state.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/enrolment_state.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>

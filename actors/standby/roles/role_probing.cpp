@@ -3,7 +3,7 @@
 
 #include "actors/standby/roles/presence.hpp"
 #include "actors/standby/streams/stream_list.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,8 +1,8 @@
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/roles/role_state.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/cluster_records.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>

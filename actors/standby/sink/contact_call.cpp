@@ -2,9 +2,9 @@
 
 #include "actors/standby/sink/first_contact.hpp"
 #include "actors/standby/sink/sink_plan.hpp"
-#include "messages/json_text.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
-#include "net/random.hpp"
+#include "util/json_text.hpp"
 
 #include <chrono>
 #include <utility>

@@ -9,8 +9,8 @@
 // that has the data of another pair ends the contact there, and keeps its roots. Event loop only. Requirements: CFG-11, TOK-05.
 #pragma once
 
-#include "messages/ha_state.hpp"
-#include "messages/standby_records.hpp"
+#include "store/ha_state.hpp"
+#include "store/standby_records.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

@@ -1,17 +1,17 @@
 #include "actors/standby/sink/contact_host.hpp"
 
 #include "actors/standby/sink/contact_call.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/param_secret.hpp"
-#include "messages/wall_clock.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/api_token.hpp"
-#include "net/digest.hpp"
-#include "net/ip_text.hpp"
-#include "net/random.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "store/entry_kinds.hpp"
+#include "store/param_secret.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <string_view>

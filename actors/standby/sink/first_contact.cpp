@@ -1,6 +1,6 @@
 #include "actors/standby/sink/first_contact.hpp"
 
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <cstddef>
 

@@ -1,9 +1,9 @@
 #include "actors/standby/sink/pair_certificate.hpp"
 
-#include "messages/log_line.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
-#include "net/ip_text.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "util/ip_text.hpp"
+#include "util/log_line.hpp"
 
 #include <algorithm>
 

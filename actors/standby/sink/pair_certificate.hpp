@@ -2,10 +2,10 @@
 // have since the first contact. Requirements: SYN-04, D-16.
 #pragma once
 
-#include "messages/ha_state.hpp"
 #include "messages/standby.hpp"
 #include "net/peer/peer_link.hpp"
 #include "net/tls/tls_context.hpp"
+#include "store/ha_state.hpp"
 
 #include <chrono>
 #include <vector>

@@ -2,7 +2,7 @@
 
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "messages/links.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <raft/codec.hpp>
 

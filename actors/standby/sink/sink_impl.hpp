@@ -4,11 +4,11 @@
 // Requirements: SYN-05, SYN-06, SYN-19.
 #pragma once
 
+#include "actors/runtime/counting_actor.hpp"
 #include "actors/standby/sink/sink_plan.hpp"
 #include "actors/standby/sink/source_link.hpp"
-#include "messages/fatal.hpp"
 #include "messages/standby.hpp"
-#include "runtime/counting_actor.hpp"
+#include "util/fatal.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

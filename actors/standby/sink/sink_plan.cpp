@@ -1,7 +1,7 @@
 #include "actors/standby/sink/sink_plan.hpp"
 
 #include "actors/standby/gate/sync_gate.hpp"
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <raft/codec.hpp>
 

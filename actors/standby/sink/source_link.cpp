@@ -1,10 +1,10 @@
 #include "actors/standby/sink/source_link.hpp"
 
 #include "actors/standby/sink/pair_certificate.hpp"
-#include "messages/log_line.hpp"
-#include "net/base64.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/stream_socket.hpp"
+#include "util/base64.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

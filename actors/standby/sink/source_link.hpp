@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/standby/sink/contact_call.hpp"
+#include "crypto/identity.hpp"
 #include "messages/standby.hpp"
-#include "net/tls/identity.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

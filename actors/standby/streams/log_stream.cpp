@@ -1,8 +1,8 @@
 #include "actors/standby/streams/log_stream.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/json_text.hpp"
 #include "net/http/stream_socket.hpp"
+#include "store/cluster_records.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>

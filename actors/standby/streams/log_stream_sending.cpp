@@ -1,7 +1,7 @@
 // What a consumer of the log is sent: a base where it needs one, entries, and beats while there are none.
 #include "actors/standby/streams/log_stream.hpp"
-#include "messages/wall_clock.hpp"
 #include "net/http/stream_socket.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,9 +1,9 @@
 #include "actors/standby/streams/stream_list.hpp"
 
 #include "actors/standby/streams/log_stream.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/wall_clock.hpp"
 #include "net/http/stream_socket.hpp"
+#include "store/cluster_records.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,8 +1,8 @@
 // How a stream begins: what the sink has against what the source has. Pure. Requirements: SYN-05, SYN-11.
 #pragma once
 
-#include "messages/standby_records.hpp"
-#include "messages/stream_frame.hpp"
+#include "store/standby_records.hpp"
+#include "store/stream_frame.hpp"
 
 #include <cstdint>
 #include <optional>

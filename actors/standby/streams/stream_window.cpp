@@ -1,6 +1,6 @@
 #include "actors/standby/streams/stream_window.hpp"
 
-#include "messages/stream_frame.hpp"
+#include "store/stream_frame.hpp"
 
 #include <algorithm>
 

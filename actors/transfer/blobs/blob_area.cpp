@@ -3,7 +3,7 @@
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/blobs/part_files.hpp"
 #include "actors/transfer/blobs/young_bodies.hpp"
-#include "messages/hex.hpp"
+#include "util/hex.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -12,9 +12,9 @@
 // Requirements: PRE-07, PRE-19, C-28.
 #pragma once
 
+#include "actors/runtime/bulk_pace.hpp"
 #include "actors/transfer/blobs/blob_store.hpp"
 #include "actors/transfer/blobs/write_behind.hpp"
-#include "runtime/bulk_pace.hpp"
 
 #include <functional>
 #include <memory>

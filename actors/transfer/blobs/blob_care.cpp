@@ -3,9 +3,9 @@
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/blobs/body_rules.hpp"
 #include "actors/transfer/member_events.hpp"
-#include "messages/json_text.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/post.hpp>
 

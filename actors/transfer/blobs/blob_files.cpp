@@ -1,7 +1,7 @@
 #include "actors/transfer/blobs/blob_files.hpp"
 
 #include "actors/transfer/blobs/sweep_rules.hpp"
-#include "messages/hex.hpp"
+#include "util/hex.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/transfer/blobs/blob_area.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <cstddef>
 #include <memory>

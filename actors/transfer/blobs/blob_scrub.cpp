@@ -1,8 +1,8 @@
 // How blob_care hashes content: in pieces, so that nobody waits behind it.
 #include "actors/transfer/blobs/blob_care.hpp"
 #include "actors/transfer/blobs/blob_files.hpp"
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/files.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <cstdint>
 #include <map>

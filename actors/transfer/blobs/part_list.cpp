@@ -1,6 +1,6 @@
 // All bodies that are being received, and what is kept of them over a restart.
 #include "actors/transfer/blobs/part_files.hpp"
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 

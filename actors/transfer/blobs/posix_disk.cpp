@@ -1,6 +1,6 @@
 #include "actors/transfer/blobs/file_disk.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <linux/openat2.h>
 
@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 namespace holdfast::transfer {

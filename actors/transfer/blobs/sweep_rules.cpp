@@ -4,7 +4,7 @@
 #include <utility>
 
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 namespace holdfast::transfer {

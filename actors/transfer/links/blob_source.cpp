@@ -1,7 +1,7 @@
 #include "actors/transfer/links/blob_source.hpp"
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/transfer_names.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <optional>
 #include <utility>

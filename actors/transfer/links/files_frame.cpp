@@ -1,6 +1,6 @@
 #include "actors/transfer/links/files_frame.hpp"
 
-#include "messages/wire.hpp"
+#include "util/wire.hpp"
 
 #include <algorithm>
 #include <type_traits>

@@ -3,7 +3,7 @@
 //
 //   u8  version, 1
 //   u8  kind, in the order of the structs below, from 1 on
-//   …   fields in their order, as in messages/wire.hpp: numbers as varint, flags as u8, ids as 32 raw bytes, text and
+//   …   fields in their order, as in util/wire.hpp: numbers as varint, flags as u8, ids as 32 raw bytes, text and
 //       lists with their length first, optional ones behind a flag
 //
 // Pure; any thread; fuzzed.

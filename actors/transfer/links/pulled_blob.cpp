@@ -1,9 +1,9 @@
 // How one copy is fetched from a member: opened, streamed, checked.
 #include "actors/transfer/links/puller.hpp"
 
-#include "messages/wall_clock.hpp"
 #include "net/http/http_status.hpp"
 #include "net/peer/peer_link.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <cerrno>

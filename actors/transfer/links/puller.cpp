@@ -2,8 +2,8 @@
 
 #include "actors/transfer/member_events.hpp"
 #include "actors/transfer/transfer_names.hpp"
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <utility>

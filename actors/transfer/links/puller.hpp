@@ -6,11 +6,11 @@
 //       If the upload has finished, the response may name its digest in X-Holdfast-Finished-As.
 #pragma once
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/links/link_pace.hpp"
 #include "actors/transfer/links/pull_plan.hpp"
 #include "actors/transfer/links/transfer_links.hpp"
 #include "net/http/http_client.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <chrono>
 #include <map>

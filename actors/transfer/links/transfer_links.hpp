@@ -1,9 +1,9 @@
 // What this member tells the others about files, and what it knows from them. Loop thread only.
 #pragma once
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/links/files_frame.hpp"
 #include "actors/transfer/transfer_part.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <chrono>
 #include <map>

@@ -1,7 +1,7 @@
 #include "actors/transfer/links/upload_book.hpp"
 
 #include "actors/transfer/blobs/blob_area.hpp"
-#include "messages/wall_clock.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <utility>

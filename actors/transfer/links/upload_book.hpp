@@ -3,10 +3,10 @@
 // Requirements: PRE-06.
 #pragma once
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/links/transfer_links.hpp"
 #include "actors/transfer/links/upload_chain.hpp"
 #include "actors/transfer/links/upload_rules.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <chrono>
 #include <functional>

@@ -2,7 +2,7 @@
 
 #include "actors/transfer/links/files_frame.hpp"
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 #include <algorithm>

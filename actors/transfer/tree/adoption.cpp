@@ -1,8 +1,8 @@
 #include "actors/transfer/tree/adoption.hpp"
 
 #include "actors/transfer/tree/tree_drawer.hpp"
-#include "messages/file_path.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/file_path.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>

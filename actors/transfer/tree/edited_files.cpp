@@ -3,7 +3,7 @@
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/tree/strangers.hpp"
 #include "actors/transfer/tree/tree_copies.hpp"
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 #include "actors/transfer/tree/plugin_folder.hpp"
 
 #include "actors/transfer/tree/tree_drawer.hpp"
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
 #include <algorithm>
 #include <span>

@@ -1,6 +1,6 @@
 #include "actors/transfer/tree/strangers.hpp"
 
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
 #include <algorithm>
 #include <utility>

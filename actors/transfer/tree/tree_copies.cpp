@@ -1,7 +1,7 @@
 #include "actors/transfer/tree/tree_copies.hpp"
 
 #include "actors/transfer/blobs/blob_files.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 namespace holdfast::transfer {
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/transfer/blobs/file_disk.hpp"
-#include "messages/file_path.hpp"
-#include "messages/file_records.hpp"
+#include "store/file_path.hpp"
+#include "store/file_records.hpp"
 
 #include <optional>
 

@@ -4,8 +4,8 @@
 #include "actors/transfer/tree/edited_files.hpp"
 #include "actors/transfer/tree/tree_copies.hpp"
 #include "actors/transfer/tree/tree_reader.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "util/wall_clock.hpp"
 
 #include <cerrno>
 #include <span>

@@ -6,9 +6,9 @@
 #include "actors/transfer/tree/tree_copies.hpp"
 #include "actors/transfer/tree/tree_drawer.hpp"
 #include "actors/transfer/tree/tree_reader.hpp"
-#include "messages/log_line.hpp"
-#include "messages/wall_clock.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <exception>

@@ -5,11 +5,11 @@
 // Requirements: PRE-06, PRE-18, C-28.
 #pragma once
 
+#include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/transfer_part.hpp"
 #include "actors/transfer/tree/adoption.hpp"
 #include "actors/transfer/tree/tree_owners.hpp"
 #include "actors/transfer/tree/tree_plan.hpp"
-#include "runtime/watched_value.hpp"
 
 #include <chrono>
 #include <cstdint>

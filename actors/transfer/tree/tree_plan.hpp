@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/transfer/blobs/file_disk.hpp"
-#include "messages/file_records.hpp"
+#include "store/file_records.hpp"
 
 #include <cstdint>
 #include <optional>

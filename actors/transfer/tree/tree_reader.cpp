@@ -2,7 +2,7 @@
 
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/tree/tree_copies.hpp"
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -8,7 +8,7 @@
 #include "actors/transfer/blobs/blob_store.hpp"
 #include "actors/transfer/file_table.hpp"
 #include "actors/transfer/tree/tree_plan.hpp"
-#include "messages/object_view.hpp"
+#include "store/object_view.hpp"
 
 #include <map>
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/transfer/unpack/archive_intake.hpp"
 
-#include "net/digest.hpp"
-#include "net/random.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/random.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "actors/transfer/unpack/archive_names.hpp"
 
 #include "actors/transfer/unpack/archive_rules.hpp"
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
 #include <utility>
 

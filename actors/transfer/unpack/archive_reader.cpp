@@ -5,8 +5,8 @@
 #ifdef HOLDFAST_HAS_LIBARCHIVE
 
 #include "actors/transfer/unpack/archive_source.hpp"
-#include "messages/utf8.hpp"
 #include "util/unicode.hpp"
+#include "util/utf8.hpp"
 
 #include <archive.h>
 #include <archive_entry.h>

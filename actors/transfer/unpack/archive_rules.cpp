@@ -1,7 +1,7 @@
 #include "actors/transfer/unpack/archive_rules.hpp"
 
-#include "messages/file_path.hpp"
-#include "messages/wire.hpp"
+#include "store/file_path.hpp"
+#include "util/wire.hpp"
 
 #include <algorithm>
 #include <array>

@@ -15,7 +15,7 @@ inline constexpr std::size_t most_archive_names = std::size_t{32} << 20;
 /// Most bytes of one `data` entry.
 inline constexpr std::size_t most_entry_data = std::size_t{256} << 10;
 
-/// What the child says of an archive, entry by entry. On the pipe, fields as in messages/wire.hpp:
+/// What the child says of an archive, entry by entry. On the pipe, fields as in util/wire.hpp:
 ///   u8 kind, from 1 on · text path · text target or reason · varint size, then that many bytes
 /// Bytes follow only `data`. The length of a file is known when its data ends: some archives tell it only then.
 struct archive_entry {

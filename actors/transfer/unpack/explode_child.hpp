@@ -3,7 +3,7 @@
 // threads, locks or secrets of the daemon.
 #pragma once
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <optional>
 #include <string>

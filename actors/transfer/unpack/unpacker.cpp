@@ -3,7 +3,7 @@
 #include "actors/transfer/unpack/archive_intake.hpp"
 #include "actors/transfer/unpack/archive_reader.hpp"
 #include "actors/transfer/unpack/explode_child.hpp"
-#include "messages/log_line.hpp"
+#include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>

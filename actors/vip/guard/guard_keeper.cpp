@@ -2,7 +2,7 @@
 
 #include "actors/vip/guard/guard_worker.hpp"
 #include "net/pass_descriptor.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <grp.h>

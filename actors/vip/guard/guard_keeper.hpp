@@ -12,7 +12,7 @@
 // Requirements: C-21.
 #pragma once
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <optional>
 #include <string>

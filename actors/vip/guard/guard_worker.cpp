@@ -2,7 +2,7 @@
 
 #include "actors/vip/guard/script_file.hpp"
 #include "actors/vip/guard/ticket_sender.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>

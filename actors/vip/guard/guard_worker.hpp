@@ -10,7 +10,7 @@
 #include "actors/vip/guard/owner_search.hpp"
 #include "actors/vip/guard/packet_socket.hpp"
 #include "actors/vip/guard/script_runner.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <memory>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "actors/vip/guard/kernel_watch.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "actors/vip/guard/netlink.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -13,7 +13,7 @@
 #include <system_error>
 
 #ifdef HOLDFAST_UNSAFE_FAULTS
-#include "messages/unsafe_fault.hpp"
+#include "util/unsafe_fault.hpp"
 #endif
 
 namespace holdfast::vip {

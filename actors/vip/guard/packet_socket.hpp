@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/vip/guard/claim_frame.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <functional>
 

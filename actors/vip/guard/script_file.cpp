@@ -1,7 +1,7 @@
 #include "actors/vip/guard/script_file.hpp"
 
-#include "messages/file_path.hpp"
-#include "net/unique_fd.hpp"
+#include "store/file_path.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "actors/vip/guard/script_runner.hpp"
 
 #include "actors/vip/guard/script_file.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/vip/guard/guard_rules.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/vip/guard/ticket_sender.hpp"
 
-#include "net/ip_text.hpp"
-#include "net/unique_fd.hpp"
+#include "util/ip_text.hpp"
+#include "util/unique_fd.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -4,14 +4,14 @@
 
 #include "actors/api/access/grants.hpp"
 #include "actors/api/all_routes.hpp"
-#include "actors/api/content/builtin_objects.hpp"
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
+#include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "messages/transaction_codec.hpp"
 #include "parsed_json.hpp"
+#include "store/object_store.hpp"
+#include "store/transaction_codec.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -3,8 +3,8 @@
 
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_lists.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/object_store.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,7 +3,7 @@
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
 #include "actors/api/http/write_book.hpp"
-#include "runtime/message_recorder.hpp"
+#include "actors/runtime/message_recorder.hpp"
 
 #include <doctest/doctest.h>
 

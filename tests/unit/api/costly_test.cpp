@@ -2,9 +2,9 @@
 #include "actors/api/http/fair_queue.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "api_world.hpp"
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
 #include "tests/unit/timing.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <doctest/doctest.h>
 

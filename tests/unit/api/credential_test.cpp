@@ -6,7 +6,7 @@
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/api_token.hpp"
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 

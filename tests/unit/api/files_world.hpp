@@ -3,7 +3,7 @@
 
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "net/http/http_target.hpp"
 #include "tests/unit/api/forward_world.hpp"
 

@@ -3,9 +3,9 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "actors/api/access/recent_table.hpp"
-#include "actors/api/jobs/job_log.hpp"
 #include "actors/api/objects/object_list.hpp"
 #include "actors/api/objects/proposed/proposed_view.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/files/file_client.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <functional>
 #include <map>

@@ -2,8 +2,8 @@
 // Requirements: PRE-06.
 #include "tests/unit/api/system_world.hpp"
 
-#include "actors/api/jobs/job_log.hpp"
-#include "actors/api/jobs/log_parts.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/log_parts.hpp"
 #include "log_fakes.hpp"
 
 #include <algorithm>

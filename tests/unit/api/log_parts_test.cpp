@@ -2,12 +2,12 @@
 // Requirements: PRE-06.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/jobs/job_log.hpp"
-#include "actors/api/jobs/log_head.hpp"
-#include "actors/api/jobs/log_parts.hpp"
-#include "actors/api/jobs/log_reader.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/log_head.hpp"
+#include "actors/api/rebar/jobs/log_parts.hpp"
+#include "actors/api/rebar/jobs/log_reader.hpp"
 #include "log_fakes.hpp"
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;

@@ -1,8 +1,8 @@
 // What a reader of objects has missed, by the entries of the log. Requirement: B-14.
 #include "actors/api/events/missed_keys.hpp"
 
-#include "messages/entry_kinds.hpp"
-#include "messages/transaction_codec.hpp"
+#include "store/entry_kinds.hpp"
+#include "store/transaction_codec.hpp"
 
 #include <doctest/doctest.h>
 

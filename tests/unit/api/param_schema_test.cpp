@@ -2,8 +2,8 @@
 #include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/text/json_value.hpp"
 #include "api_world.hpp"
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include "parsed_json.hpp"
 

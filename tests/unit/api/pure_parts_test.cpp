@@ -1,10 +1,10 @@
 // Names, times, tags, JSON values and their limits.
 #include "actors/api/access/foreign_page.hpp"
-#include "actors/api/content/pack_versions.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/schema/param_schema.hpp"
+#include "actors/api/rebar/content/pack_versions.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/json_value.hpp"
 

@@ -2,7 +2,7 @@
 // Requirements: PRE-03, B-14, SYN-04, SYN-19, D-13.
 #include "tests/unit/api/system_world.hpp"
 
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>

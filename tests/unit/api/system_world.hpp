@@ -4,11 +4,11 @@
 
 #include "actors/api/api_instance.hpp"
 #include "actors/api/text/json_value.hpp"
-#include "actors/replay/store/object_store.hpp"
-#include "messages/transaction_codec.hpp"
-#include "net/base64.hpp"
 #include "parsed_json.hpp"
+#include "store/object_store.hpp"
+#include "store/transaction_codec.hpp"
 #include "tests/unit/timing.hpp"
+#include "util/base64.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

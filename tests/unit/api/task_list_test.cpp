@@ -1,5 +1,5 @@
 // The table of rules for a machine's task list, case by case.
-#include "actors/api/jobs/task_list.hpp"
+#include "actors/api/rebar/jobs/task_list.hpp"
 
 #include <doctest/doctest.h>
 

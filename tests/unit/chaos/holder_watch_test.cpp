@@ -1,8 +1,8 @@
 // The process that looks for the virtual address, on real network namespaces. Needs root.
 #define DOCTEST_CONFIG_IMPLEMENT
-#include "net/unique_fd.hpp"
 #include "tests/unit/timing.hpp"
 #include "tools/chaos/cluster/holder_watch.hpp"
+#include "util/unique_fd.hpp"
 
 #include <doctest/doctest.h>
 

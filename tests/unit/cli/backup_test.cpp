@@ -7,9 +7,9 @@
 #include "tools/holdfast/backup/log_replay.hpp"
 #include "tools/holdfast/backup/moment.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/transaction_codec.hpp"
+#include "store/cluster_records.hpp"
+#include "store/entry_kinds.hpp"
+#include "store/transaction_codec.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <wal/log.hpp>

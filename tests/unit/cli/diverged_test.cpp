@@ -1,5 +1,5 @@
 // ha diverged: what an overtaken active wrote alone is listed, and comes back where nobody has changed it since.
-#include "actors/standby/fork/diverged_file.hpp"
+#include "nodefiles/diverged_file.hpp"
 #include "tests/unit/cli/cli_world.hpp"
 
 #include <filesystem>

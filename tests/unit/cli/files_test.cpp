@@ -1,5 +1,5 @@
 // Uploads and downloads that go on where they broke off, against members that die on the way.
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "tests/unit/cli/cli_world.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 

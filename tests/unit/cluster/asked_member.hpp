@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/cluster/trust_exchange.hpp"
-#include "net/base64.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "util/base64.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>

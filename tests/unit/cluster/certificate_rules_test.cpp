@@ -1,9 +1,9 @@
 // When the cluster's certificate is made anew, what it says, and what a start finds of it.
 #include "actors/cluster/upkeep/certificate_rules.hpp"
 
-#include "actors/cluster/files/certificate_file.hpp"
 #include "fake_files.hpp"
 #include "net/tls/signature.hpp"
+#include "nodefiles/certificate_file.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // Which repeats of an enrolment are harmless (ENR-16, SEL-10), and which are a member asked to be another one
 // (ENR-10).
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/json_text.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/json_text.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 // length; name changes that no directory sync covered may or may not have reached the disk, in order.
 #pragma once
 
-#include "actors/cluster/files/state_file.hpp"
+#include "nodefiles/state_file.hpp"
 
 #include <cstdint>
 #include <map>

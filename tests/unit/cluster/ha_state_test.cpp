@@ -1,9 +1,9 @@
-#include "actors/cluster/files/ha_state_store.hpp"
-#include "actors/cluster/files/instance_lock.hpp"
-#include "messages/log_line.hpp"
-#include "messages/uuid.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
+#include "nodefiles/ha_state_store.hpp"
+#include "nodefiles/instance_lock.hpp"
 #include "tests/unit/cluster/fake_files.hpp"
+#include "util/log_line.hpp"
+#include "util/uuid.hpp"
 
 #include <doctest/doctest.h>
 

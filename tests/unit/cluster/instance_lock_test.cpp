@@ -1,5 +1,5 @@
 // The lock of a base root, and what tells a copy of it from the original (PRE-17).
-#include "actors/cluster/files/instance_lock.hpp"
+#include "nodefiles/instance_lock.hpp"
 
 #include <doctest/doctest.h>
 

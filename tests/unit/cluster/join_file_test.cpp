@@ -1,6 +1,6 @@
 // The way of a node's data into the backup and back, cut short anywhere (ENR-11), and the log set aside
 // (WAL-07).
-#include "actors/cluster/files/damaged_log.hpp"
+#include "nodefiles/damaged_log.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // The file with the key by which the other members know a node.
-#include "actors/cluster/files/member_key.hpp"
+#include "nodefiles/member_key.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Backups of earlier lives (ENR-04): none stays without a reason, and no clock decides.
-#include "actors/cluster/files/join_file.hpp"
-#include "actors/cluster/files/old_backups.hpp"
+#include "nodefiles/join_file.hpp"
+#include "nodefiles/old_backups.hpp"
 
 #include <doctest/doctest.h>
 #include <wal/meta_pair.hpp>

@@ -1,5 +1,5 @@
 // When a member whose state the others judge wrong stops setting its log aside (WAL-06).
-#include "actors/cluster/files/state_repairs.hpp"
+#include "nodefiles/state_repairs.hpp"
 
 #include "fake_files.hpp"
 

@@ -1,6 +1,6 @@
 // The tree of files goes into the backup with the rest of a node's data, and comes back (ENR-04, ENR-11).
 // Requirements: ENR-05, PRE-18.
-#include "actors/cluster/files/tree_backup.hpp"
+#include "nodefiles/tree_backup.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Who is given the cluster's roots: a member that signs a fresh challenge with its own key, once, and nobody else.
-#include "messages/json_text.hpp"
 #include "tests/unit/cluster/asked_member.hpp"
+#include "util/json_text.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // What the records say of the trust between members, before and after an upgrade and a removal.
 #include "actors/cluster/trust_view.hpp"
-#include "messages/entry_kinds.hpp"
-#include "net/base64.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/entry_kinds.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 

@@ -6,8 +6,8 @@
 #include "actors/replay/log/log_writer_actor.hpp"
 #include "actors/replay/replay_actor.hpp"
 #include "faulty_files.hpp"
-#include "runtime/test_world.hpp"
 #include "small_log.hpp"
+#include "tests/unit/test_world.hpp"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
+#include "actors/runtime/spawn_function.hpp"
 #include "group_fixture.hpp"
-#include "messages/cluster_records.hpp"
-#include "runtime/spawn_function.hpp"
+#include "store/cluster_records.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Leadership and the virtual address: who hands over waits until the address is off.
+#include "actors/runtime/spawn_function.hpp"
 #include "group_fixture.hpp"
-#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 

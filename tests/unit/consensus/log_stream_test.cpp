@@ -1,6 +1,6 @@
 // The log's writer as a source of streams: what it hands out is what stands on the disk. Requirements: PRE-03.
+#include "actors/runtime/spawn_function.hpp"
 #include "log_writer_fixture.hpp"
-#include "runtime/spawn_function.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "actors/replay/log/log_writer_actor.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "faulty_files.hpp"
-#include "runtime/spawn_function.hpp"
-#include "runtime/test_world.hpp"
 #include "small_log.hpp"
+#include "tests/unit/test_world.hpp"
 
 #include <stdlib.h>
 

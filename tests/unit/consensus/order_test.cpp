@@ -1,8 +1,8 @@
 // The order that makes an acknowledgement worth something: proposal, disk, commit, apply, answer. The disk is
 // an actor that writes down what it is asked and says "durable" when the test wants it.
+#include "actors/runtime/spawn_function.hpp"
 #include "group_fixture.hpp"
-#include "messages/transaction_codec.hpp"
-#include "runtime/spawn_function.hpp"
+#include "store/transaction_codec.hpp"
 
 #include <doctest/doctest.h>
 

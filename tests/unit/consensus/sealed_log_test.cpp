@@ -1,9 +1,9 @@
 // Secrets at rest, with the actors that write and read the log.
 #include "group_fixture.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/system_secrets.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "store/system_secrets.hpp"
 
 #include <doctest/doctest.h>
 

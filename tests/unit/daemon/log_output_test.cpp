@@ -2,8 +2,8 @@
 // Requirements: LOG-05.
 #include "tools/holdfastd/log/log_output.hpp"
 
-#include "net/unique_fd.hpp"
 #include "tests/unit/timing.hpp"
+#include "util/unique_fd.hpp"
 
 #include <doctest/doctest.h>
 

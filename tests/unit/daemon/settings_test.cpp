@@ -1,10 +1,10 @@
-#include "actors/cluster/files/ha_state_store.hpp"
-#include "messages/enrolment_state.hpp"
-#include "messages/version.hpp"
-#include "net/ip_text.hpp"
+#include "nodefiles/ha_state_store.hpp"
+#include "store/enrolment_state.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/settings.hpp"
 #include "tools/holdfastd/settings_table.hpp"
+#include "tools/version/version.hpp"
+#include "util/ip_text.hpp"
 
 #include <doctest/doctest.h>
 

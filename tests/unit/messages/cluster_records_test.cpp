@@ -1,5 +1,5 @@
 // A member's record as another version wrote it.
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "messages/entry_kinds.hpp"
+#include "store/entry_kinds.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "messages/error_table.hpp"
+#include "util/error_table.hpp"
 
 #include <doctest/doctest.h>
 

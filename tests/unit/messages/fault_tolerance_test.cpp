@@ -1,4 +1,4 @@
-#include "messages/fault_tolerance.hpp"
+#include "store/fault_tolerance.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Bytes and UUIDs as hexadecimal text.
-#include "messages/hex.hpp"
-#include "messages/uuid.hpp"
+#include "util/hex.hpp"
+#include "util/uuid.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-// messages/json_assert.hpp is not included here: the build must put it before every file.
+// util/json_assert.hpp is not included here: the build must put it before every file.
 #include <doctest/doctest.h>
 #include <rapidjson/document.h>
 

@@ -1,5 +1,5 @@
 // docs/reference/limits.md lists every bound as it is, so that nobody has to read a header to know what a node bears.
-#include "messages/limits.hpp"
+#include "util/limits.hpp"
 
 #include <doctest/doctest.h>
 
@@ -41,7 +41,7 @@ TEST_CASE("docs/reference/limits.md and the table of limits say the same") {
     CHECK(lines.erase(line_of(row)) == 1);
   }
   for (const auto& left : lines) {
-    INFO("docs/reference/limits.md has a line that messages/limits.hpp has not: " << left);
+    INFO("docs/reference/limits.md has a line that util/limits.hpp has not: " << left);
     CHECK(false);
   }
 }

@@ -1,6 +1,6 @@
 // Epochs of a synchronous pair: who comes first, how far two logs can be equal, and records that are read as they were written.
 // Requirements: SYN-11.
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
 
 #include <doctest/doctest.h>
 

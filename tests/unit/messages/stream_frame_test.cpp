@@ -1,5 +1,5 @@
 // Frames of the log's stream: what is written is read again, and nothing else is. Requirements: PRE-03.
-#include "messages/stream_frame.hpp"
+#include "store/stream_frame.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "messages/transaction_codec.hpp"
+#include "store/transaction_codec.hpp"
 
 #include <doctest/doctest.h>
 

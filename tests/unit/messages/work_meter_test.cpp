@@ -1,5 +1,5 @@
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
-#include "messages/hex.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "util/hex.hpp"
 
 #include <doctest/doctest.h>
 

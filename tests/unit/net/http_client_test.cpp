@@ -1,5 +1,5 @@
+#include "crypto/identity.hpp"
 #include "net/http/http_client.hpp"
-#include "net/tls/identity.hpp"
 #include "net_fixture.hpp"
 #include "tests/unit/timing.hpp"
 

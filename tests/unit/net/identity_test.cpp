@@ -1,8 +1,8 @@
+#include "crypto/identity.hpp"
 #include "net/address.hpp"
-#include "net/base64.hpp"
 #include "net/tls/api_certificate.hpp"
-#include "net/tls/identity.hpp"
 #include "net/tls/signature.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/bio.h>

@@ -1,4 +1,4 @@
-#include "net/ip_text.hpp"
+#include "util/ip_text.hpp"
 
 #include <doctest/doctest.h>
 

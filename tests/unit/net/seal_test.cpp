@@ -1,7 +1,7 @@
 // Secrets under the cluster's seal: who can open them, and that nobody moves or changes one unseen.
-#include "net/base64.hpp"
-#include "net/tls/identity.hpp"
-#include "net/tls/seal.hpp"
+#include "crypto/identity.hpp"
+#include "crypto/seal.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 

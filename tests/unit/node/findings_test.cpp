@@ -1,7 +1,7 @@
 // The judgement of `system ha doctor` over made-up healths: each finding and its remedy, and silence about a
 // cluster that is well.
 // Requirements: C-23.
-#include "actors/node/health/findings.hpp"
+#include "findings/findings.hpp"
 
 #include <doctest/doctest.h>
 

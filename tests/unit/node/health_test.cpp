@@ -1,10 +1,10 @@
 // What a member keeps of its own health over time: hold times of findings, trends, history, and the journal.
 // Requirements: LOG-05, C-23.
-#include "actors/node/health/finding_book.hpp"
-#include "actors/node/health/journal.hpp"
-#include "actors/node/health/sample.hpp"
-#include "actors/node/health/trends.hpp"
-#include "messages/json_text.hpp"
+#include "actors/health/journal.hpp"
+#include "actors/health/sample.hpp"
+#include "actors/health/trends.hpp"
+#include "findings/finding_book.hpp"
+#include "util/json_text.hpp"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

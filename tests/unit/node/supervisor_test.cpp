@@ -1,5 +1,5 @@
 #include "actors/node/supervisor_actor.hpp"
-#include "runtime/test_world.hpp"
+#include "tests/unit/test_world.hpp"
 
 #include <doctest/doctest.h>
 

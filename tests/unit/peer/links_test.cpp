@@ -1,6 +1,6 @@
 #include "../runtime/loop_fixture.hpp"
 #include "actors/peer/links_actor.hpp"
-#include "runtime/spawn_function.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <boost/asio/ip/tcp.hpp>

@@ -1,9 +1,9 @@
 #include "actors/replay/secrets/secret_seal.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/system_secrets.hpp"
-#include "messages/transaction_codec.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/cluster_records.hpp"
+#include "store/system_secrets.hpp"
+#include "store/transaction_codec.hpp"
 #include "tests/unit/replay/store_test_support.hpp"
 
 #include <doctest/doctest.h>

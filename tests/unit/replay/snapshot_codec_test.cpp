@@ -1,4 +1,4 @@
-#include "actors/replay/store/state_hash.hpp"
+#include "store/state_hash.hpp"
 #include "tests/unit/replay/store_test_support.hpp"
 
 #include <doctest/doctest.h>

@@ -1,8 +1,8 @@
 // Short hands for tests of the object store.
 #pragma once
 
-#include "actors/replay/store/object_store.hpp"
-#include "actors/replay/store/snapshot_codec.hpp"
+#include "store/object_store.hpp"
+#include "store/snapshot_codec.hpp"
 
 #include <map>
 #include <optional>

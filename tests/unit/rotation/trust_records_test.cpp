@@ -1,7 +1,7 @@
 // Whom a new root is spread to. Requirements: D-16, SYN-17.
-#include "actors/replay/store/object_store.hpp"
 #include "actors/rotation/trust_records.hpp"
-#include "messages/standby_records.hpp"
+#include "store/object_store.hpp"
+#include "store/standby_records.hpp"
 
 #include <doctest/doctest.h>
 

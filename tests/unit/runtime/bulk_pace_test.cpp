@@ -1,6 +1,6 @@
 // Bulk work gives way to what somebody waits for, and still ends.
 // Requirements: C-09.
-#include "runtime/bulk_pace.hpp"
+#include "actors/runtime/bulk_pace.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // A lane under every order in which three threads can take their steps: two that bring jobs, as a door and the log's writer do, and
 // the lane's own loop. A thread stops before each call of the lane and in the middle of each job, which is wherever it holds no lock.
-#include "runtime/actor_host.hpp"
-#include "runtime/lane.hpp"
+#include "actors/runtime/actor_host.hpp"
+#include "actors/runtime/lane.hpp"
 
 #include <doctest/doctest.h>
 

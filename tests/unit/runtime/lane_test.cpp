@@ -1,7 +1,7 @@
 // Lanes, visits and the door: which thread runs an actor, and what a held request loop can delay.
+#include "actors/runtime/door.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "loop_fixture.hpp"
-#include "runtime/door.hpp"
-#include "runtime/spawn_function.hpp"
 #include "sample_actor.hpp"
 #include "tests/unit/timing.hpp"
 

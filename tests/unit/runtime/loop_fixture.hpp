@@ -1,7 +1,7 @@
 // A running actor host for tests: the loop on its own thread, everything ended in the right order.
 #pragma once
 
-#include "runtime/actor_host.hpp"
+#include "actors/runtime/actor_host.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <boost/asio/co_spawn.hpp>

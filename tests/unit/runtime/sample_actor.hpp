@@ -1,7 +1,7 @@
 // An actor for tests: adds, throws, keeps silent, tells on which thread it ran.
 #pragma once
 
-#include "runtime/counting_actor.hpp"
+#include "actors/runtime/counting_actor.hpp"
 
 #include <thread>
 

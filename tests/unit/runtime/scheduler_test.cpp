@@ -1,8 +1,8 @@
+#include "actors/runtime/relay.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "loop_fixture.hpp"
-#include "runtime/relay.hpp"
-#include "runtime/spawn_function.hpp"
-#include "runtime/test_world.hpp"
 #include "sample_actor.hpp"
+#include "tests/unit/test_world.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // What an overtaken active wrote alone, as people and `holdfast ha diverged` read it.
-#include "actors/standby/fork/diverged_file.hpp"
+#include "nodefiles/diverged_file.hpp"
 
 #include <doctest/doctest.h>
 

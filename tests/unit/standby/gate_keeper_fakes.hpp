@@ -1,10 +1,10 @@
 // For tests of the gate's keeper: the active node of a pair, whose log is a number and whose standbys are rows.
 #pragma once
 
-#include "actors/replay/store/object_store.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/gate/gate_keeper.hpp"
-#include "messages/cluster_records.hpp"
-#include "runtime/spawn_function.hpp"
+#include "store/cluster_records.hpp"
+#include "store/object_store.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 // What the gate of a pair does with what the streams and the disk say. Requirements: SYN-16, D-13.
+#include "actors/runtime/spawn_function.hpp"
 #include "gate_keeper_fakes.hpp"
-#include "runtime/spawn_function.hpp"
 #include "tests/unit/timing.hpp"
 
 #include <doctest/doctest.h>

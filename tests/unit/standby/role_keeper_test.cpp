@@ -6,8 +6,8 @@
 #include "actors/standby/roles/known_nodes.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/streams/stream_list.hpp"
-#include "net/base64.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // The sink between a log's writer and a replay that the test plays. Requirements: SYN-05, SYN-19.
+#include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/sink/sink_impl.hpp"
-#include "runtime/spawn_function.hpp"
-#include "runtime/test_world.hpp"
+#include "tests/unit/test_world.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <doctest/doctest.h>

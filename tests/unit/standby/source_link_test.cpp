@@ -1,16 +1,16 @@
 // The first contact between its two ends, over TLS. Requirements: CFG-05, CFG-11, TOK-05, D-16.
-#include "actors/replay/store/object_store.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/sink/contact_call.hpp"
 #include "actors/standby/sink/contact_host.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/system_secrets.hpp"
-#include "messages/wall_clock.hpp"
 #include "net/api_token.hpp"
 #include "net/http/http_server.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
-#include "runtime/spawn_function.hpp"
+#include "store/cluster_records.hpp"
+#include "store/object_store.hpp"
+#include "store/system_secrets.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
+#include "util/wall_clock.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,11 +1,11 @@
 // For tests of the streams: a consumer in memory, and a node that hands out a log which stands on no disk.
 #pragma once
 
-#include "actors/replay/store/object_store.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/streams/stream_list.hpp"
-#include "messages/cluster_records.hpp"
 #include "net/http/stream_socket.hpp"
-#include "runtime/spawn_function.hpp"
+#include "store/cluster_records.hpp"
+#include "store/object_store.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 #include "tests/unit/timing.hpp"
 

@@ -2,7 +2,7 @@
 // Requirements: PRE-07, PRE-19, C-28.
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "blobs_fakes.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 
 #include <doctest/doctest.h>
 

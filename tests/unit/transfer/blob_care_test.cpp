@@ -7,8 +7,8 @@
 #include "actors/transfer/blobs/body_rules.hpp"
 #include "actors/transfer/links/blob_source.hpp"
 #include "blobs_fakes.hpp"
-#include "messages/wall_clock.hpp"
 #include "pull_fakes.hpp"
+#include "util/wall_clock.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Which paths a file may have.
 // Requirements: PRE-06.
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 
 #include <doctest/doctest.h>
 

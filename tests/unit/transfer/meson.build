@@ -3,4 +3,4 @@ test('transfer', executable('unit_transfer',
   'file_worker_test.cpp', 'files_frame_test.cpp', 'network_window_test.cpp', 'pull_plan_test.cpp', 'sweep_rules_test.cpp', 'transfer_test.cpp',
   'tree_keeper_test.cpp', 'tree_plan_test.cpp', 'unpacker_test.cpp', 'upload_chain_test.cpp', 'upload_rules_test.cpp', 'uploads_test.cpp',
   'write_behind_test.cpp',
-  dependencies: [node_dep, unit_dep], override_options: unit_options), suite: 'unit', timeout: 240)
+  dependencies: [transfer_dep, unit_dep], override_options: unit_options), suite: 'unit', timeout: 240)

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/transfer/blobs/blob_store.hpp"
-#include "messages/comparable_view.hpp"
-#include "messages/object_view.hpp"
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
+#include "store/comparable_view.hpp"
+#include "store/object_view.hpp"
 
 #include <algorithm>
 #include <atomic>

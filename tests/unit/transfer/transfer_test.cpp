@@ -4,9 +4,9 @@
 #include "actors/transfer/transfer_names.hpp"
 
 #include "../runtime/loop_fixture.hpp"
-#include "net/base64.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "pull_fakes.hpp"
-#include "runtime/spawn_function.hpp"
+#include "util/base64.hpp"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

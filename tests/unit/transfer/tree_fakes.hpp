@@ -2,11 +2,11 @@
 #pragma once
 
 #include "../runtime/loop_fixture.hpp"
+#include "actors/runtime/spawn_function.hpp"
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/tree/tree_keeper.hpp"
-#include "messages/wall_clock.hpp"
 #include "pull_fakes.hpp"
-#include "runtime/spawn_function.hpp"
+#include "util/wall_clock.hpp"
 
 #include <doctest/doctest.h>
 

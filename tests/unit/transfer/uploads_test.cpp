@@ -3,9 +3,9 @@
 #include "actors/transfer/links/upload_book.hpp"
 
 #include "../runtime/loop_fixture.hpp"
-#include "messages/wall_clock.hpp"
 #include "pull_fakes.hpp"
 #include "tests/unit/timing.hpp"
+#include "util/wall_clock.hpp"
 
 #include <doctest/doctest.h>
 

@@ -6,8 +6,8 @@
 #include "actors/vip/guard/guard_protocol.hpp"
 #include "actors/vip/guard/netlink.hpp"
 #include "actors/vip/guard/script_runner.hpp"
-#include "net/unique_fd.hpp"
 #include "tests/unit/timing.hpp"
+#include "util/unique_fd.hpp"
 
 #include <doctest/doctest.h>
 

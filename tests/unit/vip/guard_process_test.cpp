@@ -2,9 +2,9 @@
 // Requirements: C-04.
 #define DOCTEST_CONFIG_IMPLEMENT
 #include "actors/vip/guard/guard_worker.hpp"
-#include "net/unique_fd.hpp"
 #include "tests/unit/timing.hpp"
 #include "tests/unit/vip/script_fixture.hpp"
+#include "util/unique_fd.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/vip/guard/guard_worker.hpp"
-#include "net/unique_fd.hpp"
 #include "tests/unit/vip/guard_fixture.hpp"
+#include "util/unique_fd.hpp"
 
 #include <linux/filter.h>
 #include <linux/netlink.h>

@@ -2,8 +2,8 @@
 // as /tmp, the guard runs none.
 #pragma once
 
-#include "net/unique_fd.hpp"
 #include "tests/unit/vip/guard_fixture.hpp"
+#include "util/unique_fd.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 // Which scripts the guard runs, and what these may do (VIP-10): real files and processes, as root.
 #include "actors/vip/guard/script_file.hpp"
-#include "messages/file_path.hpp"
+#include "store/file_path.hpp"
 #include "tests/unit/vip/script_fixture.hpp"
 
 #include <unistd.h>

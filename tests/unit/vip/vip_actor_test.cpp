@@ -2,8 +2,8 @@
 #include "actors/vip/guard/script_runner.hpp"
 #include "actors/vip/vip_actor.hpp"
 #include "net/pass_descriptor.hpp"
-#include "net/unique_fd.hpp"
-#include "runtime/test_world.hpp"
+#include "tests/unit/test_world.hpp"
+#include "util/unique_fd.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <doctest/doctest.h>

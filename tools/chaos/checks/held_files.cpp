@@ -1,6 +1,6 @@
 #include "tools/chaos/checks/held_files.hpp"
 
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
 

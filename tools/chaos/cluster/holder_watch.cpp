@@ -1,7 +1,7 @@
 #include "tools/chaos/cluster/holder_watch.hpp"
 
 #include "net/pass_descriptor.hpp"
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

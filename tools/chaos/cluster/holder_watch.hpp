@@ -2,8 +2,8 @@
 // holds up the runner's thread can blind it, least of all a fault. Root.
 #pragma once
 
-#include "net/unique_fd.hpp"
 #include "tools/chaos/checks/holders.hpp"
+#include "util/unique_fd.hpp"
 
 #include <memory>
 #include <string>

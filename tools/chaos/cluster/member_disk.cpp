@@ -1,6 +1,6 @@
 #include "tools/chaos/cluster/member_disk.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <cerrno>
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "tools/chaos/cluster/network.hpp"
 
-#include "net/unique_fd.hpp"
 #include "tools/chaos/cluster/child_process.hpp"
+#include "util/unique_fd.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

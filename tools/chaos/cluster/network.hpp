@@ -3,9 +3,9 @@
 // left behind however the runner ends. Root.
 #pragma once
 
-#include "net/unique_fd.hpp"
 #include "tools/chaos/cluster/link_faults.hpp"
 #include "tools/chaos/cluster/tap_switch.hpp"
+#include "util/unique_fd.hpp"
 
 #include <memory>
 #include <string>

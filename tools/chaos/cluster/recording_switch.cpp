@@ -1,7 +1,7 @@
 // A part of holdfastd-unsafe alone: with HOLDFAST_UNSAFE=recording-switch, SIGRTMIN turns recorder and marks off, and the next
 // signal turns them on. tools/bench/sections/console.py measures their cost so.
-#include "messages/unsafe_fault.hpp"
-#include "runtime/recording.hpp"
+#include "actors/runtime/recording.hpp"
+#include "util/unsafe_fault.hpp"
 
 #include <csignal>
 

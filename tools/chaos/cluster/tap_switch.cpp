@@ -1,6 +1,6 @@
 #include "tools/chaos/cluster/tap_switch.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <array>
 #include <cerrno>

@@ -2,8 +2,8 @@
 // which many kernels lack. One thread of its own. Root.
 #pragma once
 
-#include "net/unique_fd.hpp"
 #include "tools/chaos/cluster/frame_rule.hpp"
+#include "util/unique_fd.hpp"
 
 #include <atomic>
 #include <cstdint>

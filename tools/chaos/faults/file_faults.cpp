@@ -1,7 +1,7 @@
 #include "tools/chaos/faults/file_faults.hpp"
 
-#include "net/digest.hpp"
-#include "net/unique_fd.hpp"
+#include "crypto/digest.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 

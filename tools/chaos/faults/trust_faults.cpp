@@ -1,12 +1,12 @@
 #include "tools/chaos/faults/trust_faults.hpp"
 
-#include "messages/ha_state.hpp"
+#include "crypto/identity.hpp"
+#include "crypto/trust_roots.hpp"
 #include "net/http/http_status.hpp"
 #include "net/peer/peer_frame.hpp"
 #include "net/peer/peer_hello.hpp"
-#include "net/tls/identity.hpp"
 #include "net/tls/tls_context.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "store/ha_state.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
 
 #include <boost/asio/ip/tcp.hpp>

@@ -1,6 +1,6 @@
 #include "tools/chaos/workload/file_clients.hpp"
 
-#include "net/digest.hpp"
+#include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
 
 #include <boost/asio/co_spawn.hpp>

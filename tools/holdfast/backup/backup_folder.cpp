@@ -1,10 +1,10 @@
 #include "tools/holdfast/backup/backup_folder.hpp"
 
-#include "actors/cluster/files/state_file.hpp"
-#include "messages/json_text.hpp"
+#include "nodefiles/state_file.hpp"
 #include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/client/document.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 

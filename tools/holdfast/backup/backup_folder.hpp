@@ -13,8 +13,8 @@
 // highest number is current. Blocking. Requirements: B-11, C-27.
 #pragma once
 
-#include "messages/file_records.hpp"
-#include "messages/standby_records.hpp"
+#include "store/file_records.hpp"
+#include "store/standby_records.hpp"
 #include "tools/holdfast/client/document.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/backup_index.hpp"
 
-#include "messages/json_text.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <charconv>

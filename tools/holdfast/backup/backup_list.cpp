@@ -1,9 +1,9 @@
 #include "tools/holdfast/backup/backup_work.hpp"
 
-#include "messages/json_text.hpp"
 #include "tools/holdfast/backup/backup_index.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/backup/moment.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 // connection of its own. Requirements: B-11.
 #pragma once
 
-#include "messages/file_records.hpp"
+#include "store/file_records.hpp"
 #include "tools/holdfast/backup/content_file.hpp"
 #include "tools/holdfast/client/session.hpp"
 

@@ -1,6 +1,6 @@
 #include "tools/holdfast/backup/content_file.hpp"
 
-#include "actors/cluster/files/state_file.hpp"
+#include "nodefiles/state_file.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,9 +1,9 @@
 // Reads and writes files that are named by their SHA-256, in constant memory. Blocking.
 #pragma once
 
-#include "net/unique_fd.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
+#include "util/unique_fd.hpp"
 
 #include <functional>
 #include <string>

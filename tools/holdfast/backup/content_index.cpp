@@ -1,6 +1,6 @@
 #include "tools/holdfast/backup/content_index.hpp"
 
-#include "net/base64.hpp"
+#include "util/base64.hpp"
 
 #include <algorithm>
 

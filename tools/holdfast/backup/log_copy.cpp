@@ -1,13 +1,13 @@
 #include "tools/holdfast/backup/log_copy.hpp"
 
-#include "messages/cluster_records.hpp"
-#include "messages/entry_kinds.hpp"
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
+#include "store/cluster_records.hpp"
+#include "store/entry_kinds.hpp"
 #include "tools/holdfast/backup/backup_index.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
 #include "tools/holdfast/backup/recovery_keys.hpp"
 #include "tools/holdfast/backup/retention.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 

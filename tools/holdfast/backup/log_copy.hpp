@@ -2,7 +2,7 @@
 // where the folder ends, whichever member sends. Blocking, at disk speed; one thread. Requirements: SYN-15, B-11.
 #pragma once
 
-#include "messages/stream_frame.hpp"
+#include "store/stream_frame.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/backup/source_position.hpp"

@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/log_replay.hpp"
 
-#include "actors/replay/log/base_payload.hpp"
-#include "messages/entry_kinds.hpp"
+#include "store/base_payload.hpp"
+#include "store/entry_kinds.hpp"
 #include "tools/holdfast/backup/seen_files.hpp"
 #include "tools/holdfast/client/document.hpp"
 

@@ -2,7 +2,7 @@
 // Changes nothing in the folder. Blocking. Requirements: B-11.
 #pragma once
 
-#include "actors/replay/store/object_store.hpp"
+#include "store/object_store.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
 
 #include <cstdint>

@@ -1,11 +1,11 @@
 #include "tools/holdfast/backup/recovery_keys.hpp"
 
-#include "actors/cluster/files/state_file.hpp"
-#include "messages/cluster_records.hpp"
-#include "messages/json_text.hpp"
-#include "messages/param_secret.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
+#include "nodefiles/state_file.hpp"
+#include "store/cluster_records.hpp"
+#include "store/param_secret.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 

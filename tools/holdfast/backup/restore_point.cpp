@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/restore_point.hpp"
 
-#include "messages/wall_clock.hpp"
 #include "tools/holdfast/backup/moment.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #include "tools/holdfast/backup/source_position.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Asks a server how far a current copy of its log must reach (GET system/backup/position).
 #pragma once
 
-#include "messages/standby_records.hpp"
+#include "store/standby_records.hpp"
 #include "tools/holdfast/client/session.hpp"
 
 #include <string>

@@ -1,10 +1,10 @@
 #include "tools/holdfast/client/document.hpp"
 
-#include "messages/json_reader.hpp"
-#include "messages/utf8.hpp"
-#include "messages/utf8_repair.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
+#include "util/json_reader.hpp"
 #include "util/text_input.hpp"
+#include "util/utf8.hpp"
+#include "util/utf8_repair.hpp"
 #include "util/values.hpp"
 
 #include <rapidjson/stringbuffer.h>

@@ -1,7 +1,7 @@
 #include "tools/holdfast/client/running_digest.hpp"
 
-#include "messages/hex.hpp"
 #include "tools/holdfast/client/document.hpp"
+#include "util/hex.hpp"
 
 #include <openssl/evp.h>
 

@@ -1,9 +1,9 @@
 #include "tools/holdfast/client/session.hpp"
 
-#include "net/base64.hpp"
+#include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
-#include "net/random.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/base64.hpp"
 
 #include <algorithm>
 #include <array>

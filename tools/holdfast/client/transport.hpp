@@ -2,7 +2,7 @@
 // tests have their own. Each call is one try: the session decides what is tried again, and where.
 #pragma once
 
-#include "messages/stream_frame.hpp"
+#include "store/stream_frame.hpp"
 #include "tools/holdfast/client/document.hpp"
 
 #include <chrono>

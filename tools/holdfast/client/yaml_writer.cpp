@@ -1,8 +1,8 @@
 #include "tools/holdfast/client/yaml_writer.hpp"
 
-#include "messages/utf8_repair.hpp"
 #include "tools/holdfast/input/yaml_scalar.hpp"
 #include "util/unicode.hpp"
+#include "util/utf8_repair.hpp"
 
 #include <yaml.h>
 

@@ -1,10 +1,10 @@
 // backup run, verify, list and key; restore (B-11).
-#include "messages/json_text.hpp"
 #include "tools/holdfast/backup/backup_hooks.hpp"
 #include "tools/holdfast/backup/backup_work.hpp"
 #include "tools/holdfast/backup/recovery_keys.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/json_text.hpp"
 #include "util/text_input.hpp"
 #include "util/values.hpp"
 

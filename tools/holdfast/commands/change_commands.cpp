@@ -1,8 +1,8 @@
 // ha address, ha leave, ha dissolve. Each speaks to a member at its own address, since the virtual one goes away under the call.
 // Requirements: C-18.
-#include "messages/json_text.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::cli {
 

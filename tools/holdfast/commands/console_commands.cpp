@@ -1,9 +1,9 @@
 // status, console, journal, trace: the words of the commands that read the console's stream (console/runs.hpp).
-#include "messages/wall_clock.hpp"
 #include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/console/runs.hpp"
 #include "util/values.hpp"
+#include "util/wall_clock.hpp"
 #include <fmt/chrono.h>
 
 namespace holdfast::cli {

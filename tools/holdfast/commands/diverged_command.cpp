@@ -1,5 +1,5 @@
 // ha diverged: what an overtaken active node had written alone, and how it comes back (SYN-11, C-11).
-#include "actors/standby/fork/diverged_file.hpp"
+#include "nodefiles/diverged_file.hpp"
 #include "tools/holdfast/backup/content_file.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"

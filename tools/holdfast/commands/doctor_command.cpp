@@ -1,9 +1,9 @@
 // system ha doctor: asks every member how it is and says what is wrong and what to do.
-#include "actors/node/health/findings.hpp"
-#include "messages/wall_clock.hpp"
+#include "findings/findings.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <chrono>

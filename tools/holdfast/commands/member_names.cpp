@@ -1,5 +1,5 @@
 // Finds the member that a word of the command line names.
-#include "messages/entry_kinds.hpp"
+#include "store/entry_kinds.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 

@@ -1,8 +1,8 @@
 // Writes that depend on what the object was: patches, and the global flag --ref.
 #include "tools/holdfast/commands/commands.hpp"
 
-#include "messages/limits.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "util/limits.hpp"
 
 #include <algorithm>
 

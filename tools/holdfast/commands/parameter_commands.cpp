@@ -1,9 +1,9 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
-#include "messages/json_text.hpp"
 #include "net/http/http_status.hpp"
 #include "net/sealed_value.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <ostream>

@@ -2,7 +2,7 @@
 // the daemon must not run on that base root, which the instance lock sees to.
 #include "tools/holdfast/commands/commands.hpp"
 
-#include "actors/cluster/files/lone_survivor.hpp"
+#include "nodefiles/lone_survivor.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "util/paths.hpp"

@@ -2,9 +2,9 @@
 // server; the daemon must not run on that base root, which the instance lock sees to.
 #include "tools/holdfast/commands/commands.hpp"
 
-#include "actors/cluster/files/ha_state_store.hpp"
-#include "actors/cluster/files/instance_lock.hpp"
-#include "actors/cluster/files/join_file.hpp"
+#include "nodefiles/ha_state_store.hpp"
+#include "nodefiles/instance_lock.hpp"
+#include "nodefiles/join_file.hpp"
 #include "util/paths.hpp"
 
 #include <wal/file_system.hpp>

@@ -1,10 +1,10 @@
 // support: one archive for whoever helps.
 // Requirements: C-23.
-#include "messages/wall_clock.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 #include "tools/holdfast/run.hpp"
 #include "tools/holdfast/support/support_facts.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <cctype>

@@ -1,11 +1,11 @@
 // system: actions, active/passive, certs, upgrade; and `ha` and `vip`.
-#include "messages/json_text.hpp"
-#include "net/base64.hpp"
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
 
 #include <ostream>
 

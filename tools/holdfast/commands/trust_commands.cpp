@@ -2,9 +2,9 @@
 // Requirements: TLS-04, B-16.
 #include "tools/holdfast/commands/commands.hpp"
 
-#include "messages/ha_state.hpp"
-#include "messages/json_text.hpp"
-#include "net/tls/trust_roots.hpp"
+#include "crypto/trust_roots.hpp"
+#include "store/ha_state.hpp"
+#include "util/json_text.hpp"
 
 #include <iostream>
 

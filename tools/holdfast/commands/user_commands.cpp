@@ -1,7 +1,7 @@
 // users password|token|passwordhash, and the jobs verbs.
-#include "messages/hex.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "util/hex.hpp"
 
 #include <fmt/format.h>
 #include <openssl/evp.h>

@@ -1,11 +1,11 @@
 #include "tools/holdfast/console/feed.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/wall_clock.hpp"
 #include "net/http/http_status.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/settings.hpp"
+#include "util/json_text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 

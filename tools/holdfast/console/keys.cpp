@@ -1,6 +1,6 @@
 #include "tools/holdfast/console/keys.hpp"
 
-#include "messages/json_text.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // journal: the journals of all members as one.
-#include "messages/wall_clock.hpp"
 #include "tools/holdfast/console/connection.hpp"
 #include "tools/holdfast/console/runs.hpp"
 #include "tools/holdfast/console/screens/text.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // The CLI reads what members answer as the table of findings does: a field that is missing counts as zero, false or empty.
 #pragma once
 
-#include "actors/node/health/health_fields.hpp"
+#include "findings/health_fields.hpp"
 #include "tools/holdfast/client/document.hpp"
 
 namespace holdfast::cli {

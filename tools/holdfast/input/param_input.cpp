@@ -1,9 +1,9 @@
 #include "tools/holdfast/input/param_input.hpp"
 
-#include "messages/json_reader.hpp"
-#include "messages/utf8.hpp"
-#include "net/ip_text.hpp"
 #include "tools/holdfast/input/yaml_scalar.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_reader.hpp"
+#include "util/utf8.hpp"
 #include "util/values.hpp"
 
 #include <cmath>

@@ -1,9 +1,9 @@
 #include "tools/holdfast/input/yaml_reader.hpp"
 
-#include "messages/utf8.hpp"
-#include "net/base64.hpp"
 #include "tools/holdfast/input/yaml_scalar.hpp"
+#include "util/base64.hpp"
 #include "util/text_input.hpp"
+#include "util/utf8.hpp"
 
 #include <yaml.h>
 

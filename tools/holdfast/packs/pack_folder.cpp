@@ -1,6 +1,6 @@
 #include "tools/holdfast/packs/pack_folder.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,11 +1,11 @@
 // A pack as a folder tree and back (the format is described in pack.hpp).
-#include "messages/json_text.hpp"
-#include "messages/utf8.hpp"
 #include "tools/holdfast/client/output.hpp"
 #include "tools/holdfast/client/settings.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/packs/pack.hpp"
+#include "util/json_text.hpp"
 #include "util/text_input.hpp"
+#include "util/utf8.hpp"
 #include "util/values.hpp"
 
 #include <rapidjson/encodings.h>

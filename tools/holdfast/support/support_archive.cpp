@@ -1,7 +1,7 @@
 #include "tools/holdfast/support/support_archive.hpp"
 
-#include "net/unique_fd.hpp"
 #include "tools/holdfast/client/document.hpp"
+#include "util/unique_fd.hpp"
 
 #ifdef HOLDFAST_HAS_LIBARCHIVE
 #include <archive.h>

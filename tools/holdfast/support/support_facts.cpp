@@ -1,10 +1,10 @@
 #include "tools/holdfast/support/support_facts.hpp"
 
-#include "actors/cluster/files/host_facts.hpp"
-#include "messages/ha_state.hpp"
-#include "messages/json_text.hpp"
+#include "nodefiles/host_facts.hpp"
+#include "store/ha_state.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/json_text.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "tools/holdfastd/log/log_output.hpp"
 
-#include "net/unique_fd.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>

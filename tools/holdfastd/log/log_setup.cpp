@@ -1,10 +1,10 @@
 #include "tools/holdfastd/log/log_setup.hpp"
 
-#include "messages/json_text.hpp"
-#include "messages/limits.hpp"
-#include "messages/logged_fields.hpp"
-#include "messages/utf8.hpp"
 #include "tools/holdfastd/log/log_output.hpp"
+#include "util/json_text.hpp"
+#include "util/limits.hpp"
+#include "util/logged_fields.hpp"
+#include "util/utf8.hpp"
 
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>

@@ -1,9 +1,9 @@
 #include "tools/holdfastd/start/start_conditions.hpp"
 
-#include "actors/cluster/files/state_file.hpp"
 #include "net/address.hpp"
-#include "net/unique_fd.hpp"
+#include "nodefiles/state_file.hpp"
 #include "util/paths.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <mntent.h>

@@ -1,9 +1,9 @@
 // What a start waits for instead of failing: mounts, disk space and addresses. Main thread; blocks.
 #pragma once
 
-#include "messages/fatal.hpp"
 #include "tools/holdfastd/base_root.hpp"
 #include "tools/holdfastd/settings.hpp"
+#include "util/fatal.hpp"
 
 #include <optional>
 

@@ -3,7 +3,7 @@
 #include "actors/api/http/etag.hpp"
 #include "actors/api/http/preconditions.hpp"
 #include "actors/api/objects/object_records.hpp"
-#include "messages/file_records.hpp"
+#include "store/file_records.hpp"
 
 #include <algorithm>
 

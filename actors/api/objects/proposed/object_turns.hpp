@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/api/objects/proposed/completion.hpp"
-#include "messages/transaction.hpp"
+#include "store/transaction.hpp"
 
 #include <cstddef>
 #include <functional>

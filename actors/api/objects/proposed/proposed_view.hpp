@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/api/objects/proposed/completion.hpp"
-#include "messages/object_view.hpp"
-#include "messages/transaction.hpp"
+#include "store/object_view.hpp"
+#include "store/transaction.hpp"
 
 #include <boost/container/small_vector.hpp>
 #include <fmt/format.h>

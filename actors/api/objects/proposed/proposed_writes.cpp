@@ -1,6 +1,6 @@
 #include "actors/api/objects/proposed/proposed_writes.hpp"
 
-#include "messages/cluster_records.hpp"
+#include "store/cluster_records.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -2,8 +2,8 @@
 
 #include "actors/api/objects/schema/string_formats.hpp"
 #include "actors/api/text/text_pattern.hpp"
-#include "messages/limits.hpp"
-#include "messages/work_meter.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <rapidjson/pointer.h>
 

@@ -3,8 +3,8 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/text_pattern.hpp"
-#include "messages/uuid.hpp"
-#include "messages/work_meter.hpp"
+#include "util/uuid.hpp"
+#include "util/work_meter.hpp"
 
 #include <re2/re2.h>
 

@@ -5,11 +5,11 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "messages/param_secret.hpp"
-#include "messages/system_secrets.hpp"
-#include "messages/work_meter.hpp"
-#include "net/random.hpp"
+#include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
+#include "store/param_secret.hpp"
+#include "store/system_secrets.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 namespace {

@@ -1,0 +1,130 @@
+#include "actors/api/rebar/jobs/job_routes.hpp"
+
+#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/files/upload_body.hpp"
+#include "actors/api/http/router.hpp"
+#include "actors/api/objects/run_write.hpp"
+#include "actors/api/rebar/jobs/job_actions.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/job_rules.hpp"
+#include "actors/api/rebar/jobs/log_parts.hpp"
+#include "actors/api/rebar/jobs/log_reader.hpp"
+#include "net/http/http_status.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+namespace holdfast::api {
+namespace {
+
+using boost::asio::awaitable;
+using net::http_method;
+using net::http_response;
+
+/// Refuses a job that the asker may not see or touch.
+void check_job(const request_context& ctx, const msg::object_view& view, std::string_view action,
+               const std::string& key) {
+  require_job(view, key);
+  if (ctx.who && ctx.who->hidden("jobs", key))
+    throw api_error(
+        {"", "", "ValidationError", {"Job " + key + " does not exist"}, http_status::unprocessable_content});
+  ctx.require("jobs", action, key);
+  refuse_foreign_job(ctx.who.get(), *view.get("jobs", key));
+}
+
+awaitable<void> get_log(request_context& ctx) {
+  const std::string key(ctx.param("key"));
+  const auto view = co_await ctx.view();
+  check_job(ctx, *view, "get", key);
+  auto read = [&] { return job_log_pieces(*view, key); };
+  auto pieces = co_await ctx.made(std::move(read));
+  auto parts = log_parts(*view, key);
+  auto answer = empty_response(http_status::ok);
+  answer.content_type = "application/octet-stream"; // the client streams it; the bytes need not be text
+  if (parts.empty()) {
+    answer.body = job_log_heading(key) + pieces;
+    co_await ctx.exchange->respond(std::move(answer));
+    co_return;
+  }
+  if (ctx.shared->files == nullptr)
+    throw api_error({"jobs",
+                     key,
+                     "GET",
+                     {"The job's log is kept as a file, and this server does not store files"},
+                     http_status::not_implemented});
+  // The end of the log stays in memory until a client has read all before it, however slowly.
+  constexpr std::size_t piece_of_part = std::size_t{256} << 10;
+  net::byte_budget::share held(ctx.shared->streamed, ctx.who->name());
+  if (!held.resize(pieces.size() + piece_of_part))
+    throw api_error(unavailable("GET", "Too many log responses are waiting for slow clients; read them or "
+                                       "close those connections, then try again"));
+  const auto reader = std::make_shared<log_reader>(*ctx.shared->files, key, job_log_heading(key),
+                                                   std::move(parts), std::move(pieces));
+  std::function<awaitable<std::string>()> next = [reader] { return reader->next(); };
+  co_await ctx.exchange->respond_stream(std::move(answer), reader->size(), std::move(next));
+}
+
+/// An agent may write faster than its log leaves the store: it is kept waiting, instead of being refused.
+awaitable<void> wait_for_log_room(request_context& ctx, const std::string& key, std::size_t bytes) {
+  constexpr int most_looks = 50;
+  constexpr std::chrono::milliseconds pause{100};
+  boost::asio::steady_timer alarm(ctx.exchange->executor());
+  for (int look = 0; ctx.shared->files != nullptr && look < most_looks; ++look) {
+    const auto view = co_await ctx.view(msg::consistency::local);
+    if (!is_log_full(*view, key, bytes))
+      co_return;
+    alarm.expires_after(pause);
+    co_await alarm.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+awaitable<http_response> put_log(request_context& ctx) {
+  const std::string key(ctx.param("key"));
+  const auto& head = ctx.head();
+  {
+    const auto view = co_await ctx.view(msg::consistency::local);
+    check_job(ctx, *view, "log", key);
+  }
+  upload_body body(head);
+  auto bytes = co_await ctx.body(most_appended);
+  body.decode(bytes, true);
+  co_await wait_for_log_room(ctx, key, bytes.size());
+  const log_writer by{ctx.shared->instance, ctx.shared->now()};
+  planner plan = [&](const msg::view_ptr& view) {
+    return plan_log_append(view, key, head.method_name, bytes, by);
+  };
+  auto answer = co_await run_write(ctx, std::move(plan));
+  co_return answer;
+}
+
+awaitable<http_response> get_actions(request_context& ctx) {
+  const std::string key(ctx.param("key"));
+  const auto view = co_await ctx.view();
+  check_job(ctx, *view, "get", key);
+  const auto os = ctx.head().query_value("os").value_or("");
+  auto read = [&] { return job_actions_json(*view, key, os); };
+  co_return json_response(co_await ctx.made(std::move(read)));
+}
+
+awaitable<http_response> purge(request_context& ctx) {
+  const auto may_delete = [&ctx](std::string_view key) {
+    return ctx.may("jobs", "delete", key) && !ctx.who->hidden("jobs", key);
+  };
+  planner plan = [&](const msg::view_ptr& view) {
+    return plan_job_purge(view, ctx.shared->now(), may_delete).plan;
+  };
+  auto answer = co_await run_write(ctx, std::move(plan));
+  co_return answer;
+}
+
+} // namespace
+
+void add_job_routes(router& routes) {
+  const auto get = admit::right("jobs", "get", "key");
+  routes.add({http_method::get, "jobs/{key}/log", get, raw_handler{get_log}});
+  routes.add(http_method::put, "jobs/{key}/log", admit::right("jobs", "log", "key"), put_log);
+  routes.add(http_method::get, "jobs/{key}/actions", get, get_actions);
+  routes.add(http_method::del, "jobs", admit::part_of_right("jobs", "delete"), purge);
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,384 @@
+#include "actors/api/rebar/jobs/job_rules.hpp"
+
+#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/object_records.hpp"
+#include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/prefs.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/text/go_time.hpp"
+#include "actors/api/text/json_texts.hpp"
+#include "actors/api/text/stored_json.hpp"
+#include "actors/api/text/time_span.hpp"
+#include "net/http/http_status.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+#include <map>
+
+namespace holdfast::api {
+namespace {
+
+constexpr std::int64_t job_ms_per_s = 1000;
+constexpr std::int64_t ns_per_s = 1'000'000'000;
+constexpr std::size_t most_purged = 500;
+constexpr std::string_view no_uuid = "00000000-0000-0000-0000-000000000000";
+
+bool is_busy(std::string_view state) {
+  return state == "created" || state == "running";
+}
+bool has_ended(std::string_view state) {
+  return state == "failed" || state == "finished";
+}
+
+std::int64_t number_at(const json::value& object, std::string_view name) {
+  const auto* found = json::member(object, name);
+  return found && found->IsInt64() ? found->GetInt64() : 0;
+}
+
+/// The fields of a machine that a task list may set, and how an entry says so.
+struct directive {
+  std::string_view head;
+  std::string_view field;
+};
+constexpr std::array<directive, 3> directives{
+    {{"stage:", "Stage"}, {"bootenv:", "BootEnv"}, {"context:", "Context"}}};
+
+[[noreturn]] void conflict(const std::string& machine, const std::string& why) {
+  throw api_error({"", "", "Conflict", {"Machine " + machine + " " + why}, http_status::conflict});
+}
+
+/// Where the machine's task list goes on after its current job. The job's NextIndex is not asked: its client may have changed it.
+std::int64_t next_index(const json::value& machine, const json::value* last) {
+  const auto at = std::max<std::int64_t>(number_at(machine, "CurrentTask"), 0);
+  const bool done = last && json::text_at(*last, "State") == "finished" &&
+                    number_at(*last, "CurrentIndex") == at && number_at(machine, "CurrentTask") >= 0;
+  return done && at < std::numeric_limits<std::int64_t>::max() ? at + 1 : at;
+}
+
+struct step {
+  std::int64_t index = 0;
+  std::string task;     ///< empty: there is none to run now
+  bool changed = false; ///< a directive on the way has changed the machine
+};
+
+/// Goes along the list to the next task, applying directives to the machine. It stops at another bootenv,
+/// because the tasks behind it must wait until the agent has booted into that.
+step advance(json::value& machine, const std::string& key, std::int64_t index, json::allocator& memory) {
+  const auto* tasks = json::member(std::as_const(machine), "Tasks");
+  const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
+  bool changed = false;
+  for (; index < size; ++index) {
+    const std::string entry(json::text((*tasks)[static_cast<rapidjson::SizeType>(index)]));
+    if (entry.find(':') == std::string::npos)
+      return {index, entry, changed};
+    const auto known = std::find_if(directives.begin(), directives.end(),
+                                    [&](const directive& d) { return entry.starts_with(d.head); });
+    if (known == directives.end())
+      conflict(key, "has the task '" + entry + "' next, which this server cannot run");
+    const auto wanted = entry.substr(known->head.size());
+    if (json::text_at(machine, known->field) == wanted)
+      continue;
+    changed = true;
+    json::set_text(machine, known->field, wanted, memory);
+    if (known->field == "BootEnv" && index + 1 < size)
+      return {index, {}, changed};
+    tasks = json::member(std::as_const(machine), "Tasks");
+  }
+  return {size, {}, changed};
+}
+
+/// True while the machine's list stands at this job. A list that began anew has left it behind.
+bool stands_at(const json::value& machine, const json::value& job) {
+  return number_at(machine, "CurrentTask") == number_at(job, "CurrentIndex");
+}
+
+/// The answer when there is no task to run now. What the directives on the way did is stored all the same.
+write_plan plan_no_job(transaction_draft& draft, const std::string& key, json::document& machine,
+                       const step& reached) {
+  write_plan plan;
+  plan.status = http_status::no_content;
+  if (!reached.changed && json::flag_at(machine, "WorkflowComplete"))
+    return plan;
+  auto& memory = machine.GetAllocator();
+  const bool at_end = reached.index == json::member(machine, "Tasks")->Size();
+  json::set_member(machine, "CurrentTask", json::value(reached.index), memory);
+  json::set_member(machine, "WorkflowComplete", json::value(at_end), memory);
+  follow_pool_status(draft.base(), machine, memory);
+  put_object(draft, *find_kind("machines"), key, machine, memory, get_server_fields(machine).bundle);
+  plan.tx = draft.take();
+  return plan;
+}
+
+void fill_job(json::document& job, const json::value& machine, const step& next, std::string_view previous) {
+  auto& memory = job.GetAllocator();
+  const auto text = [&](std::string_view name, std::string_view content) {
+    json::set_member(job, name, json::make_text(content, memory), memory);
+  };
+  text("Task", next.task);
+  for (const std::string_view same : {"Stage", "BootEnv", "Workflow"})
+    text(same, json::text_at(machine, same));
+  if (json::text_at(job, "Context").empty())
+    text("Context", json::text_at(machine, "Context"));
+  text("State", "created");
+  text("ExitState", "");
+  text("Previous", previous.empty() ? no_uuid : previous);
+  text("StartTime", zero_time);
+  text("EndTime", zero_time);
+  json::set_member(job, "Current", json::value(true), memory);
+  json::set_member(job, "Archived", json::value(false), memory);
+  json::set_member(job, "CurrentIndex", json::value(next.index), memory);
+  json::set_member(job, "NextIndex", json::value(next.index + 1), memory);
+}
+
+/// Changes stored objects that no index or reference row depends on.
+void put_plain(transaction_draft& draft, std::string_view prefix, std::string_view key,
+               const json::value& object) {
+  draft.put(prefix, key, json::compact(object));
+  draft.forget_if_unchanged(prefix, key);
+}
+
+struct old_job {
+  std::string key;
+  std::int64_t ended_s = 0;
+  bool failed = false;
+  bool left_behind = false; ///< its machine is gone
+};
+
+using jobs_by_machine = std::map<std::string, std::vector<old_job>, std::less<>>;
+
+jobs_by_machine ended_jobs(const msg::object_view& view,
+                           const std::function<bool(std::string_view key)>& may_delete) {
+  jobs_by_machine out;
+  view.scan("jobs", "", [&](std::string_view key, const msg::object_ref& stored) {
+    const auto doc = json::parse(stored->json);
+    if (!doc || !may_delete(key))
+      return true;
+    const auto state = json::text_at(*doc, "State");
+    const auto machine = json::text_at(*doc, "Machine");
+    const bool left_behind = !view.get("machines", machine);
+    // A job without its machine can never go on, whatever its state.
+    if (!left_behind && (json::flag_at(*doc, "Current") || !has_ended(state)))
+      return true;
+    const auto ended = parse_time(json::text_at(*doc, "EndTime"));
+    out[std::string(machine)].push_back(
+        {std::string(key), ended ? ended->seconds : 0, state == "failed", left_behind});
+    return true;
+  });
+  for (auto& [machine, jobs] : out)
+    std::stable_sort(jobs.begin(), jobs.end(),
+                     [](const old_job& a, const old_job& b) { return a.ended_s > b.ended_s; });
+  return out;
+}
+
+std::optional<std::int64_t> age_limit_s(const pref_map& prefs, std::string_view name) {
+  const auto found = prefs.find(name);
+  const auto span = found == prefs.end() || found->second.empty()
+                        ? std::nullopt
+                        : parse_span(found->second, std::chrono::seconds(1));
+  return span ? std::optional(span->count() / ns_per_s) : std::nullopt;
+}
+
+std::optional<std::size_t> keep_limit(const pref_map& prefs) {
+  const auto found = prefs.find("jobsToKeep");
+  std::size_t count = 0;
+  if (found == prefs.end() || found->second.empty() ||
+      std::from_chars(found->second.data(), found->second.data() + found->second.size(), count).ec !=
+          std::errc())
+    return std::nullopt;
+  return count;
+}
+
+} // namespace
+
+write_plan plan_new_job(transaction_draft draft, const write_request& request, json::document& job) {
+  const std::string machine_key(json::text_at(job, "Machine"));
+  const std::string job_key(json::text_at(job, "Uuid"));
+  refuse_foreign_job(request.asker, machine_key);
+  auto machine = json::parse_stored(draft.get("machines", machine_key));
+  if (!machine)
+    throw api_error({"jobs",
+                     job_key,
+                     "ValidationError",
+                     {job_key + ": Machine " + machine_key + " does not exist"},
+                     http_status::unprocessable_content});
+  const std::string previous(json::text_at(*machine, "CurrentJob"));
+  const auto last_text = draft.get("jobs", previous);
+  auto last = json::parse_stored(last_text);
+  if (last && json::text_at(*last, "Machine") != machine_key) // a machine can write any key into CurrentJob
+    last = json::parse_stored(std::nullopt);
+  // A machine works on one job at a time.
+  if (last && is_busy(json::text_at(*last, "State")))
+    conflict(machine_key, "already has running or created job");
+  if (!json::flag_at(*machine, "Runnable"))
+    conflict(machine_key, "is not runnable");
+  if (!json::flag_at(*machine, "Available"))
+    conflict(machine_key, "is not available");
+  write_plan plan;
+  // An incomplete job goes on before a new one is made.
+  const bool incomplete = last && json::text_at(*last, "State") == "incomplete";
+  if (incomplete && stands_at(*machine, *last)) {
+    plan.status = http_status::accepted;
+    plan.body = std::string(*last_text);
+    return plan;
+  }
+  // put_object() writes the server's fields anew, so the machine's bundle is kept here.
+  const auto server = get_server_fields(*machine);
+  const auto next =
+      advance(*machine, machine_key, next_index(*machine, last ? &*last : nullptr), machine->GetAllocator());
+  if (next.task.empty())
+    return plan_no_job(draft, machine_key, *machine, next);
+  fill_job(job, *machine, next, previous);
+  put_object(draft, *request.desc, job_key, job, job.GetAllocator());
+  if (last) {
+    if (incomplete) { // it can never go on
+      json::set_text(*last, "State", "failed", last->GetAllocator());
+      json::set_text(*last, "EndTime", to_text(request.now), last->GetAllocator());
+    }
+    json::set_member(*last, "Current", json::value(false), last->GetAllocator());
+    put_plain(draft, "jobs", previous, *last);
+  }
+  auto& memory = machine->GetAllocator();
+  json::set_member(*machine, "CurrentJob", json::make_text(job_key, memory), memory);
+  json::set_member(*machine, "CurrentTask", json::value(next.index), memory);
+  put_object(draft, *find_kind("machines"), machine_key, *machine, memory, server.bundle);
+  settle_references(draft);
+  plan.status = http_status::created;
+  plan.body = *draft.get("jobs", job_key);
+  plan.tx = draft.take();
+  return plan;
+}
+
+void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,
+                      json::value& after, json::allocator& memory) {
+  const auto now = request.now;
+  const std::string was(json::text_at(*before, "State")); // plan_new_job() makes the new ones
+  const std::string is(json::text_at(after, "State"));
+  if (was == is)
+    return;
+  const auto unset = [&](std::string_view name) {
+    const auto time = json::text_at(after, name);
+    return time.empty() || time == zero_time;
+  };
+  if (is == "running" && unset("StartTime"))
+    json::set_member(after, "StartTime", json::make_text(to_text(now), memory), memory);
+  if (!has_ended(is))
+    return;
+  if (unset("EndTime"))
+    json::set_member(after, "EndTime", json::make_text(to_text(now), memory), memory);
+  const std::string machine_key(json::text_at(after, "Machine"));
+  auto machine = json::parse_stored(draft.get("machines", machine_key));
+  // Only the machine's current job changes the machine.
+  if (!machine || json::text_at(*machine, "CurrentJob") != json::text_at(after, "Uuid"))
+    return;
+  if (is == "failed") {
+    json::set_member(*machine, "Runnable", json::value(false), machine->GetAllocator());
+  } else {
+    const auto* tasks = json::member(std::as_const(*machine), "Tasks");
+    const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
+    if (!stands_at(*machine, after) || number_at(after, "CurrentIndex") < size - 1)
+      return;
+    json::set_member(*machine, "WorkflowComplete", json::value(true), machine->GetAllocator());
+    json::set_member(*machine, "CurrentTask", json::value(size), machine->GetAllocator());
+  }
+  follow_pool_status(draft.base(), *machine, machine->GetAllocator());
+  put_plain(draft, "machines", machine_key, *machine);
+}
+
+std::vector<std::string> job_defects(std::string_view, const json::value& job, const transaction_draft&) {
+  constexpr std::array<std::string_view, 5> states = {"created", "running", "incomplete", "failed",
+                                                      "finished"};
+  constexpr std::array<std::string_view, 6> exits = {"", "reboot", "poweroff", "stop", "complete", "failed"};
+  const auto state = json::text_at(job, "State");
+  const auto exit = json::text_at(job, "ExitState");
+  std::vector<std::string> out;
+  if (json::text_at(job, "Machine").empty())
+    out.emplace_back("Machine is required");
+  if (std::find(states.begin(), states.end(), state) == states.end())
+    out.push_back("Invalid State `" + std::string(state) + "`");
+  if (std::find(exits.begin(), exits.end(), exit) == exits.end())
+    out.push_back("Invalid ExitState `" + std::string(exit) + "`");
+  return out;
+}
+
+void refuse_open_job(const transaction_draft& draft, const kind&, std::string_view key,
+                     const json::value& job) {
+  const auto state = json::text_at(job, "State");
+  if (!has_ended(state) && draft.exists("machines", json::text_at(job, "Machine")))
+    throw api_error({"jobs",
+                     std::string(key),
+                     "ValidationError",
+                     {"Jobs " + std::string(key) + " is not in a deletable state: " + std::string(state)},
+                     http_status::unprocessable_content});
+}
+
+std::optional<write_plan> delete_job_log(transaction_draft& draft, const write_request& request,
+                                         std::string_view key, const json::value&) {
+  if (drop_job_log(draft, key) == log_removal::done)
+    return std::nullopt;
+  const std::string job(key);
+  write_plan plan;
+  plan.status = http_status::conflict;
+  plan.body = to_json(error_body{"jobs",
+                                 job,
+                                 request.method,
+                                 {"The log of job " + job +
+                                  " is too large to delete in one write, so only its end was removed. Delete "
+                                  "the job again until it is gone"},
+                                 plan.status});
+  plan.tx = draft.take();
+  return plan;
+}
+
+std::optional<write_plan> end_current_job(transaction_draft& draft, const write_request& request,
+                                          std::string_view, const json::value& machine) {
+  const std::string key(json::text_at(machine, "CurrentJob"));
+  auto job = json::parse_stored(draft.get("jobs", key));
+  if (!job || json::text_at(*job, "Machine") != json::text_at(machine, "Uuid"))
+    return std::nullopt;
+  auto& memory = job->GetAllocator();
+  json::set_member(*job, "Current", json::value(false), memory);
+  if (!has_ended(json::text_at(*job, "State"))) {
+    json::set_member(*job, "State", json::make_text("failed", memory), memory);
+    json::set_member(*job, "EndTime", json::make_text(to_text(request.now), memory), memory);
+  }
+  put_plain(draft, "jobs", key, *job);
+  return std::nullopt;
+}
+
+job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
+                         const std::function<bool(std::string_view key)>& may_delete) {
+  const auto prefs = read_prefs(*view);
+  const auto keep = keep_limit(prefs);
+  const auto failed_after = age_limit_s(prefs, "failedJobsPurgedAfter");
+  const auto complete_after = age_limit_s(prefs, "completeJobsPurgedAfter");
+  const auto& desc = *find_kind("jobs");
+  transaction_draft draft(view);
+  job_purge out;
+  for (const auto& [machine, jobs] : ended_jobs(*view, may_delete)) {
+    for (std::size_t rank = 0; rank < jobs.size(); ++rank) {
+      const auto& job = jobs[rank];
+      const auto& limit = job.failed ? failed_after : complete_after;
+      const auto age_s = now.ms / job_ms_per_s - job.ended_s;
+      const bool old = (limit && age_s > *limit) || (job.left_behind && age_s > jobs_outlive_machine.count());
+      if (!old && !(keep && rank >= *keep))
+        continue;
+      // What does not fit into this write is left for the next one.
+      if (out.deleted == most_purged || drop_job_log(draft, job.key) != log_removal::done) {
+        ++out.remaining;
+        continue;
+      }
+      remove_object(draft, desc, job.key);
+      ++out.deleted;
+    }
+  }
+  out.plan.body =
+      "{\"Deleted\":" + std::to_string(out.deleted) + ",\"Remaining\":" + std::to_string(out.remaining) + "}";
+  out.plan.tx = draft.take();
+  return out;
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,74 @@
+#include "actors/api/rebar/jobs/log_reader.hpp"
+
+#include "actors/api/http/error_body.hpp"
+#include "util/log_line.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace holdfast::api {
+namespace {
+
+constexpr std::size_t most_of_part = std::size_t{256} << 10;
+
+[[noreturn]] void refuse_part(const std::string& job, const msg::file_refusal& why) {
+  throw api_error(
+      {"jobs", job, "GET", {"A part of the job's log cannot be read now: " + why.text}, why.status});
+}
+
+} // namespace
+
+log_reader::log_reader(file_client& files, std::string job, std::string heading, std::vector<msg::blob> parts,
+                       std::string rest)
+    : files_(files), job_(std::move(job)), heading_(std::move(heading)), parts_(std::move(parts)),
+      rest_(std::move(rest)) {}
+
+std::uint64_t log_reader::size() const {
+  std::uint64_t all = heading_.size() + rest_.size();
+  for (const auto& part : parts_)
+    all += part.size;
+  return all;
+}
+
+boost::asio::awaitable<std::string> log_reader::next() {
+  std::string bytes;
+  try {
+    bytes = co_await next_of_parts();
+  } catch (const api_error& failed) {
+    if (heading_.empty()) { // some of it was sent: the client must see that this is not the whole
+      msg::log_line("job_log_cut").with("job", job_).with("reason", failed.what()).warn();
+      co_return std::string();
+    }
+    throw;
+  }
+  if (bytes.empty())
+    bytes = std::exchange(rest_, {});
+  if (!heading_.empty())
+    bytes.insert(0, std::exchange(heading_, {}));
+  co_return bytes;
+}
+
+boost::asio::awaitable<std::string> log_reader::next_of_parts() {
+  for (; part_ < parts_.size(); ++part_, at_ = 0, open_ = nullptr) {
+    const auto& part = parts_[part_];
+    if (at_ == part.size)
+      continue;
+    if (!open_) {
+      auto opened = co_await files_.open(part, false);
+      if (opened.why)
+        refuse_part(job_, opened.why);
+      open_ = std::move(opened.from);
+    }
+    const auto most = static_cast<std::size_t>(std::min<std::uint64_t>(most_of_part, part.size - at_));
+    auto piece = co_await read_piece(*open_, at_, most);
+    if (!piece.why && piece.bytes.empty())
+      piece.why = {http_status::internal_server_error, "it is truncated"};
+    if (piece.why)
+      refuse_part(job_, piece.why);
+    at_ += piece.bytes.size();
+    co_return std::move(piece.bytes);
+  }
+  co_return std::string();
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,137 @@
+#include "actors/api/rebar/machines/machine_routes.hpp"
+
+#include "actors/api/objects/object_routes.hpp"
+#include "actors/api/objects/run_write.hpp"
+#include "actors/api/rebar/machines/machine_match.hpp"
+#include "actors/api/rebar/machines/pool_moves.hpp"
+#include "actors/api/text/time_span.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+namespace holdfast::api {
+namespace {
+
+using boost::asio::awaitable;
+using net::http_method;
+using net::http_response;
+
+/// Of the wishes for a move, and of a fingerprint.
+constexpr std::size_t longest_machine_wish = std::size_t{1} << 20;
+/// A member that passes the request on waits longer than this for the answer.
+constexpr std::chrono::seconds longest_pool_wait{100};
+
+std::string pool_asked(const request_context& ctx) {
+  if (ctx.who->hidden("pools", ctx.param("key")))
+    throw api_error(not_found(ctx.head().method_name, "pools", ctx.param("key")));
+  return std::string(ctx.param("key"));
+}
+
+json::document read_pool_wishes(const std::string& body) {
+  auto wishes = json::parse(body.empty() ? std::string_view("{}") : body);
+  if (!wishes || !wishes->IsObject())
+    throw api_error(undecodable("POST", wishes ? "the body must be an object" : wishes.error()));
+  // A list that is passed over for its type would move other machines than those that were meant.
+  for (const char* name : {"pool/machine-list", "pool/filter"})
+    if (const auto* list = json::member(*wishes, name); list && !list->IsArray() && !list->IsNull())
+      throw api_error(undecodable("POST", std::string(name) + " must be a list of strings"));
+  return std::move(*wishes);
+}
+
+std::chrono::nanoseconds wished_wait(const json::value& wishes) {
+  const auto* given = json::member(wishes, "pool/wait-timeout");
+  if (!given || given->IsNull() || (given->IsString() && given->GetStringLength() == 0))
+    return {};
+  const auto text = given->IsString() ? std::string(json::text(*given)) : json::compact(*given);
+  const auto span = parse_span(text, std::chrono::seconds(1));
+  if (!span)
+    throw api_error(undecodable("POST", "pool/wait-timeout must be a duration such as 30 or 1m"));
+  return std::min<std::chrono::nanoseconds>(*span, longest_pool_wait);
+}
+
+/// Keeps the answer of a move up to date until no workflow of its machines runs. The move is made, so nothing
+/// that happens meanwhile is an error.
+awaitable<void> await_workflows(request_context& ctx, http_response& answer, std::chrono::nanoseconds span) {
+  constexpr std::chrono::milliseconds pause{250};
+  const auto end = std::chrono::steady_clock::now() + span;
+  boost::asio::steady_timer alarm(ctx.exchange->executor());
+  while (std::chrono::steady_clock::now() < end && !ctx.exchange->gone() && !ctx.shared->changes.ended() &&
+         !ctx.rights_changed()) {
+    pool_progress progress;
+    try {
+      const auto view = co_await ctx.view(msg::consistency::local);
+      auto look = [&] { return progress_of_move(*view, answer.body); };
+      progress = co_await ctx.made(std::move(look));
+    } catch (const api_error&) {
+      co_return;
+    }
+    answer.body = std::move(progress.body);
+    if (!progress.working)
+      co_return;
+    alarm.expires_after(pause);
+    co_await alarm.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+awaitable<http_response> move_machines(request_context& ctx, pool_move move) {
+  const auto body = co_await ctx.json_body(longest_machine_wish);
+  pool_order order{move, pool_asked(ctx), std::string(ctx.head().query_value("source-pool").value_or(""))};
+  auto read = [&body] { return read_pool_wishes(body); };
+  order.wishes = co_await ctx.made(std::move(read));
+  const auto wait = wished_wait(order.wishes);
+  const auto request = write_request_of(ctx, *find_kind("machines"), order.pool, {});
+  planner plan = [&](const msg::view_ptr& view) { return plan_pool_move(view, request, order); };
+  auto answer = co_await run_write(ctx, std::move(plan));
+  if (answer.status == http_status::ok)
+    co_await await_workflows(ctx, answer, wait);
+  co_return answer;
+}
+
+awaitable<http_response> release_machine(request_context& ctx) {
+  const auto request = write_request_of(ctx, kind_of(ctx), std::string(ctx.param("key")), {});
+  planner plan = [&request](const msg::view_ptr& view) { return plan_machine_release(view, request); };
+  auto answer = co_await run_write(ctx, std::move(plan));
+  co_return answer;
+}
+
+awaitable<http_response> get_pool_status(request_context& ctx) {
+  const auto pool = pool_asked(ctx);
+  const auto view = co_await ctx.view();
+  auto look = [&] { return pool_status_json(*view, pool, *ctx.who); };
+  co_return json_response(co_await ctx.made(std::move(look)));
+}
+
+awaitable<http_response> get_active_pools(request_context& ctx) {
+  if (!ctx.who->may_in_part("pools", "list", ""))
+    co_return json_response("[]");
+  const auto view = co_await ctx.view();
+  auto look = [&] { return active_pools_json(*view, *ctx.who); };
+  co_return json_response(co_await ctx.made(std::move(look)));
+}
+
+awaitable<http_response> post_whoami(request_context& ctx) {
+  const auto body = co_await ctx.json_body(longest_machine_wish);
+  const auto view = co_await ctx.view();
+  auto look = [&] { return whoami_json(*view, body, *ctx.who); };
+  co_return json_response(co_await ctx.made(std::move(look)));
+}
+
+} // namespace
+
+void add_machine_routes(router& routes) {
+  const std::pair<std::string, pool_move> moves[] = {{"addMachines", pool_move::add},
+                                                     {"removeMachines", pool_move::remove},
+                                                     {"allocateMachines", pool_move::allocate},
+                                                     {"releaseMachines", pool_move::release}};
+  for (const auto& one : moves)
+    routes.add(http_method::post, "pools/{key*}/" + one.first,
+               admit::right("pools", "action:" + one.first, "key"),
+               [move = one.second](request_context& ctx) { return move_machines(ctx, move); });
+  routes.add(http_method::get, "pools/{key*}/status", admit::right("pools", "get", "key"), get_pool_status);
+  routes.add(http_method::get, "pools-active", admit::own_view(), get_active_pools);
+  routes.add(http_method::post, "machines/{key}/releaseToPool",
+             admit::right("machines", "update:/Pool", "key"), release_machine);
+  routes.add(http_method::post, "whoami", admit::part_of_right("machines", "whoami"), post_whoami);
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,273 @@
+#include "actors/api/rebar/machines/pool_moves.hpp"
+
+#include "actors/api/http/request_context.hpp"
+#include "actors/api/objects/indirect_filters.hpp"
+#include "actors/api/objects/object_records.hpp"
+#include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/text/json_texts.hpp"
+#include "actors/api/text/stored_json.hpp"
+#include "util/json_text.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <set>
+
+namespace holdfast::api {
+namespace {
+
+constexpr std::string_view right_to_move = "update:/Pool";
+
+struct pool_move_row {
+  std::string_view actions; ///< the field of the pool that says what happens to a machine
+  pool_passage passage;
+  bool takes_allocated = false;
+};
+/// In the order of pool_move.
+constexpr std::array<pool_move_row, 4> pool_move_rows{{{"EnterActions", joining_pool},
+                                                       {"ExitActions", leaving_pool},
+                                                       {"AllocateActions", building_in_pool},
+                                                       {"ReleaseActions", destroying_in_pool, true}}};
+
+std::string pool_result(const json::value& machine) {
+  return msg::json_object()
+      .text("Name", json::text_at(machine, "Name"))
+      .text("Uuid", json::text_at(machine, "Uuid"))
+      .flag("Allocated", json::flag_at(machine, "PoolAllocated"))
+      .text("Status", json::text_at(machine, "PoolStatus"))
+      .take();
+}
+
+/// Clients send null or an empty text for what they leave to the pool.
+bool is_wish(const json::value& v) {
+  return !v.IsNull() && !(v.IsString() && v.GetStringLength() == 0);
+}
+
+class pool_mover {
+public:
+  pool_mover(const msg::view_ptr& view, const write_request& request, const pool_order& order)
+      : draft_(view), request_(request), order_(order),
+        row_(pool_move_rows.at(static_cast<std::size_t>(order.move))),
+        pool_(json::parse_stored(view->get("pools", order.pool))) {
+    from_ = order.move != pool_move::add ? order.pool
+            : order.source.empty()       ? parent_pool(*view, order.pool)
+                                         : order.source;
+  }
+
+  write_plan plan(const std::vector<std::string>& named) {
+    std::vector<std::string> results;
+    for (const auto& key : named.empty() ? any_machines() : named_machines(named))
+      results.push_back(move(key));
+    return {draft_.take(), http_status::ok, msg::json_list(results)};
+  }
+
+private:
+  [[noreturn]] void refuse(std::string text, unsigned code = http_status::conflict) const {
+    throw api_error({"pools", order_.pool, request_.method, {std::move(text)}, code});
+  }
+
+  /// With `force` a machine may be taken off the passage that it is on.
+  [[nodiscard]] bool can_move(const json::value& machine) const {
+    const auto at_rest = row_.takes_allocated ? building_in_pool.done : joining_pool.done;
+    return json::text_at(machine, "Pool") == from_ && !json::flag_at(machine, "Locked") &&
+           !json::flag_at(machine, "ReadOnly") &&
+           json::flag_at(machine, "PoolAllocated") == row_.takes_allocated &&
+           (request_.force || json::text_at(machine, "PoolStatus") == at_rest);
+  }
+
+  [[nodiscard]] std::size_t wished_count(std::string_view name, std::size_t otherwise) const {
+    const auto* given = json::member(order_.wishes, name);
+    if (given && !given->IsNull() && !given->IsUint())
+      refuse(std::string(name) + " must be an integer", http_status::unprocessable_content);
+    return given && given->IsUint() && given->GetUint() != 0 ? given->GetUint() : otherwise;
+  }
+
+  [[nodiscard]] std::vector<filter> wished_filters() const {
+    owned_query pairs;
+    for (const auto& text : json::texts_at(order_.wishes, "pool/filter"))
+      add_filter_text(*request_.desc, text, pairs);
+    auto query = parse_list_query(*request_.desc, pairs, request_.method);
+    if (!query)
+      throw api_error(query.error());
+    refuse_misspelled_filters(*request_.desc, query->filters, draft_.base(), request_.method);
+    return std::move(query->filters);
+  }
+
+  [[nodiscard]] std::vector<std::string> any_machines() const {
+    const bool all = json::flag_at(order_.wishes, "pool/all-machines");
+    const auto count = all ? std::numeric_limits<std::size_t>::max() : wished_count("pool/count", 1);
+    const auto least = wished_count("pool/minimum", all ? 0 : count);
+    const auto filters = wished_filters();
+    const auto& asker = *request_.asker;
+    std::vector<std::string> keys;
+    each_machine_for(draft_.base(), asker, right_to_move, [&](std::string_view key, json::document& machine) {
+      // A filter reads the machine.
+      if (keys.size() < count && can_move(machine) &&
+          (filters.empty() || asker.may("machines", "list", key)) && passes(filters, machine))
+        keys.emplace_back(key);
+    });
+    if (keys.size() < least)
+      refuse("Not enough machines: pool " + from_ + " has " + std::to_string(keys.size()) +
+             " that fit, and " + std::to_string(least) + " are needed. Nothing was changed");
+    return keys;
+  }
+
+  [[nodiscard]] std::vector<std::string> named_machines(const std::vector<std::string>& named) const {
+    std::set<std::string> keys;
+    for (const auto& asked : named) {
+      const auto key = locate(*request_.desc, asked, draft_.base());
+      if (!key || request_.asker->hidden("machines", *key))
+        throw api_error(not_found(request_.method, "machines", asked));
+      request_.check(right_to_move, *key);
+      if (!can_move(*json::parse_stored(draft_.get("machines", *key))))
+        refuse("Machine " + asked + " is locked, or is not " + (row_.takes_allocated ? "in use" : "free") +
+               " in pool " + from_ + ". Nothing was changed");
+      keys.insert(*key);
+    }
+    return {keys.begin(), keys.end()};
+  }
+
+  /// What the request says of one action, else what the pool says. Null: neither does.
+  [[nodiscard]] const json::value* holder_of(std::string_view wish, std::string_view& field) const {
+    if (const auto* given = json::member(order_.wishes, wish); given && is_wish(*given)) {
+      field = wish;
+      return &order_.wishes;
+    }
+    return pool_ ? json::member(*pool_, row_.actions) : nullptr;
+  }
+  [[nodiscard]] std::vector<std::string> names_of(std::string_view wish, std::string_view field) const {
+    const auto* holder = holder_of(wish, field);
+    return holder ? json::texts_at(*holder, field) : std::vector<std::string>();
+  }
+  [[nodiscard]] const json::value* value_of(std::string_view wish, std::string_view field) const {
+    const auto* holder = holder_of(wish, field);
+    return holder ? json::member(*holder, field) : nullptr;
+  }
+
+  void change_profiles_and_params(json::value& machine, json::allocator& memory) const {
+    auto profiles = json::texts_at(machine, "Profiles");
+    for (const auto& name : names_of("pool/remove-profiles", "RemoveProfiles")) {
+      msg::work_meter::spend(1 + profiles.size());
+      std::erase(profiles, name);
+    }
+    for (auto& name : names_of("pool/add-profiles", "AddProfiles")) {
+      msg::work_meter::spend(1 + profiles.size());
+      if (std::ranges::find(profiles, name) == profiles.end())
+        profiles.push_back(std::move(name));
+    }
+    json::set_member(machine, "Profiles", json::make_texts(profiles, memory), memory);
+    auto& params = *json::member(machine, "Params");
+    for (const auto& name : names_of("pool/remove-parameters", "RemoveParameters"))
+      if (json::member(params, name))
+        params.EraseMember(json::make_text(name, memory));
+    if (const auto* added = value_of("pool/add-parameters", "AddParameters"); added && added->IsObject())
+      for (const auto& [name, v] : added->GetObject())
+        json::set_member(params, json::text(name), json::value(v, memory), memory);
+  }
+
+  std::string move(const std::string& key) {
+    auto before = std::move(*json::parse_stored(draft_.get("machines", key)));
+    auto& memory = before.GetAllocator();
+    json::value machine(before, memory);
+    change_profiles_and_params(machine, memory);
+    for (const std::string field : {"Profiles", "Params"})
+      if (!json::equal(*json::member(before, field), *json::member(machine, field)))
+        request_.check("update:/" + field, key);
+    json::set_text(machine, "Pool", order_.pool, memory);
+    const auto* workflow = value_of("pool/workflow", "Workflow");
+    json::value known(before, memory);
+    if (workflow && !json::text(*workflow).empty()) {
+      request_.check("update:/Workflow", key);
+      json::set_text(known, "Workflow", "", memory); // so that it begins anew when it is the same one
+      json::set_text(machine, "Workflow", json::text(*workflow), memory);
+      json::set_text(machine, "PoolStatus", row_.passage.working, memory);
+      json::set_member(machine, "PoolAllocated",
+                       json::value(row_.takes_allocated || order_.move == pool_move::allocate), memory);
+    } else {
+      end_pool_passage(draft_.base(), row_.passage, machine, memory);
+    }
+    follow_write(draft_, request_, key, &known, machine, memory);
+    put_over(draft_, *request_.desc, key, machine, memory, json::text_at(before, "Bundle"), before);
+    return pool_result(machine);
+  }
+
+  transaction_draft draft_;
+  const write_request& request_;
+  const pool_order& order_;
+  const pool_move_row& row_;
+  msg::result<json::document> pool_; ///< a failure: the pool has no object
+  std::string from_;                 ///< the pool that the machines are in now
+};
+
+} // namespace
+
+void each_machine_for(const msg::object_view& view, const identity& asker, std::string_view action,
+                      const std::function<void(std::string_view key, json::document& machine)>& visit) {
+  constexpr std::uint64_t rights_and_tenant = 32;
+  view.scan("machines", "", [&](std::string_view key, const msg::object_ref& stored) {
+    msg::work_meter::spend(rights_and_tenant);
+    if (!asker.may("machines", action, key) || asker.hidden("machines", key))
+      return true;
+    if (auto machine = json::parse(stored->json))
+      visit(key, *machine);
+    return true;
+  });
+}
+
+write_plan plan_pool_move(const msg::view_ptr& view, const write_request& request, const pool_order& order) {
+  return pool_mover(view, request, order).plan(json::texts_at(order.wishes, "pool/machine-list"));
+}
+
+write_plan plan_machine_release(const msg::view_ptr& view, const write_request& request) {
+  const auto key = locate(*request.desc, request.key, *view);
+  const auto machine = json::parse_stored(key ? view->get("machines", *key) : nullptr);
+  if (!machine)
+    throw api_error(not_found(request.method, "machines", request.key));
+  const pool_order order{.move = pool_move::release, .pool = std::string(json::text_at(*machine, "Pool"))};
+  return pool_mover(view, request, order).plan({request.key});
+}
+
+pool_progress progress_of_move(const msg::object_view& view, const std::string& answer) {
+  pool_progress out;
+  std::vector<std::string> results;
+  const auto moved = json::parse(answer);
+  for (const auto& one : moved->GetArray()) {
+    const auto machine = json::parse_stored(view.get("machines", json::text_at(one, "Uuid")));
+    results.push_back(machine ? pool_result(*machine) : json::compact(one));
+    for (const auto& passage : pool_passages)
+      out.working = out.working || (machine && json::text_at(*machine, "PoolStatus") == passage.working);
+  }
+  out.body = msg::json_list(results);
+  return out;
+}
+
+std::string pool_status_json(const msg::object_view& view, std::string_view pool, const identity& asker) {
+  std::map<std::string, std::vector<std::string>> by_status;
+  each_machine_for(view, asker, "list", [&](std::string_view, json::document& machine) {
+    if (json::text_at(machine, "Pool") == pool)
+      by_status[std::string(json::text_at(machine, "PoolStatus"))].push_back(pool_result(machine));
+  });
+  msg::json_object out;
+  for (const auto& [status, machines] : by_status)
+    out.raw(status, msg::json_list(machines));
+  return out.take();
+}
+
+std::string active_pools_json(const msg::object_view& view, const identity& asker) {
+  std::set<std::string> names;
+  view.scan("pools", "", [&names](std::string_view key, const msg::object_ref&) {
+    msg::work_meter::spend(8);
+    names.emplace(key);
+    return true;
+  });
+  each_machine_for(view, asker, "list", [&names](std::string_view, json::document& machine) {
+    names.emplace(json::text_at(machine, "Pool"));
+  });
+  std::vector<std::string> shown;
+  for (const auto& name : names)
+    if (!name.empty() && asker.may("pools", "list", name) && !asker.hidden("pools", name))
+      shown.push_back(json::quoted(name));
+  return msg::json_list(shown);
+}
+
+} // namespace holdfast::api

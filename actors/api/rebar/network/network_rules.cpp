@@ -1,0 +1,236 @@
+#include "actors/api/rebar/network/network_rules.hpp"
+
+#include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/validation.hpp"
+#include "actors/api/text/json_texts.hpp"
+#include "util/work_meter.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace holdfast::api {
+namespace {
+
+std::optional<std::uint32_t> ipv4_number(std::string_view text) {
+  in_addr parsed{};
+  if (inet_pton(AF_INET, std::string(text).c_str(), &parsed) != 1)
+    return std::nullopt;
+  return ntohl(parsed.s_addr);
+}
+
+/// Visits the objects of a prefix whose text holds `part`, so that the others need no parsing.
+template <class Visit>
+void each_with_text(const transaction_draft& draft, std::string_view prefix, std::string_view part,
+                    Visit visit) {
+  draft.scan(prefix, [&](std::string_view key, std::string_view text) {
+    msg::work_meter::spend(1 + text.size() / 32);
+    if (text.find(part) == std::string_view::npos)
+      return;
+    if (const auto doc = json::parse(text))
+      visit(key, *doc);
+  });
+}
+
+struct named_network {
+  std::string name;
+  ipv4_range range;
+};
+
+/// A subnet other than `but` that shares an address with `range`.
+std::optional<named_network> subnet_within(const transaction_draft& draft, ipv4_range range,
+                                           std::string_view but = {}) {
+  std::optional<named_network> out;
+  each_with_text(draft, "subnets", "", [&](std::string_view key, const json::value& subnet) {
+    const auto other = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+    if (key != but && other && other->first <= range.last && range.first <= other->last)
+      out = named_network{std::string(key), *other};
+  });
+  return out;
+}
+
+void check_active_range(const json::value& subnet, ipv4_range network, std::vector<std::string>& why) {
+  const auto end_named = [&](std::string_view name) {
+    const auto text = json::text_at(subnet, name);
+    const auto address = ipv4_number(text);
+    if (!address || !network.holds(*address))
+      why.push_back(std::string(name) + " `" + std::string(text) + "` is not an address of " +
+                    std::string(json::text_at(subnet, "Subnet")));
+    return address;
+  };
+  const auto start = end_named("ActiveStart");
+  const auto end = end_named("ActiveEnd");
+  if (start && end && *start > *end)
+    why.emplace_back("ActiveStart is after ActiveEnd");
+}
+
+void check_lease_time(const json::value& subnet, std::string_view name, int least,
+                      std::vector<std::string>& why) {
+  // 0 stands for the default.
+  if (const auto& seconds = *json::member(subnet, name);
+      seconds.GetDouble() != 0 && seconds.GetDouble() < least)
+    why.push_back(std::string(name) + " must be " + std::to_string(least) + " seconds at least, not " +
+                  json::compact(seconds));
+}
+
+/// A token stands for one address in each subnet when it is scoped, and for one in all when it is not.
+void check_token(const transaction_draft& draft, std::string_view key, const json::value& reservation,
+                 const std::optional<named_network>& home, std::vector<std::string>& why) {
+  const auto token = json::text_at(reservation, "Token");
+  const bool scoped = json::flag_at(reservation, "Scoped");
+  each_with_text(
+      draft, "reservations", json::quoted(token), [&](std::string_view other_key, const json::value& other) {
+        const auto address = json::text_at(other, "Addr");
+        const bool same_scope = json::flag_at(other, "Scoped") == scoped &&
+                                (!scoped || (home && home->range.holds(ipv4_number(address).value_or(0))));
+        if (other_key != key && same_scope && json::text_at(other, "Token") == token &&
+            json::text_at(other, "Strategy") == json::text_at(reservation, "Strategy"))
+          why.push_back("Reservation " + std::string(address) + " has the same Strategy and Token");
+      });
+}
+
+/// The defects of `after` that `before` did not have.
+std::vector<std::string> added_defects(const transaction_draft& draft, const kind& desc,
+                                       const json::value* before, const json::value& after) {
+  const auto key = key_of(desc, after);
+  auto found = desc.rules->audit(key, after, draft);
+  if (before && !found.empty()) {
+    json::document old;
+    old.CopyFrom(*before, old.GetAllocator());
+    desc.rules->complete(desc.name, old, old.GetAllocator());
+    subtract_texts(found, desc.rules->audit(key, old, draft));
+  }
+  return found;
+}
+
+} // namespace
+
+std::optional<ipv4_range> parse_ipv4_network(std::string_view text) {
+  constexpr unsigned all_bits = 32;
+  const auto slash = text.find('/');
+  if (slash == std::string_view::npos)
+    return std::nullopt;
+  const auto address = ipv4_number(text.substr(0, slash));
+  unsigned bits = 0;
+  const auto read = std::from_chars(text.data() + slash + 1, text.data() + text.size(), bits);
+  if (!address || read.ec != std::errc() || read.ptr != text.data() + text.size() || bits > all_bits)
+    return std::nullopt;
+  const auto hosts = static_cast<std::uint32_t>((std::uint64_t{1} << (all_bits - bits)) - 1);
+  return ipv4_range{*address & ~hosts, *address | hosts};
+}
+
+std::vector<std::string> subnet_defects(std::string_view key, const json::value& subnet,
+                                        const transaction_draft& draft) {
+  std::vector<std::string> why;
+  const auto text = json::text_at(subnet, "Subnet");
+  if (const auto network = parse_ipv4_network(text)) {
+    if (const auto other = subnet_within(draft, *network, key))
+      why.push_back("Overlaps subnet " + other->name);
+    if (!json::flag_at(subnet, "OnlyReservations") && !json::flag_at(subnet, "Proxy"))
+      check_active_range(subnet, *network, why);
+  } else {
+    why.push_back("Invalid Subnet `" + std::string(text) + "`: write it as 10.0.0.0/24");
+  }
+  if (json::flag_at(subnet, "Proxy") && json::flag_at(subnet, "Unmanaged"))
+    why.emplace_back("A subnet is either Proxy or Unmanaged, not both");
+  check_lease_time(subnet, "ActiveLeaseTime", least_active_lease_s, why);
+  check_lease_time(subnet, "ReservedLeaseTime", least_reserved_lease_s, why);
+  return why;
+}
+
+std::vector<std::string> reservation_defects(std::string_view key, const json::value& reservation,
+                                             const transaction_draft& draft) {
+  const auto address = ipv4_number(json::text_at(reservation, "Addr"));
+  if (!address) // validate() refuses such a key
+    return {};
+  const auto home = subnet_within(draft, {*address, *address});
+  std::vector<std::string> why;
+  if (home) {
+    // Networks of one or two addresses have neither (RFC 3021).
+    if (home->range.last - home->range.first > 1 &&
+        (*address == home->range.first || *address == home->range.last))
+      why.push_back(std::string("Addr is the ") + (*address == home->range.first ? "network" : "broadcast") +
+                    " address of subnet " + home->name);
+  } else if (json::flag_at(reservation, "Scoped")) {
+    why.emplace_back("A scoped reservation needs a subnet that holds its address");
+  }
+  if (json::text_at(reservation, "Token").empty())
+    why.emplace_back("Token is required");
+  else
+    check_token(draft, key, reservation, home, why);
+  return why;
+}
+
+void check_subnet(transaction_draft& draft, const write_request& request, const json::value* before,
+                  json::value& after, json::allocator& memory) {
+  complete_subnet({}, after, memory);
+  const auto key = key_of(*request.desc, after);
+  auto why = added_defects(draft, *request.desc, before, after);
+  for (const std::string_view name : {"Subnet", "Strategy"}) {
+    const auto was = before ? json::text_at(*before, name) : std::string_view();
+    if (!was.empty() && was != json::text_at(after, name))
+      why.insert(why.begin(), std::string(name) + " cannot change: delete the subnet and create it again");
+  }
+  refuse_invalid(*request.desc, key, std::move(why));
+}
+
+void check_reservation(transaction_draft& draft, const write_request& request, const json::value* before,
+                       json::value& after, json::allocator& memory) {
+  complete_reservation({}, after, memory);
+  if (const auto address = ipv4_number(json::text_at(after, "Addr")))
+    if (const auto home = subnet_within(draft, {*address, *address}))
+      draft.expect_presence("subnets", home->name);
+  refuse_invalid(*request.desc, key_of(*request.desc, after),
+                 added_defects(draft, *request.desc, before, after));
+}
+
+std::vector<std::string> reservation_warnings(const json::value& reservation,
+                                              const transaction_draft& draft) {
+  const auto token = json::text_at(reservation, "Token");
+  std::vector<std::string> out;
+  each_with_text(draft, "reservations", json::quoted(token), [&](std::string_view, const json::value& other) {
+    if (json::text_at(other, "Token") == token &&
+        json::flag_at(other, "Scoped") != json::flag_at(reservation, "Scoped"))
+      out.push_back("Reservation " + std::string(json::text_at(other, "Addr")) +
+                    " has the same Token, and only one of the two is scoped");
+  });
+  return out;
+}
+
+void fill_new_subnet(json::value& subnet, json::allocator& memory, const fresh_values&,
+                     const msg::object_view&) {
+  constexpr int netmask_code = 1, broadcast_code = 28; // RFC 2132
+  const auto network = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+  auto& options = *json::member(subnet, "Options");
+  if (!network || !options.Empty())
+    return;
+  for (const auto& [code, address] : {std::pair(netmask_code, ~(network->first ^ network->last)),
+                                      std::pair(broadcast_code, network->last)}) {
+    json::value option(rapidjson::kObjectType);
+    option.AddMember("Code", code, memory);
+    json::set_text(option, "Value",
+                   fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
+                               address & 255U),
+                   memory);
+    options.PushBack(option, memory);
+  }
+}
+
+void refuse_used_subnet(const transaction_draft& draft, const kind& desc, std::string_view key,
+                        const json::value& subnet) {
+  const auto network = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+  std::vector<std::string> users;
+  each_with_text(draft, "reservations", "\"Scoped\":true", [&](std::string_view, const json::value& one) {
+    const auto address = json::text_at(one, "Addr");
+    if (network && json::flag_at(one, "Scoped") && network->holds(ipv4_number(address).value_or(0)))
+      users.push_back("In use by Reservation " + std::string(address));
+  });
+  if (!users.empty())
+    throw api_error({std::string(desc.name), std::string(key), "StillInUseError", std::move(users),
+                     http_status::conflict});
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,340 @@
+#include "actors/api/rebar/params/param_values.hpp"
+
+#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/http/request_context.hpp"
+#include "actors/api/objects/object_records.hpp"
+#include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/object_sight.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/objects/validation.hpp"
+#include "actors/api/text/json_patch.hpp"
+#include "actors/api/text/stored_json.hpp"
+#include "net/http/http_status.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace holdfast::api {
+namespace {
+
+using json::value;
+
+/// Where a value comes from, and whether the asker may see it there.
+struct layer {
+  std::string_view prefix;
+  std::string_view key;
+  bool shown = true;
+};
+
+/// Merges params layer by layer. A value that the asker may not see is withheld with its name. Otherwise the
+/// value of the layer beneath would look as if it were in force.
+class aggregation {
+public:
+  aggregation(const msg::object_view& view, merged_params& out, bool compose, const identity* asker,
+              const value_opener* opener)
+      : view_(view), out_(out.values), withheld_(out.withheld), sealed_(out.left_sealed), compose_(compose),
+        asker_(asker), opener_(opener) {}
+
+  /// Its params, then those of its profiles in order, each followed by what it refers to itself.
+  void add_object(const value& object, const layer& from) {
+    add_params_of(object, from);
+    while (!waiting_.empty()) { // no recursion: profiles may form a chain of any length
+      const auto name = std::move(waiting_.back());
+      waiting_.pop_back();
+      if (const auto doc = load("profiles", name))
+        add_params_of(*doc, layer_of("profiles", name));
+    }
+  }
+
+  void add_stored(std::string_view prefix, std::string_view key) {
+    if (const auto doc = load(prefix, key))
+      add_object(*doc, layer_of(prefix, key));
+  }
+
+  void add_defaults() {
+    view_.scan("params", "", [&](std::string_view name, const msg::object_ref& stored) {
+      msg::work_meter::spend(1 + stored->json.size() / 32);
+      // A search in the text spares parsing the params without a default.
+      if (stored->json.find("\"default\"") == std::string::npos)
+        return true;
+      const auto doc = json::parse(stored->json);
+      const auto* schema = doc ? json::member(*doc, "Schema") : nullptr;
+      const auto* fallback = schema ? json::member(*schema, "default") : nullptr;
+      if (fallback)
+        add_one(name, *fallback, layer_of("params", name));
+      return true;
+    });
+  }
+
+private:
+  /// Nothing when there is no such object, or when it was merged before.
+  msg::result<json::document> load(std::string_view prefix, std::string_view key) {
+    if (key.empty() || !seen_.emplace(prefix, key).second)
+      return msg::failure("merged before");
+    return json::parse_stored(view_.get(prefix, key));
+  }
+
+  [[nodiscard]] layer layer_of(std::string_view prefix, std::string_view key) const {
+    return {prefix, key,
+            asker_ != nullptr && asker_->may(prefix, "get", key) && !asker_->hidden(prefix, key)};
+  }
+
+  void add_params_of(const value& object, const layer& from) {
+    if (const auto* params = json::member(object, "Params"))
+      add(*params, from);
+    const auto* profiles = json::member(object, "Profiles");
+    if (!profiles || !profiles->IsArray())
+      return;
+    constexpr auto most = msg::limit("merged-profiles");
+    references_ += profiles->Size();
+    if (references_ > most)
+      throw api_error({"profiles",
+                       "",
+                       "GET",
+                       {"More than " + std::to_string(most) +
+                        " references to profiles, those of profiles included: too many to merge"},
+                       http_status::unprocessable_content});
+    // The last name that waits is taken first, so the names go in from the end.
+    for (auto name = profiles->End(); name != profiles->Begin();)
+      waiting_.emplace_back(json::text(*--name));
+  }
+
+  void add(const value& params, const layer& from) {
+    if (params.IsObject())
+      for (auto m = params.MemberBegin(); m != params.MemberEnd(); ++m)
+        add_one(json::text(m->name), m->value, from);
+  }
+
+  void add_one(std::string_view name, const value& v, const layer& from) {
+    auto& memory = out_.GetAllocator();
+    auto* known = json::member(out_, name);
+    if (withheld_.contains(name) || (known && !(compose_ && can_merge(*known, v))))
+      return;
+    if (!from.shown) {
+      withheld_.emplace(name, object_name{std::string(from.prefix), std::string(from.key)});
+      if (known)
+        out_.RemoveMember(json::make_text(name, memory));
+      return;
+    }
+    value copy;
+    copy.CopyFrom(v, memory);
+    if (opener_ != nullptr && is_sealed(v)) {
+      if (asker_ != nullptr && asker_->may(from.prefix, "getSecure", from.key))
+        opener_->open(from.prefix, from.key, name, copy, memory);
+      else
+        sealed_.emplace(name, object_name{std::string(from.prefix), std::string(from.key)});
+    }
+    if (!known)
+      out_.AddMember(json::make_text(name, memory), copy, memory);
+    else if (!is_sealed(copy))
+      merge(*known, copy);
+  }
+
+  static bool can_merge(const value& upper, const value& lower) {
+    return (upper.IsArray() && lower.IsArray()) ||
+           (upper.IsObject() && lower.IsObject() && !is_sealed(upper));
+  }
+
+  void merge(value& upper, value& lower) {
+    auto& memory = out_.GetAllocator();
+    if (!can_merge(upper, lower))
+      return;
+    if (upper.IsArray()) {
+      for (auto& item : lower.GetArray())
+        upper.PushBack(item, memory);
+    } else {
+      for (auto m = lower.MemberBegin(); m != lower.MemberEnd(); ++m) {
+        if (auto* known = json::member(upper, json::text(m->name)))
+          merge(*known, m->value);
+        else
+          upper.AddMember(m->name, m->value, memory);
+      }
+    }
+  }
+
+  const msg::object_view& view_;
+  json::document& out_;
+  withheld_params& withheld_;
+  withheld_params& sealed_;
+  bool compose_;
+  const identity* asker_;
+  const value_opener* opener_; ///< null: sealed values stay sealed
+  std::set<std::pair<std::string, std::string>> seen_;
+  std::vector<std::string> waiting_; ///< names of profiles, the next one last
+  std::uint64_t references_ = 0;
+};
+
+struct target {
+  json::document object;
+  std::string key;
+  server_fields server;
+};
+
+/// The object that a sub-resource belongs to. A missing one is an error of the object (contract §3.8).
+target fetch_draft(const transaction_draft& draft, const write_request& request) {
+  const auto& desc = *request.desc;
+  target out;
+  const auto key = locate(desc, request.key, draft.base());
+  if (!key)
+    throw api_error(not_found(request.method, desc.name, request.key));
+  out.key = *key;
+  const auto refuse = [&](std::string text, unsigned code) {
+    throw api_error({std::string(desc.name), out.key, request.method, {std::move(text)}, code});
+  };
+  auto stored = json::parse_stored(draft.get(desc.name, out.key));
+  if (!stored)
+    refuse("stored object cannot be read", http_status::internal_server_error);
+  out.object = std::move(*stored);
+  if (desc.of_machine)
+    refuse_foreign_job(request.asker, json::text_at(out.object, "Machine"));
+  out.server = get_server_fields(out.object);
+  if (out.server.read_only)
+    refuse("ReadOnly", http_status::forbidden);
+  if (json::flag_at(out.object, "Locked"))
+    refuse("Locked", http_status::conflict);
+  return out;
+}
+
+write_plan store_back(transaction_draft& draft, const write_request& request, target& t, std::string body) {
+  put_object(draft, *request.desc, t.key, t.object, t.object.GetAllocator(), t.server.bundle, false);
+  draft.forget_if_unchanged(request.desc->name, t.key);
+  settle_references(draft);
+  write_plan plan;
+  plan.body = std::move(body);
+  plan.tx = draft.take();
+  return plan;
+}
+
+json::document decode_body(const write_request& request) {
+  auto out = json::parse(request.body);
+  if (!out)
+    throw api_error(undecodable(request.method, out.error()));
+  return std::move(*out);
+}
+
+value& map_of(target& t, std::string_view field) {
+  if (!json::member(t.object, field))
+    json::set_member(t.object, field, value(rapidjson::kObjectType), t.object.GetAllocator());
+  return *json::member(t.object, field);
+}
+
+/// Applies the body as a JSON patch to one map of the object.
+void patch_map(const write_request& request, target& t, std::string_view field) {
+  const auto body = decode_body(request);
+  const auto decoded = decode_patch(body);
+  if (!decoded)
+    throw api_error(undecodable(request.method, decoded.error()));
+  const auto& steps = *decoded;
+  check_patch_reads(request, t.key, steps);
+  auto& memory = t.object.GetAllocator();
+  value changed;
+  changed.CopyFrom(map_of(t, field), memory);
+  if (const auto patched = apply_patch(steps, changed, memory); !patched)
+    throw api_error({std::string(request.desc->name), t.key, "PATCH", patch_messages(steps, patched.error()),
+                     http_status::conflict});
+  if (!changed.IsObject())
+    throw api_error(undecodable(request.method, std::string(field) + " must be an object"));
+  map_of(t, field) = changed;
+}
+
+void check_values(const write_request& request, const target& t, const value& before,
+                  const transaction_draft& draft) {
+  auto messages = changed_param_violations(&before, json::member(t.object, "Params"), draft, false);
+  if (!messages.empty())
+    throw api_error({std::string(request.desc->name), t.key, request.method, std::move(messages),
+                     http_status::unprocessable_content});
+}
+
+} // namespace
+
+merged_params params_of(const msg::object_view& view, const kind& desc, const value& object,
+                        const param_query& query, const identity* asker) {
+  merged_params out;
+  auto& memory = out.values.GetAllocator();
+  const auto key = key_of(desc, object);
+  const auto opener = query.decode ? std::optional<value_opener>(view) : std::nullopt;
+  if (query.aggregate) {
+    aggregation sum(view, out, query.compose, asker, opener ? &*opener : nullptr);
+    sum.add_object(object, {desc.name, key}); // the asker may get the object itself
+    if (desc.name == "machines") // only machines take the params of their stage
+      sum.add_stored("stages", json::text_at(object, "Stage"));
+    sum.add_stored("profiles", "global");
+    sum.add_defaults();
+  } else if (const auto* params = json::member(object, "Params"); params && params->IsObject()) {
+    out.values.CopyFrom(*params, memory);
+    for (auto& [name, v] : out.values.GetObject())
+      if (opener && (!query.only || std::ranges::count(query.names, json::text(name)) != 0))
+        opener->open(desc.name, key, json::text(name), v, memory);
+  }
+  if (!query.only)
+    return out;
+  json::document kept(rapidjson::kObjectType);
+  for (const auto& name : query.names)
+    if (const auto* found = json::member(std::as_const(out.values), name);
+        found && !json::member(kept, name)) {
+      value copy;
+      copy.CopyFrom(*found, kept.GetAllocator());
+      kept.AddMember(json::make_text(name, kept.GetAllocator()), copy, kept.GetAllocator());
+    }
+  out.values.Swap(kept);
+  return out;
+}
+
+write_plan plan_params(const msg::view_ptr& view, const write_request& request, param_change what,
+                       std::string_view param) {
+  transaction_draft draft(view);
+  auto t = fetch_draft(draft, request);
+  auto& memory = t.object.GetAllocator();
+  const std::string field = what == param_change::set_one || what == param_change::remove_one
+                                ? "/Params/" + escape_pointer_token(param)
+                                : "/Params";
+  if (request.check)
+    request.check("update:" + field, t.key);
+  value before;
+  before.CopyFrom(map_of(t, "Params"), memory);
+  std::string answer;
+  if (what == param_change::patch_all) {
+    patch_map(request, t, "Params");
+    answer = part_after_change(request.asker, *request.desc, t.key, json::compact(map_of(t, "Params")));
+  } else if (what == param_change::remove_one) {
+    auto* found = json::member(map_of(t, "Params"), param);
+    if (!found)
+      throw api_error(not_found(request.method, "params", param));
+    answer = part_after_change(request.asker, *request.desc, t.key, json::compact(*found));
+    map_of(t, "Params").RemoveMember(json::make_text(param, memory));
+  } else {
+    // Clients send null as an empty body. Requirement: API-07.
+    const auto body =
+        what == param_change::set_one && request.body.empty() ? json::document() : decode_body(request);
+    if (what == param_change::replace_all && !body.IsObject())
+      throw api_error(undecodable(request.method, "params must be an object"));
+    answer = json::compact(body);
+    value copy;
+    copy.CopyFrom(body, memory);
+    if (what == param_change::replace_all)
+      map_of(t, "Params") = copy;
+    else
+      json::set_member(map_of(t, "Params"), param, std::move(copy), memory);
+  }
+  check_secure_values(draft, request, t.key, &before, &map_of(t, "Params"));
+  check_values(request, t, before, draft);
+  return store_back(draft, request, t, std::move(answer));
+}
+
+write_plan plan_meta(const msg::view_ptr& view, const write_request& request) {
+  transaction_draft draft(view);
+  auto t = fetch_draft(draft, request);
+  if (request.check)
+    request.check("update:/Meta", t.key);
+  patch_map(request, t, "Meta");
+  const auto& meta = map_of(t, "Meta");
+  for (auto m = meta.MemberBegin(); m != meta.MemberEnd(); ++m)
+    if (!m->value.IsString())
+      throw api_error(undecodable(request.method, "Meta values must be strings"));
+  auto answer = part_after_change(request.asker, *request.desc, t.key, json::compact(meta));
+  return store_back(draft, request, t, std::move(answer));
+}
+
+} // namespace holdfast::api

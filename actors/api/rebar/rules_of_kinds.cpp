@@ -1,0 +1,77 @@
+// The kinds of objects that have rules of their own (objects/kind_rules.hpp). A new kind needs a row in
+// objects/kinds.cpp, its fields in objects/kind_fields.hpp, and a row here only if it has such
+// rules.
+#include "actors/api/objects/delete_rules.hpp"
+#include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/rebar/content/content_layers.hpp"
+#include "actors/api/rebar/content/feature_flags.hpp"
+#include "actors/api/rebar/jobs/job_rules.hpp"
+#include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/rebar/network/network_rules.hpp"
+#include "actors/api/rebar/own_checks.hpp"
+
+#include <map>
+
+namespace holdfast::api {
+namespace {
+
+using rules_table = std::map<std::string_view, kind_rules>;
+
+rules_table special_rules() {
+  return {
+      {"bootenvs",
+       {.defects = boot_env_defects, .files = boot_env_files, .check_delete = refuse_preferred_boot_env}},
+      {"jobs",
+       {.create = plan_new_job,
+        .written = follow_job_state,
+        .defects = job_defects,
+        .check_delete = refuse_open_job,
+        .deleting = delete_job_log,
+        .actions = {"log"}}},
+      {"machines",
+       {.fill = fill_new_machine,
+        .written = follow_machine,
+        .complete = add_feature_flags,
+        .defects = machine_defects,
+        .deleting = end_current_job,
+        .actions = {"updateTaskList", "token", "whoami"}}},
+      {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
+      {"plugins", {.defects = plugin_defects}},
+      {"reservations",
+       {.written = check_reservation,
+        .complete = complete_reservation,
+        .warnings = reservation_warnings,
+        .audit = reservation_defects}},
+      {"roles", {.check_delete = refuse_used_role}},
+      {"stages", {.fill = fill_new_stage, .check_delete = refuse_preferred_stage}},
+      {"subnets",
+       {.fill = fill_new_subnet,
+        .written = check_subnet,
+        .complete = complete_subnet,
+        .audit = subnet_defects,
+        .check_delete = refuse_used_subnet}},
+      {"tasks", {.complete = add_feature_flags, .defects = task_defects}},
+      {"tenants", {.defects = tenant_defects, .check_delete = refuse_used_tenant}},
+      {"users", {.fill = fill_new_user, .actions = {"token", "password"}}},
+      {"workflows", {.check_delete = refuse_preferred_workflow}},
+  };
+}
+
+} // namespace
+
+const kind_rules& rules_of(std::string_view kind) {
+  // An object of any kind may cover one of a content pack.
+  static const kind_rules ordinary{.deleted = restore_lower_layer};
+  static const rules_table special = [] {
+    auto table = special_rules();
+    for (auto& [name, rules] : table)
+      rules.deleted = ordinary.deleted;
+    return table;
+  }();
+  const auto found = special.find(kind);
+  return found == special.end() ? ordinary : found->second;
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,134 @@
+// What is known of the actors of this node: one card a name, kept over restarts. The counting base writes the
+// cards, the root supervisor and the API read them (architecture §9). Everything here may be called from any
+// thread; counters are relaxed atomics, so a row is a snapshot good enough for people and metrics.
+#pragma once
+
+#include "messages/actors.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace holdfast::runtime {
+
+/// `away`: the face of a member whose link is down.
+enum class life_state : std::uint8_t { starting, running, suspended, restarting, failed, stopped, away };
+
+/// How many lives an actor has had in this process.
+struct life_count {
+  std::uint64_t born = 0;
+  std::uint64_t ended = 0;
+  std::string last_end; ///< its reason; empty: it was orderly
+};
+
+[[nodiscard]] std::string_view to_string(life_state state);
+
+class message_recorder;
+class mark_ring;
+
+/// The counters of one named actor. Times are nanoseconds of the steady clock.
+class actor_card {
+public:
+  /// `marks`: those of the node; null: the card has a ring that nobody else reads.
+  actor_card(std::string name, std::string parent, std::shared_ptr<mark_ring> marks = nullptr);
+  ~actor_card();
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] const std::string& parent() const { return parent_; }
+  /// The lane that the actor runs in (actors/runtime/lane.hpp); null: that of the requests. A message that takes an actor of another
+  /// lane more than 5 ms is logged, once a minute at most.
+  [[nodiscard]] caf::execution_unit* unit() const { return unit_.load(std::memory_order_relaxed); }
+  /// For the next life, and for children whose cards are opened later. The lane outlives the actors.
+  void run_in(caf::execution_unit* unit) { unit_.store(unit, std::memory_order_relaxed); }
+
+  /// A new life begins: what was queued in the last one is gone.
+  void born(std::uint64_t actor_id, std::int64_t wall_ms);
+  /// The actor ended. An empty reason is an orderly end.
+  void died(std::string_view reason);
+
+  /// A message was put into the mailbox. `message` tells it from others and is never followed.
+  void arrived(const void* message = nullptr);
+  /// The actor's own thread: it begins with a message, then has handled (or dropped) it, or left it in the mailbox.
+  void begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns);
+  void handled(std::uint64_t busy_ns);
+  void skipped();
+
+  /// The last messages and their times (actors/runtime/message_recorder.hpp).
+  [[nodiscard]] const message_recorder& recorder() const { return *recorder_; }
+  /// The steps that writes took on this node (actors/runtime/mark_ring.hpp).
+  [[nodiscard]] mark_ring& marks() const { return *marks_; }
+  /// The actor's own thread: when it began with the present message.
+  [[nodiscard]] std::int64_t began_ns() const;
+
+  void count_restart() { restarts_.fetch_add(1, std::memory_order_relaxed); }
+  void set_state(life_state state) { state_.store(state, std::memory_order_relaxed); }
+  [[nodiscard]] life_state state() const { return state_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::uint64_t restarts() const { return restarts_.load(std::memory_order_relaxed); }
+
+  /// While suspended the actor leaves its messages in the mailbox (see counting_actor).
+  void suspend(bool on) { suspended_.store(on, std::memory_order_relaxed); }
+  [[nodiscard]] bool suspended() const { return suspended_.load(std::memory_order_relaxed); }
+
+  void set_last_error(std::string_view text);
+  [[nodiscard]] life_count lives() const;
+  /// For row(); see msg::actor_row.
+  void set_watches(std::vector<std::string> watches, std::vector<std::string> watched_by);
+  [[nodiscard]] msg::actor_row row() const;
+
+private:
+  void log_slow_step(std::uint64_t busy_ns);
+
+  const std::string name_;
+  const std::string parent_;
+  const std::unique_ptr<message_recorder> recorder_;
+  const std::shared_ptr<mark_ring> marks_;
+  std::atomic<caf::execution_unit*> unit_{nullptr};
+  std::int64_t quiet_until_ns_ = 0; ///< about slow steps; the actor's own thread
+  std::atomic<std::uint64_t> id_{0};
+  std::atomic<std::uint64_t> messages_{0};
+  std::atomic<std::uint64_t> earlier_messages_{0};
+  std::atomic<std::uint64_t> busy_ns_{0};
+  std::atomic<std::uint64_t> longest_ns_{0};
+  std::atomic<std::int64_t> mailbox_{0};
+  std::atomic<std::int64_t> mailbox_high_{0};
+  std::atomic<std::uint64_t> restarts_{0};
+  std::atomic<std::int64_t> started_ms_{0};
+  std::atomic<life_state> state_{life_state::starting};
+  std::atomic<bool> suspended_{false};
+  mutable std::mutex error_mutex_;
+  std::string last_error_; ///< this and what follows are guarded by error_mutex_
+  life_count lives_;
+  std::vector<std::string> watches_;
+  std::vector<std::string> watched_by_;
+};
+using card_ptr = std::shared_ptr<actor_card>;
+
+class actor_directory {
+public:
+  actor_directory();
+
+  /// The card of that name; made on first use. Names are unique within a node.
+  [[nodiscard]] card_ptr open(std::string_view name, std::string_view parent);
+  /// Null when there is none.
+  [[nodiscard]] card_ptr find(std::string_view name) const;
+  /// Forgets a card, for children that come and go (peers).
+  void drop(std::string_view name);
+  /// One row an actor, in order of names.
+  [[nodiscard]] std::vector<msg::actor_row> rows() const;
+  /// The cards, in order of names.
+  [[nodiscard]] std::vector<card_ptr> cards() const;
+  [[nodiscard]] mark_ring& marks() const { return *marks_; }
+
+private:
+  const std::shared_ptr<mark_ring> marks_;
+  mutable std::mutex mutex_;
+  std::map<std::string, card_ptr, std::less<>> cards_;
+};
+using directory_ptr = std::shared_ptr<actor_directory>;
+
+} // namespace holdfast::runtime

@@ -1,0 +1,55 @@
+// Finds what is wrong with a cluster from the health of its members (system/consensus/health): facts come in, findings with a
+// remedy each go out. `doctor` judges the answers of all members; each member judges its own health and what that tells of the
+// others. Pure; any thread.
+// Requirements: C-23.
+#pragma once
+
+#include "findings/rules.hpp"
+
+#include <rapidjson/document.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace holdfast::findings {
+
+/// One member as it was found.
+struct examined_member {
+  std::string id;              ///< ConsensusID
+  std::string name;            ///< empty: not known
+  std::string address;         ///< API URL
+  std::string error;           ///< why there is no health; empty: there is
+  rapidjson::Document health;  ///< an object; members that are missing count as zero, false or empty
+  rapidjson::Document standby; ///< what it answers at system/standby; null: it knows no such thing
+  std::int64_t skew_ms = 0;    ///< its clock minus the clock that it is compared with
+  std::int64_t answer_ms = 0;  ///< how long the call took
+  bool observer = false;
+  bool second_hand = false; ///< it was not asked: `health` has what another member knows of it
+};
+
+enum class severity : std::uint8_t { note, warning, error };
+[[nodiscard]] std::string to_string(severity how);
+
+struct finding {
+  rule_ref rule;
+  severity how = severity::note;
+  std::string member; ///< ConsensusID; empty: the whole cluster
+  std::string what;
+  std::string remedy;
+};
+
+/// The worst first, and one at most for each rule and member. `now_s`: seconds since the Unix epoch.
+[[nodiscard]] std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s);
+
+/// The members as one of them sees them, itself first.
+[[nodiscard]] std::vector<examined_member> seen_from(rapidjson::Document health, rapidjson::Document standby);
+
+/// The name of a member, else its ConsensusID; empty for the whole cluster.
+[[nodiscard]] std::string name_of(const std::vector<examined_member>& members, const std::string& id);
+
+/// One row a member for the report: role, lag in entries, bytes and seconds, certificate days, disk latency, skew.
+[[nodiscard]] rapidjson::Document member_rows(const std::vector<examined_member>& members,
+                                              std::uint64_t now_s);
+
+} // namespace holdfast::findings

@@ -1,0 +1,405 @@
+#include "findings/findings_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace holdfast::findings {
+
+namespace {
+
+constexpr std::uint64_t lag_entries = 10'000; ///< beyond it a snapshot may be due
+
+/// A member answers every request with this text when the others found its state wrong, or may find it wrong.
+constexpr const char* state_differs = "Not serving: the state of ";
+
+const examined_member* leader_of(const std::vector<examined_member>& members) {
+  const examined_member* best = nullptr;
+  for (const auto& member : members) {
+    const bool leads = member.error.empty() && text(member.health, "Leader") == member.id;
+    if (leads && (best == nullptr || number(member.health, "Term") > number(best->health, "Term")))
+      best = &member;
+  }
+  return best;
+}
+
+struct lag {
+  std::uint64_t entries = 0;
+  std::uint64_t bytes = 0;
+  double seconds = 0;
+};
+
+/// How far a member is behind the leader. Bytes only compare within one generation of the log.
+lag lag_of(const examined_member& member, const examined_member* leader) {
+  lag out;
+  if (leader == nullptr || leader == &member)
+    return out;
+  for_each_in(leader->health, "Progress", [&](const value& row) {
+    if (text(row, "ConsensusID") == member.id) {
+      out.entries = number(row, "Behind");
+      out.seconds = out.entries > 0 ? static_cast<double>(number(row, "SilentMs")) / 1000 : 0;
+    }
+  });
+  const auto there = number(leader->health, "LogBytes");
+  const auto here = number(member.health, "LogBytes");
+  const bool same = number(leader->health, "Generation") == number(member.health, "Generation");
+  if (out.entries > 0 && same && there > here && !member.second_hand)
+    out.bytes = there - here;
+  return out;
+}
+
+/// Joins the findings of one rule about one member. The first has the severity, so the worst must come first.
+std::vector<finding> one_for_each(std::vector<finding> found) {
+  constexpr std::size_t long_enough = 600;
+  const auto join = [](std::string& into, const std::string& more) {
+    if (into.find(more) == std::string::npos && !into.ends_with("; and more"))
+      into += into.size() < long_enough ? "; " + more : "; and more";
+  };
+  std::vector<finding> out;
+  for (auto& one : found) {
+    const auto same = std::ranges::find_if(out, [&](const finding& other) {
+      return other.rule->id == one.rule->id && other.member == one.member;
+    });
+    if (same == out.end()) {
+      out.push_back(std::move(one));
+      continue;
+    }
+    join(same->what, one.what);
+    join(same->remedy, one.remedy);
+  }
+  return out;
+}
+
+/// People read names. A remedy keeps its ids, for `ha remove` takes nothing else.
+std::vector<finding> with_names(std::vector<finding> found, const std::vector<examined_member>& members) {
+  for (const auto& member : members) {
+    if (member.id.empty() || member.name.empty() ||
+        std::ranges::count(members, member.name, &examined_member::name) > 1)
+      continue;
+    for (auto& one : found) {
+      for (auto at = one.what.find(member.id); at != std::string::npos;
+           at = one.what.find(member.id, at + member.name.size()))
+        one.what.replace(at, member.id.size(), member.name);
+    }
+  }
+  return found;
+}
+
+class examination {
+public:
+  examination(const std::vector<examined_member>& members, std::uint64_t now_s)
+      : members_{members}, leader_{leader_of(members)}, now_s_{now_s} {}
+
+  std::vector<finding> run() {
+    const bool majority = !paired(members_) && look_at_quorum();
+    look_at_moves();
+    look_at_versions();
+    look_at_gate();
+    look_at_installed();
+    look_at_backup();
+    look_at_recovery_key();
+    look_at_password();
+    look_at_job_logs();
+    look_at_timing();
+    examine_vip(members_, out_);
+    examine_trust(members_, now_s_, out_);
+    examine_files(members_, out_);
+    examine_standby(members_, out_);
+    for (const auto& member : members_)
+      look_at_member(member, majority);
+    std::stable_sort(out_.begin(), out_.end(),
+                     [](const finding& a, const finding& b) { return a.how > b.how; });
+    return with_names(one_for_each(std::move(out_)), members_);
+  }
+
+private:
+  void add(rule_ref rule, severity how, const std::string& member, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member, std::move(what), std::move(remedy)});
+  }
+
+  void look_at_member(const examined_member& member, bool majority) {
+    const auto differs = number(member.health, "StateDiffers");
+    if (differs != 0 || member.error.find(state_differs) != std::string::npos)
+      return add("state-differs", severity::error, member.id,
+                 "is not serving: " +
+                     (differs != 0 ? fmt::format("its state differs from the others' at index {}", differs)
+                                   : member.error),
+                 "if this persists, find out which members are inconsistent; this member's logs are in its "
+                 "base root (wal and wal.damaged-*). Check the memory, disk and version of an inconsistent "
+                 "member, remove it and enroll it again, which replays the log; with a consistent majority "
+                 "the rest recover automatically");
+    look_at_progress(member);
+    // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
+    if (!member.error.empty())
+      return add("member-away", severity::error, member.id,
+                 (member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") +
+                     member.error + (majority && !spare_ ? "; one more failure stops all writes" : ""),
+                 "check that its daemon is running and its address is reachable" +
+                     (majority ? "; if the member is permanently lost: holdfast system ha remove " + member.id
+                               : ""));
+    look_at_lag(member);
+    if (!member.second_hand)
+      examine_member(member, members_, out_);
+  }
+
+  void look_at_moves() {
+    if (std::ranges::any_of(members_,
+                            [](const examined_member& one) { return flag(one.health, "RoleMovesOften"); }))
+      add("role-moves-often", severity::warning, "",
+          "the active role has moved three times in ten minutes, and now stays where it is unless that "
+          "member fails",
+          "`holdfast journal` shows each reason; automatic switchover resumes after an hour, or after a "
+          "manual transfer");
+  }
+
+  /// False when there is no majority, so that members cannot be removed.
+  bool look_at_quorum() {
+    std::uint64_t voters = 0;
+    std::uint64_t term = 0;
+    std::string active;
+    std::size_t answering = 0;
+    for (const auto& member : members_) {
+      if (!member.error.empty())
+        continue;
+      answering += text(member.health, "Role") != "learner" ? 1 : 0;
+      if (const auto own = number(member.health, "Term"); own >= term) {
+        term = own;
+        voters = std::max(voters, number(member.health, "Voters"));
+        active = text(member.health, "Active").empty() ? active : text(member.health, "Active");
+      }
+    }
+    if (voters == 0) {
+      add("nothing-known", severity::error, "", "quorum unknown: no member reported its health",
+          "check the error from each member; the user needs permission to list `system`");
+      return false;
+    }
+    const bool majority = answering >= voters / 2 + 1;
+    spare_ = answering > voters / 2 + 1;
+    if (!majority)
+      add("no-quorum", severity::error, "",
+          fmt::format(
+              "no quorum: {} of {} voting members are reachable, {} are needed; writes are unavailable",
+              answering, voters, voters / 2 + 1),
+          "bring members back, or use the side of the partition that has quorum; if a majority is "
+          "permanently lost, stop the remaining members and run on one of them: holdfast system ha recover");
+    else if (active.empty())
+      add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
+          "wait a few seconds; if this persists, check the leader's log for the reason");
+    if (voters < 3)
+      add("no-spare", severity::warning, "", fmt::format("not fault tolerant: {} voting member(s)", voters),
+          "enroll members until there are three");
+    else if (voters % 2 == 0)
+      add("even-voters", severity::warning, "", fmt::format("an even number of voting members ({})", voters),
+          "enroll one more, or remove one: an even member count adds no failure tolerance");
+    return majority;
+  }
+
+  void look_at_versions() {
+    std::set<std::string> seen;
+    for (const auto& member : members_) {
+      if (const auto version = text(member.health, "Version"); member.error.empty() && !version.empty())
+        seen.insert(version);
+    }
+    if (seen.size() > 1)
+      add("version-mixed", severity::warning, "",
+          fmt::format("members run different versions: {}", fmt::join(seen, ", ")),
+          "install the same version on all of them, then: holdfast ha upgrade");
+  }
+
+  /// An upgrade is finished by hand alone, and then forgotten easily.
+  void look_at_gate() {
+    constexpr std::uint64_t reminded_after = 7 * day_s;
+    std::uint64_t since = 0;
+    for (const auto& member : members_)
+      since = std::max(since, member.error.empty() ? number(member.health, "UpgradedAt") : 0);
+    if (since != 0 && since + reminded_after < now_s_)
+      add("gate-open", severity::warning, "",
+          fmt::format(
+              "all members have run the new version for {} days, but the cluster still uses the old format",
+              (now_s_ - since) / day_s),
+          "once you no longer need to downgrade: holdfast system ha upgrade --finish");
+  }
+
+  /// A package restarts nothing (VER-05).
+  void look_at_installed() {
+    for (const auto& member : members_) {
+      const auto installed = text(member.health, "Installed");
+      if (const auto trouble = text(member.health, "InstalledTrouble"); !trouble.empty())
+        add("upgrade-waits", severity::warning, member.id, "would fail to restart: " + trouble,
+            "reinstall the holdfastd package on that member");
+      else if (flag(member.health, "Replaced") && !installed.empty())
+        add("upgrade-waits", severity::note, member.id,
+            fmt::format("{} installed, {} running", installed, text(member.health, "Version")),
+            "when all members have it installed: holdfast ha upgrade");
+    }
+  }
+
+  /// A warning once the timer makes backups, because the operator then relies on them.
+  void look_at_recovery_key() {
+    for (const auto& member : members_) {
+      if (const auto lost = text(member.health, "NotInBackups"); !lost.empty())
+        return add("no-recovery-key",
+                   member.health.HasMember("BackupAgeS") ? severity::warning : severity::note, "",
+                   "no recovery key is set: a restore from backup would lose " + lost,
+                   "run `holdfast backup key FILE`, and store that file away from the servers");
+    }
+  }
+
+  /// A cluster whose timer never made a backup tells no age (B-11).
+  void look_at_backup() {
+    std::uint64_t age_s = 0;
+    for (const auto& member : members_)
+      age_s = std::max(age_s, number(member.health, "BackupAgeS"));
+    if (age_s >= 2 * day_s)
+      add("backup-old", severity::warning, "", fmt::format("the last backup is {} days old", age_s / day_s),
+          "check `systemctl status holdfast-backup` and that its timer is enabled on all members");
+  }
+
+  void look_at_password() {
+    const bool known = std::any_of(members_.begin(), members_.end(), [](const examined_member& member) {
+      return member.error.empty() && flag(member.health, "DefaultPassword");
+    });
+    if (known)
+      add("default-password", severity::warning, "",
+          "ANYONE CAN LOG IN AS SUPERUSER: rocketskates has the default password",
+          "change it now: holdfast users password rocketskates");
+  }
+
+  /// Warns before the logs of jobs are full: then agents are refused, and their jobs stop. All members hold
+  /// the same logs.
+  void look_at_job_logs() {
+    constexpr std::uint64_t percent = 100;
+    constexpr std::uint64_t warned_at = 80;
+    std::uint64_t used = 0;
+    for (const auto& member : members_) {
+      const auto limit = member.error.empty() ? number(member.health, "JobLogLimitBytes") : 0;
+      used = std::max(used, limit == 0 ? 0 : number(member.health, "JobLogBytes") * percent / limit);
+    }
+    if (used >= warned_at)
+      add("job-logs-full", severity::warning, "",
+          fmt::format("job logs use {} % of their quota; when it is full, agents cannot append to them",
+                      used),
+          "limit how many finished jobs are kept (holdfast prefs set jobsToKeep 3), then delete the rest "
+          "now: holdfast jobs purge");
+  }
+
+  /// Different timings are safe, but a fail-over then takes as long as the longest lease.
+  void look_at_timing() {
+    std::map<std::string, std::vector<std::string>> seen;
+    for (const auto& member : members_) {
+      if (const auto* timing = object_in(member.health, "Timing"); member.error.empty() && timing != nullptr)
+        seen[fmt::format("--heartbeat {}ms --election-timeout {}ms --lease {}ms",
+                         number(*timing, "Heartbeat"), number(*timing, "ElectionTimeout"),
+                         number(*timing, "Lease"))]
+            .push_back(member.id);
+    }
+    if (seen.size() < 2)
+      return;
+    std::vector<std::string> groups;
+    for (const auto& [timing, ids] : seen)
+      groups.push_back(fmt::format("{} on {}", timing, fmt::join(ids, ", ")));
+    add("timing-mixed", severity::warning, "",
+        fmt::format("members have different timings: {}", fmt::join(groups, "; ")),
+        "set the same three options on all members, and restart them one by one, the active member last");
+  }
+
+  void look_at_progress(const examined_member& member) {
+    if (leader_ == nullptr || flag(member.health, "DiskFull"))
+      return;
+    for_each_in(leader_->health, "Progress", [&](const value& row) {
+      const bool runs = flag(row, "Reconnects") || (member.error.empty() && !member.second_hand);
+      if (text(row, "ConsensusID") == member.id && number(row, "StalledMs") > 0 && runs)
+        add("member-stalled", severity::error, member.id,
+            fmt::format(
+                "is running but has stored nothing for {} s, so it does not count toward failure tolerance",
+                number(row, "StalledMs") / 1000),
+            "check its disk and the firewall, and that the MTU is the same on both hosts and every switch "
+            "port between them");
+    });
+  }
+
+  void look_at_lag(const examined_member& member) {
+    const auto behind = lag_of(member, leader_);
+    if (behind.entries > lag_entries)
+      add("follower-behind", severity::error, member.id,
+          fmt::format("is {} entries ({} bytes, {:.1f} s) behind the leader", behind.entries, behind.bytes,
+                      behind.seconds),
+          "check its disk latency and network; it is not a failover candidate until it has caught up");
+    else if (behind.entries > 0 && behind.seconds > 2)
+      add("follower-behind", severity::warning, member.id,
+          fmt::format("has replicated nothing for {:.1f} s and is {} entries behind", behind.seconds,
+                      behind.entries),
+          "check its network and its daemon's log");
+  }
+
+  const std::vector<examined_member>& members_;
+  const examined_member* leader_;
+  std::uint64_t now_s_;
+  bool spare_ = false; ///< one more voter may fail
+  std::vector<finding> out_;
+};
+
+} // namespace
+
+std::string to_string(severity how) {
+  switch (how) {
+  case severity::note:
+    return "note";
+  case severity::warning:
+    return "warning";
+  case severity::error:
+    return "error";
+  }
+  return "error";
+}
+
+std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s) {
+  return examination{members, now_s}.run();
+}
+
+std::string name_of(const std::vector<examined_member>& members, const std::string& id) {
+  const auto found = std::ranges::find(members, id, &examined_member::id);
+  return found == members.end() || found->name.empty() ? id : found->name;
+}
+
+rapidjson::Document member_rows(const std::vector<examined_member>& members, std::uint64_t now_s) {
+  rapidjson::Document out{rapidjson::kArrayType};
+  auto& alloc = out.GetAllocator();
+  const auto* leader = leader_of(members);
+  for (const auto& member : members) {
+    value row{rapidjson::kObjectType};
+    const auto put_text = [&](const char* name, const std::string& content) {
+      row.AddMember(value{name, alloc}, value{content.c_str(), alloc}, alloc);
+    };
+    const auto put_number = [&](const char* name, auto content) {
+      row.AddMember(value{name, alloc}, value{content}, alloc);
+    };
+    put_text("ConsensusID", member.id);
+    put_text("Name", member.name);
+    put_text("ApiUrl", member.address);
+    put_text("Error", member.error);
+    if (member.error.empty()) {
+      const auto behind = lag_of(member, leader);
+      const auto ends = number(member.health, "CertificateEnds");
+      put_text("Version", text(member.health, "Version"));
+      put_text("Role", text(member.health, "Role"));
+      row.AddMember("Active", text(member.health, "Active") == member.id, alloc);
+      row.AddMember("Observer", member.observer, alloc);
+      put_number("Term", number(member.health, "Term"));
+      put_number("LastIndex", number(member.health, "LastIndex"));
+      put_number("LagEntries", behind.entries);
+      put_number("LagBytes", behind.bytes);
+      put_number("LagSeconds", behind.seconds);
+      put_number("CertificateDays", ends > now_s ? static_cast<double>(ends - now_s) / day_s : 0.0);
+      put_number("LongestSyncMs", static_cast<double>(number(member.health, "LongestSyncUs")) / 1000);
+      put_number("SkewMs", member.skew_ms);
+      put_number("AnswerMs", member.answer_ms);
+    }
+    out.PushBack(row, alloc);
+  }
+  return out;
+}
+
+} // namespace holdfast::findings

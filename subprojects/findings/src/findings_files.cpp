@@ -1,0 +1,118 @@
+#include "findings/findings_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace holdfast::findings {
+
+namespace {
+
+std::string mib(std::uint64_t bytes) {
+  return fmt::format("{} MiB", bytes >> 20U);
+}
+
+class file_examination {
+public:
+  /// `alone`: there is no other member that could have a copy.
+  file_examination(std::vector<finding>& out, bool alone) : out_{out}, alone_{alone} {}
+
+  void look_at(const examined_member& member) {
+    if (const auto why = text(member.health, "VoteWaits"); !why.empty())
+      add("vote-waits", severity::note, "", "promotion of a new member to voter is delayed: " + why,
+          "wait until the others have all files: holdfast files status");
+    const auto* files = object_in(member.health, "Files");
+    if (files == nullptr)
+      return; // an older member, or its room of files is being restarted
+    look_at_copies(member.id, *files);
+    look_at_tree(member.id, *files, alone_ || text(member.health, "Active") == member.id);
+  }
+
+private:
+  void add(rule_ref rule, severity how, const std::string& member, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member, std::move(what), std::move(remedy)});
+  }
+
+  void look_at_copies(const std::string& member, const value& files) {
+    look_at_lost(files);
+    if (flag(files, "Full"))
+      add("files-full", severity::error, member,
+          fmt::format("has no disk space for files: {} free, {} files missing",
+                      mib(number(files, "FreeBytes")), number(files, "Missing")),
+          "free space or inodes (df -i) on the disk of --file-root, or raise --files-limit; replication "
+          "resumes automatically");
+    else if (!alone_) // else what is missing is lost
+      look_at_missing(member, files);
+    if (const auto bad = number(files, "Bad"); bad > 0)
+      add("file-damaged", severity::warning, member,
+          fmt::format("found {} corrupt files since it started", bad),
+          std::string(alone_ ? "upload the lost files again" : "they were repaired from other members") +
+              "; check the health of its disk");
+  }
+
+  void look_at_lost(const value& files) {
+    for_each_in(files, "Lost", [&](const value& name) {
+      if (!name.IsString() || !lost_.insert(name.GetString()).second)
+        return;
+      const std::string file = name.GetString();
+      add("file-lost", severity::error, "",
+          alone_ ? "the content of " + file + " is corrupt or missing, and there is no other copy"
+                 : "no member has the content of " + file + " any more",
+          "upload it again; a backup, or tftpboot/ of a former member or of the other node of a pair, may "
+          "have the last copy. Otherwise delete it");
+    });
+  }
+
+  void look_at_missing(const std::string& member, const value& files) {
+    const auto missing = number(files, "Missing");
+    const auto trouble = text(files, "Trouble");
+    if (missing > 0 && !trouble.empty())
+      add("file-missing", severity::warning, member,
+          fmt::format("is missing {} files, and replication is stalled: {}", missing, trouble),
+          "check its network and its disk; `holdfast files status` shows the progress");
+    else if (missing > 0)
+      add("file-missing", severity::note, member,
+          fmt::format("is missing {} files ({}) and is copying them", missing,
+                      mib(number(files, "MissingBytes"))),
+          "wait: holdfast files wait --all");
+  }
+
+  /// `adopts`: only the active member can give names to what is in its tree.
+  void look_at_tree(const std::string& member, const value& files, bool adopts) {
+    if (const auto other = text(files, "SharesTreeWith"); !other.empty())
+      add("tree-shared", severity::warning, member,
+          fmt::format("shares its file root with {}: they count as one copy", other),
+          "give each member its own --file-root, unless the shared storage is redundant");
+    if (const auto why = text(files, "NamesClash"); !why.empty())
+      add("tree-names-clash", severity::warning, member,
+          "its file system treats different names as the same: " + why,
+          "the API is not affected; for TFTP and HTTP servers put --file-root on a file system such as ext4 "
+          "or xfs");
+    if (const auto strangers = number(files, "Strangers"); strangers > 0)
+      add("tree-strangers", severity::note, member,
+          fmt::format("its file root has {} untracked files, which are not replicated", strangers),
+          adopts ? "delete them, or add them to the cluster: holdfast files adopt PATH"
+                 : "delete them, or upload them from its host: holdfast files upload FILE as PATH");
+    if (const auto aside = number(files, "Aside"); aside > 0)
+      add("files-aside", severity::note, member,
+          fmt::format("quarantined {} files that conflicted with the cluster's files", aside),
+          "check whether you need them; each is deleted after 90 days. To delete them now: rm -r '" +
+              text(files, "AsideDirectory") + "'");
+  }
+
+  std::vector<finding>& out_;
+  bool alone_;
+  std::set<std::string> lost_; ///< names told already: all members know of them
+};
+
+} // namespace
+
+void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  file_examination with{out, members.size() == 1};
+  for (const auto& member : members) {
+    if (member.error.empty())
+      with.look_at(member);
+  }
+}
+
+} // namespace holdfast::findings

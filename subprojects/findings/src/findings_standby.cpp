@@ -1,0 +1,119 @@
+#include "findings/findings_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::findings {
+
+namespace {
+
+class standby_examination {
+public:
+  standby_examination(const examined_member& member, std::vector<finding>& out)
+      : member_{member}, pair_{member.standby}, out_{out} {}
+
+  void run() {
+    if (text(pair_, "Role") == "active")
+      look_at_copies();
+    else
+      look_at_follower();
+    look_at_diverged();
+    if (const auto trouble = text(pair_, "Trouble"); !trouble.empty())
+      add("standby-trouble", severity::warning, trouble,
+          "follow the advice in the finding; `holdfast system standby` shows each node's view of the pair");
+  }
+
+private:
+  void add(rule_ref rule, severity how, std::string what, std::string remedy) {
+    out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
+  }
+
+  /// The files are on this node's host, and only the active node takes writes.
+  void look_at_diverged() {
+    const auto files = number(pair_, "Diverged");
+    if (files <= 0)
+      return;
+    const bool here = text(pair_, "Role") == "active";
+    const auto active = text(pair_, "ActiveUrl");
+    std::string remedy = "list them on its host (holdfast ha diverged)";
+    if (here || !active.empty())
+      remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
+                (here ? "" : " -E " + active) +
+                "), and only when nothing in it is needed, delete each: rm FILE";
+    else
+      remedy += "; once this node finds the active node, this remedy shows how to reapply them";
+    add("log-diverged", severity::warning,
+        fmt::format("quarantined {} file(s) of diverged writes that the active node never had", files),
+        remedy);
+  }
+
+  void look_at_copies() {
+    bool standbys = false;
+    for_each_in(pair_, "Streams", [&](const value& row) {
+      const auto purpose = text(row, "Purpose");
+      if (purpose == "backup")
+        return;
+      standbys = standbys || purpose == "standby";
+      look_at_stream(row);
+    });
+    if (flag(pair_, "Alone"))
+      add("standby-alone", severity::error, "no standby is in sync: new writes are stored only on this disk",
+          standbys ? "check the findings about the standbys; they resynchronize automatically"
+                   : "start the second node with --ha-enabled --ha-passive and this node's address");
+  }
+
+  void look_at_stream(const value& row) {
+    const auto name = fmt::format("{} {} ({})", text(row, "Purpose"), text(row, "Id"), text(row, "Name"));
+    const auto state = text(row, "State");
+    if (state == "Connecting")
+      add("standby-away", severity::warning,
+          number(row, "SilentMs") == 0
+              ? fmt::format("{} has not connected since this node became active", name)
+              : fmt::format("{} has been disconnected for {} s", name, number(row, "SilentMs") / 1000),
+          "check that its daemon is running and can reach this node's API; its log shows why it does not "
+          "connect. If it is permanently lost: holdfast system ha remove " +
+              text(row, "Id"));
+    else if (state == "Syncing")
+      add("standby-behind", severity::note,
+          fmt::format("{} is still {} bytes behind", name, number(row, "LagBytes")),
+          "wait; if this persists, check the network between the nodes and the standby's disk");
+  }
+
+  void look_at_follower() {
+    const auto role = text(pair_, "Role");
+    const auto active = text(pair_, "ActiveUrl");
+    if (role == "waiting")
+      add("standby-behind", severity::warning,
+          "has no copy of the active node's data yet, and cannot be promoted",
+          "start the active node; check this node's log for a rejected token or HaID");
+    else if (role == "promoting" || role == "diverged")
+      add("standby-trouble", severity::warning, "is changing role: " + role,
+          "wait a few seconds; if this persists, check its log for the last standby_step");
+    else if (text(pair_, "State") == "Connecting")
+      add("standby-no-active", severity::error,
+          active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
+          "bring the active node back. Only if it is permanently lost, run on this node: holdfast system "
+          "active");
+  }
+
+  const examined_member& member_;
+  const value& pair_;
+  std::vector<finding>& out_;
+};
+
+} // namespace
+
+bool paired(const std::vector<examined_member>& members) {
+  return std::any_of(members.begin(), members.end(),
+                     [](const examined_member& one) { return flag(one.standby, "Paired"); });
+}
+
+void examine_standby(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  for (const auto& member : members) {
+    if (member.error.empty() && flag(member.standby, "Paired"))
+      standby_examination{member, out}.run();
+  }
+}
+
+} // namespace holdfast::findings

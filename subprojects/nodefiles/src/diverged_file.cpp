@@ -1,0 +1,126 @@
+#include "nodefiles/diverged_file.hpp"
+
+#include "store/file_records.hpp"
+#include "util/json_depth.hpp"
+#include "util/json_text.hpp"
+
+#include <algorithm>
+
+namespace holdfast::standby {
+
+namespace {
+
+/// Store prefixes that begin so are the server's own.
+constexpr char hidden_mark = '_';
+constexpr std::uint64_t file_line_format = 2;
+
+/// The revision that the writer of `tx` saw there.
+std::optional<std::uint64_t> revision_before(const msg::transaction& tx, const msg::mutation& change) {
+  for (const auto& seen : tx.preconditions) {
+    if (seen.prefix != change.prefix || seen.key != change.key)
+      continue;
+    if (seen.expect == msg::expectation::absent)
+      return 0;
+    if (seen.expect == msg::expectation::revision)
+      return seen.rev.value;
+  }
+  return std::nullopt;
+}
+
+/// An object may be as deep as the store takes it; its line is one level more.
+bool read_line(std::string_view line, rapidjson::Document& out) {
+  if (msg::nested_deeper(line, msg::own_text_depth + 1))
+    return false;
+  out.Parse<rapidjson::kParseIterativeFlag | rapidjson::kParseValidateEncodingFlag>(line.data(), line.size());
+  return !out.HasParseError() && out.IsObject();
+}
+
+std::optional<diverged_change> change_in(const rapidjson::Value& from) {
+  const auto object = from.FindMember("Object");
+  diverged_change out{msg::number_at(from, "Index"),
+                      msg::number_at(from, "Time"),
+                      msg::text_at(from, "Principal"),
+                      msg::text_at(from, "Prefix"),
+                      msg::text_at(from, "Key"),
+                      std::nullopt,
+                      "null"};
+  if (object == from.MemberEnd() || out.index == 0 || out.prefix.empty() || out.key.empty())
+    return std::nullopt;
+  if (from.HasMember("Replaced"))
+    out.replaced = msg::number_at(from, "Replaced");
+  out.is_file = msg::number_at(from, "Format") == file_line_format;
+  out.object = msg::json_of(object->value);
+  return out;
+}
+
+} // namespace
+
+std::string to_line(const diverged_head& head) {
+  return msg::json_object()
+             .number("Epoch", head.epoch.number)
+             .text("Node", head.epoch.node)
+             .number("From", head.from)
+             .number("To", head.to)
+             .text("Active", head.active)
+             .take() +
+         '\n';
+}
+
+std::string to_lines(std::uint64_t index, const msg::transaction& change, std::uint64_t& hidden) {
+  std::string out;
+  for (const auto& one : change.mutations) {
+    const auto file_kind = one.key.ends_with('/') ? std::string_view() : msg::public_name(one.prefix);
+    if (file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
+      ++hidden;
+      continue;
+    }
+    msg::json_object line;
+    line.number("Index", index)
+        .number("Time", static_cast<std::uint64_t>(std::max<std::int64_t>(0, change.time.ms)))
+        .text("Principal", change.principal)
+        .text("Prefix", file_kind.empty() ? std::string_view(one.prefix) : file_kind)
+        .text("Key", one.key);
+    if (!file_kind.empty())
+      line.number("Format", file_line_format);
+    if (const auto replaced = revision_before(change, one))
+      line.number("Replaced", *replaced);
+    out += line.raw("Object", one.json.value_or("null")).take() + '\n';
+  }
+  return out;
+}
+
+std::string last_line(std::uint64_t hidden) {
+  return msg::json_object().number("Hidden", hidden).take() + '\n';
+}
+
+std::optional<diverged_text> parse_diverged(std::string_view text) {
+  diverged_text out;
+  bool begun = false;
+  while (!text.empty()) {
+    const auto end = text.find('\n');
+    rapidjson::Document line;
+    if (end == std::string_view::npos || !read_line(text.substr(0, end), line))
+      return std::nullopt;
+    text.remove_prefix(end + 1);
+    if (!begun) {
+      out.head = {{msg::number_at(line, "Epoch"), msg::text_at(line, "Node")},
+                  msg::number_at(line, "From"),
+                  msg::number_at(line, "To"),
+                  msg::text_at(line, "Active")};
+      begun = true;
+      if (out.head.epoch.number == 0 || out.head.from == 0)
+        return std::nullopt;
+    } else if (line.HasMember("Hidden")) {
+      out.hidden = msg::number_at(line, "Hidden");
+      return text.empty() ? std::optional(std::move(out)) : std::nullopt;
+    } else {
+      auto change = change_in(line);
+      if (!change)
+        return std::nullopt;
+      out.changes.push_back(std::move(*change));
+    }
+  }
+  return std::nullopt;
+}
+
+} // namespace holdfast::standby

@@ -1,0 +1,92 @@
+#include "store/member_digest.hpp"
+
+#include "util/wire.hpp"
+
+#include <algorithm>
+
+namespace holdfast::msg {
+
+namespace {
+
+constexpr std::uint8_t digest_version = 2;
+constexpr std::size_t longest_program_version = 32;
+
+std::uint8_t cause_number(std::string_view cause) {
+  const auto found = std::find(move_causes.begin(), move_causes.end(), cause);
+  return found == move_causes.end() ? 0 : static_cast<std::uint8_t>(found - move_causes.begin());
+}
+
+} // namespace
+
+unsigned rule_number(std::string_view cause) {
+  const unsigned number = cause_number(cause);
+  return number <= rule_count ? number : 0;
+}
+
+std::string encode_digest(const digest_frame& frame) {
+  const auto& digest = frame.digest;
+  byte_buffer bytes;
+  wire_writer out(bytes);
+  out.u8(digest_version);
+  out.u8(static_cast<std::uint8_t>((digest.fit ? 1U : 0U) | (digest.draining ? 2U : 0U) |
+                                   (digest.holding ? 4U : 0U) | (digest.cannot_serve ? 8U : 0U) |
+                                   (digest.low_space ? 16U : 0U) | (digest.unheard != 0 ? 32U : 0U)));
+  out.u8(cause_number(digest.illness));
+  out.u8(cause_number(digest.leaves_for));
+  out.u16(digest.signs);
+  out.u32(digest.sync_p99_us);
+  out.u32(digest.loop_late_us);
+  out.u64(digest.disk_free);
+  out.u64(digest.disk_size);
+  out.u32(digest.crashes);
+  out.u64(digest.unreached_term);
+  out.u64(frame.clocks.wall_us);
+  out.u64(frame.clocks.stamp_us);
+  out.u64(frame.clocks.echo_us);
+  out.u64(frame.clocks.held_us);
+  out.text(std::string_view(digest.version).substr(0, longest_program_version));
+  if (digest.unheard != 0)
+    out.u64(digest.unheard);
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+std::optional<digest_frame> decode_digest(std::string_view bytes) {
+  wire_reader in(as_bytes(bytes));
+  const auto version = in.u8();
+  const unsigned flags = in.u8();
+  if (!in.ok() || version == 0)
+    return std::nullopt;
+  digest_frame frame;
+  auto& digest = frame.digest;
+  digest.fit = (flags & 1U) != 0;
+  digest.fit_alone = version < digest_version;
+  if (digest.fit_alone)
+    return frame;
+  digest.draining = (flags & 2U) != 0;
+  digest.holding = (flags & 4U) != 0;
+  digest.cannot_serve = (flags & 8U) != 0;
+  if (const auto rule = in.u8(); rule <= rule_count)
+    digest.illness = move_causes[rule];
+  if (const auto cause = in.u8(); cause < move_causes.size())
+    digest.leaves_for = move_causes[cause];
+  digest.signs = in.u16();
+  digest.sync_p99_us = in.u32();
+  digest.loop_late_us = in.u32();
+  digest.disk_free = in.u64();
+  digest.disk_size = in.u64();
+  digest.crashes = in.u32();
+  digest.unreached_term = in.u64();
+  frame.clocks.wall_us = in.u64();
+  frame.clocks.stamp_us = in.u64();
+  frame.clocks.echo_us = in.u64();
+  frame.clocks.held_us = in.u64();
+  digest.version = in.text(longest_program_version);
+  digest.low_space = (flags & 16U) != 0;
+  digest.unheard = (flags & 32U) != 0 ? in.u64() : 0;
+  const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
+  if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
+    return std::nullopt;
+  return frame;
+}
+
+} // namespace holdfast::msg

@@ -1,0 +1,86 @@
+// A few helpers around RapidJSON for small objects. Reading is bounded and iterative. Pure; any thread.
+#pragma once
+
+#include "util/limits.hpp"
+
+#include <rapidjson/document.h>
+#include <rapidjson/stringbuffer.h>
+#include <rapidjson/writer.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace holdfast::msg {
+
+/// Of what another member sent.
+inline constexpr std::size_t call_depth = msg::limit("member-call-depth");
+/// Of what this node wrote or checked before: its files, and the objects of the store.
+inline constexpr std::size_t own_text_depth = 64;
+
+/// True when `text` is one JSON object of at most 1 MiB that is nested no deeper than `levels`.
+[[nodiscard]] bool parse_object(std::string_view text, rapidjson::Document& out,
+                                std::size_t levels = call_depth);
+/// True when `text` is any one JSON value, within the same bounds.
+[[nodiscard]] bool parse_value(std::string_view text, rapidjson::Document& out, std::size_t levels);
+
+/// The member as that type, or an empty value.
+[[nodiscard]] std::string text_at(const rapidjson::Value& object, const char* name);
+[[nodiscard]] bool flag_at(const rapidjson::Value& object, const char* name);
+[[nodiscard]] std::uint64_t number_at(const rapidjson::Value& object, const char* name);
+
+/// JSON text of any value of a document that parse_object() made: it recurses.
+[[nodiscard]] std::string json_of(const rapidjson::Value& value);
+
+/// Writes JSON member by member. Whoever nests says through raw() where an object or a list begins and ends.
+class object_writer {
+public:
+  using json_writer = rapidjson::Writer<rapidjson::StringBuffer>;
+
+  void key(std::string_view name);
+  void text(std::string_view name, std::string_view value);
+  void flag(std::string_view name, bool value);
+  void number(std::string_view name, std::uint64_t value);
+  void signed_number(std::string_view name, std::int64_t value);
+  void empty_list(std::string_view name);
+  json_writer& raw() { return out_; }
+  [[nodiscard]] std::string take() const { return {buffer_.GetString(), buffer_.GetSize()}; }
+
+private:
+  rapidjson::StringBuffer buffer_;
+  json_writer out_{buffer_};
+};
+
+/// Writes one object in one expression.
+class json_object {
+public:
+  json_object();
+  json_object& text(std::string_view name, std::string_view value) {
+    out_.text(name, value);
+    return *this;
+  }
+  json_object& flag(std::string_view name, bool value) {
+    out_.flag(name, value);
+    return *this;
+  }
+  json_object& number(std::string_view name, std::uint64_t value) {
+    out_.number(name, value);
+    return *this;
+  }
+  /// `json` is taken as it is.
+  json_object& raw(std::string_view name, const std::string& json);
+  /// Ends the object; once.
+  [[nodiscard]] std::string take();
+
+private:
+  object_writer out_;
+};
+
+/// JSON text of one string.
+[[nodiscard]] std::string json_string(std::string_view value);
+
+/// A list of JSON texts.
+[[nodiscard]] std::string json_list(const std::vector<std::string>& items);
+
+} // namespace holdfast::msg
