@@ -8,8 +8,8 @@
 #include "actors/api/rebar/jobs/job_routes.hpp"
 #include "actors/api/rebar/machines/machine_routes.hpp"
 #include "actors/api/rebar/params/param_routes.hpp"
+#include "actors/api/rebar/validation_routes.hpp"
 #include "actors/api/system/interfaces.hpp"
-#include "actors/api/system/validation_routes.hpp"
 
 namespace holdfast::api {
 

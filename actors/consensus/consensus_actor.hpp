@@ -17,6 +17,7 @@
 #include "actors/consensus/successor.hpp"
 #include "actors/consensus/write_marker.hpp"
 #include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
 #include "messages/consensus.hpp"
 #include "messages/files.hpp"
 #include "messages/links.hpp"

@@ -1,8 +1,8 @@
 // What a websocket client sends, and what POST events takes.
 #include "actors/api/events/event_pattern.hpp"
 #include "actors/api/events/event_text.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "tests/fuzz/seeds.hpp"
+#include "util/json_value.hpp"
 
 #include <cstdlib>
 

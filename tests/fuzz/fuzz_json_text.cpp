@@ -1,8 +1,8 @@
 // Any text as JSON: refused with a reason or read, and what was read can be written and read again. Built
 // with the address sanitizer in every build: this parser is the first to see what a client sends, and works
 // in place.
-#include "actors/api/text/json_value.hpp"
 #include "tests/fuzz/seeds.hpp"
+#include "util/json_value.hpp"
 
 #include <string>
 

@@ -1,8 +1,8 @@
 // A body of POST for every prefix: bounded in depth and size, and once shaped, shaping it again changes
 // nothing.
 #include "actors/api/objects/object_shape.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "tests/fuzz/seeds.hpp"
+#include "util/json_value.hpp"
 
 #include <cstdlib>
 #include <string>

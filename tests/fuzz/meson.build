@@ -53,7 +53,7 @@ endforeach
 
 # With the address sanitizer in every build, for what a client sends comes here first. Unoptimized: g++ 12 -O2 leaves
 # the check of some accesses out.
-json_text_sources = files('fuzz_json_text.cpp', '../../actors/api/text/json_value.cpp')
+json_text_sources = files('fuzz_json_text.cpp')
 json_text_sources += subproject('util').get_variable('json_reader_sources')
 json_text_arguments = fuzz_arguments + ['-fsanitize=address,undefined', '-fno-sanitize-recover=all',
   '-fno-sanitize=pointer-overflow'] # RapidJSON adds to null where it has no memory yet

@@ -1,7 +1,7 @@
 #include "actors/api/access/grants.hpp"
 
 #include "actors/api/access/identity.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <algorithm>
 #include <set>

@@ -7,10 +7,10 @@
 
 #include "actors/api/access/claims.hpp"
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/api_token.hpp"
 #include "store/object_view.hpp"
 #include "store/system_secrets.hpp"
+#include "util/json_value.hpp"
 #include "util/result.hpp"
 
 #include <memory>

@@ -1,10 +1,10 @@
 #include "actors/api/events/event_hub.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <boost/asio/post.hpp>
 

@@ -4,7 +4,7 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/newer_kinds.hpp"
 #include "actors/api/text/go_time.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <algorithm>
 #include <array>

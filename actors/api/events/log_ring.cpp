@@ -1,8 +1,8 @@
 #include "actors/api/events/log_ring.hpp"
 
 #include "actors/api/text/go_time.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,11 @@
 #include "actors/api/events/object_stream.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

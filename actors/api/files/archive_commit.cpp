@@ -3,9 +3,9 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
-#include "actors/api/text/json_texts.hpp"
 #include "crypto/digest.hpp"
 #include "store/file_path.hpp"
+#include "util/json_texts.hpp"
 #include "util/values.hpp"
 #include "util/work_meter.hpp"
 

@@ -1,11 +1,11 @@
 #include "actors/api/files/commit_rules.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "crypto/digest.hpp"
 #include "store/file_path.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 
 #include <utility>

@@ -1,7 +1,7 @@
 #include "actors/api/files/file_lists.hpp"
 
-#include "actors/api/text/json_value.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 
 #include <utility>

@@ -3,9 +3,9 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_status.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 
 #include <utility>
 #include <vector>

@@ -5,9 +5,9 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_target.hpp"
 #include "util/base64.hpp"
+#include "util/json_value.hpp"
 
 #include <algorithm>
 #include <charconv>

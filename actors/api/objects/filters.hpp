@@ -5,9 +5,9 @@
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/text/go_time.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "actors/api/text/text_pattern.hpp"
 #include "store/object_view.hpp"
+#include "util/json_value.hpp"
 #include "util/result.hpp"
 
 #include <functional>

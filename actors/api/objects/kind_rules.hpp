@@ -3,8 +3,8 @@
 // of the API are visible. Pure: any thread, no clock.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
 #include "store/transaction.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string>

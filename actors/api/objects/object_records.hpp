@@ -4,8 +4,8 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "store/object_view.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string>

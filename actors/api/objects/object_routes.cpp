@@ -1,6 +1,6 @@
 #include "actors/api/objects/object_routes.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/long_poll.hpp"
@@ -10,8 +10,8 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/write_plans.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 #include "net/http/http_status.hpp"
 #include "util/values.hpp"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/api/objects/kinds.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 #include "util/result.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/api/objects/object_sight.hpp"
 
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 namespace holdfast::api {
 

@@ -2,11 +2,11 @@
 
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/objects/scopes.hpp"
-#include "actors/api/text/json_texts.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "store/file_records.hpp"
+#include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
 #include <map>

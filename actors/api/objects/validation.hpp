@@ -3,7 +3,7 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <string>
 #include <vector>

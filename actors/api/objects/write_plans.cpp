@@ -1,6 +1,6 @@
 #include "actors/api/objects/write_plans.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
@@ -8,8 +8,8 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
-#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"

@@ -7,9 +7,9 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/text/json_patch.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_status.hpp"
 #include "store/object_view.hpp"
+#include "util/json_value.hpp"
 
 #include <functional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "actors/api/rebar/own_checks.hpp"
 
 #include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/schema/param_schema.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "store/file_records.hpp"

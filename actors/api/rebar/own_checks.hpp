@@ -4,7 +4,7 @@
 
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <string>
 #include <string_view>

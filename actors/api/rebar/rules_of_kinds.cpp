@@ -4,13 +4,13 @@
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
-#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 
 #include <map>
 

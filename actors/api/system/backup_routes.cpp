@@ -1,7 +1,7 @@
 // system/backup: the position that a current backup must reach, and the recovery key. In a cluster the active member responds.
 #include "actors/api/system/system_services.hpp"
 
-#include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "net/sealed_value.hpp"

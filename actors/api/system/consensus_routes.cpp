@@ -6,12 +6,12 @@
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "store/enrolment_state.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 #include "util/limits.hpp"
 #include "util/log_line.hpp"
 #include <algorithm>

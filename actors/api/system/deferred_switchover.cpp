@@ -1,7 +1,7 @@
 #include "actors/api/system/deferred_switchover.hpp"
 
-#include "actors/api/text/json_value.hpp"
 #include "util/ip_text.hpp"
+#include "util/json_value.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>

@@ -1,8 +1,8 @@
 #include "actors/api/system/interfaces.hpp"
 
 #include "actors/api/http/router.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_value.hpp"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

@@ -2,11 +2,11 @@
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/pem.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
+#include "util/json_value.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>

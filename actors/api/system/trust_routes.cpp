@@ -1,7 +1,7 @@
 // system/consensus/roots and system/consensus/rotate: the trust between the members (contract §8.4).
 // Requirements: TLS-04, HST-22.
 #include "actors/api/system/system_services.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 namespace holdfast::api {
 

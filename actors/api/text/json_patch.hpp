@@ -2,7 +2,7 @@
 // Pure: any thread.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 #include "util/result.hpp"
 
 #include <cstdint>

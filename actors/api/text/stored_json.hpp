@@ -1,8 +1,8 @@
 // What the store holds, as a tree. Pure: any thread.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
 #include "store/object_view.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string_view>

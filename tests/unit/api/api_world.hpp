@@ -8,10 +8,10 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
+#include "util/json_value.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -1,7 +1,7 @@
 // JSON texts in tests: what does not parse fails the test.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,10 +3,10 @@
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_shape.hpp"
-#include "actors/api/objects/schema/param_schema.hpp"
 #include "actors/api/rebar/content/pack_versions.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/go_time.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include "parsed_json.hpp"
 

@@ -3,12 +3,12 @@
 #pragma once
 
 #include "actors/api/api_instance.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
 #include "tests/unit/timing.hpp"
 #include "util/base64.hpp"
+#include "util/json_value.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

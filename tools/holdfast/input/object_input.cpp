@@ -1,6 +1,6 @@
 #include "tools/holdfast/input/object_input.hpp"
 
-#include "actors/api/objects/kind_fields.hpp"
+#include "store/kind_fields.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/content/content_meta.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -8,7 +8,7 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,7 +1,7 @@
 // The meta block of a content pack (contract §5.2) and the rules that follow from its name. Pure.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string>

@@ -3,9 +3,9 @@
 // and a paused machine runs again as soon as its agent starts. Pure; any thread.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
 #include "store/object_view.hpp"
 #include "store/transaction.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string>

@@ -2,10 +2,10 @@
 
 #include "actors/api/rebar/jobs/log_head.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
 #include "util/base64.hpp"
+#include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/jobs/job_routes.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"

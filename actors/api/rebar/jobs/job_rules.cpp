@@ -1,17 +1,17 @@
 #include "actors/api/rebar/jobs/job_rules.hpp"
 
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
-#include "actors/api/objects/prefs.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/rebar/prefs.hpp"
 #include "actors/api/text/go_time.hpp"
-#include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_texts.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/api/objects/write_plans.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,8 +1,8 @@
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 
 #include "actors/api/rebar/jobs/task_list.hpp"
-#include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "util/json_texts.hpp"
 
 #include <limits>
 

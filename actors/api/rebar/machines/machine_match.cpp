@@ -3,7 +3,7 @@
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
-#include "actors/api/text/json_texts.hpp"
+#include "util/json_texts.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

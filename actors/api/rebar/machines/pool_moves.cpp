@@ -4,9 +4,9 @@
 #include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
-#include "actors/api/text/json_texts.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_text.hpp"
+#include "util/json_texts.hpp"
 
 #include <algorithm>
 #include <limits>

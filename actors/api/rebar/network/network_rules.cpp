@@ -4,7 +4,7 @@
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/validation.hpp"
-#include "actors/api/text/json_texts.hpp"
+#include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
 #include <arpa/inet.h>

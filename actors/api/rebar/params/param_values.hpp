@@ -3,7 +3,7 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <functional>
 #include <map>

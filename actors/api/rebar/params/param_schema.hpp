@@ -2,7 +2,7 @@
 // compares each property with each other one and cannot be stopped. Pure: any thread.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <optional>
 #include <string>

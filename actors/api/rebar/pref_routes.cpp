@@ -1,8 +1,8 @@
 #include "actors/api/objects/conditions/conditional_write.hpp"
-#include "actors/api/objects/prefs.hpp"
+#include "actors/api/rebar/prefs.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "actors/api/text/json_value.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_value.hpp"
 
 namespace holdfast::api {
 

@@ -1,4 +1,4 @@
-#include "actors/api/objects/prefs.hpp"
+#include "actors/api/rebar/prefs.hpp"
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -49,40 +49,40 @@ const pref_row* find_row(std::string_view name) {
 }
 
 /// The numbers of old clients.
-std::string level_of(const std::string& value) {
-  if (value == "0")
+std::string level_of(const std::string& setting) {
+  if (setting == "0")
     return "warn";
-  if (value == "1")
+  if (setting == "1")
     return "info";
-  if (value == "2")
+  if (setting == "2")
     return "debug";
-  return value;
+  return setting;
 }
 
-bool is_count(const std::string& value) {
-  return !value.empty() && value.size() <= 9 &&
-         std::all_of(value.begin(), value.end(), [](char c) { return c >= '0' && c <= '9'; });
+bool is_count(const std::string& setting) {
+  return !setting.empty() && setting.size() <= 9 &&
+         std::all_of(setting.begin(), setting.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
-std::string defect(const pref_row& row, const std::string& value) {
+std::string defect(const pref_row& row, const std::string& setting) {
   const std::string name(row.name);
   switch (row.kind) {
   case pref_kind::secret:
-    return value.size() == pref_secret_size ? std::string() : name + ": Must be 32 bytes long";
+    return setting.size() == pref_secret_size ? std::string() : name + ": Must be 32 bytes long";
   case pref_kind::level:
     for (const char* known : {"trace", "debug", "info", "warn", "error", "fatal", "panic", "audit"}) {
-      if (value == known)
+      if (setting == known)
         return {};
     }
-    return name + ": " + value + " is not a log level";
+    return name + ": " + setting + " is not a log level";
   case pref_kind::seconds:
-    return is_count(value) ? std::string() : name + ": " + value + " is not a number of seconds";
+    return is_count(setting) ? std::string() : name + ": " + setting + " is not a number of seconds";
   case pref_kind::count:
-    return value.empty() || is_count(value) ? std::string() : name + ": " + value + " is not a number";
+    return setting.empty() || is_count(setting) ? std::string() : name + ": " + setting + " is not a number";
   case pref_kind::span:
-    return value.empty() || parse_span(value, std::chrono::seconds(1))
+    return setting.empty() || parse_span(setting, std::chrono::seconds(1))
                ? std::string()
-               : name + ": " + value + " is not a duration such as 3600 or 7d";
+               : name + ": " + setting + " is not a duration such as 3600 or 7d";
   case pref_kind::boot_env:
   case pref_kind::stage:
   case pref_kind::workflow:
@@ -97,14 +97,14 @@ struct named_object {
   std::string_view label;
 };
 
-named_object named_by(const pref_row& row, const std::string& value) {
+named_object named_by(const pref_row& row, const std::string& setting) {
   switch (row.kind) {
   case pref_kind::boot_env:
     return {"bootenvs", "Bootenv"};
   case pref_kind::stage:
     return {"stages", "Stage"};
   case pref_kind::workflow:
-    return value.empty() ? named_object{} : named_object{"workflows", "Workflow"};
+    return setting.empty() ? named_object{} : named_object{"workflows", "Workflow"};
   default:
     return {};
   }
@@ -116,11 +116,11 @@ std::string stored_value(const msg::object_ref& object) {
 }
 
 /// The rest of the object (Meta) stays as it is.
-std::string with_value(const msg::object_ref& before, std::string_view name, const std::string& value) {
+std::string with_value(const msg::object_ref& before, std::string_view name, const std::string& setting) {
   auto doc = json::parse_stored(before);
   if (!doc || !doc->IsObject())
-    return "{\"Meta\":{},\"Name\":" + json::quoted(name) + ",\"Val\":" + json::quoted(value) + "}";
-  json::set_member(*doc, "Val", json::make_text(value, doc->GetAllocator()), doc->GetAllocator());
+    return "{\"Meta\":{},\"Name\":" + json::quoted(name) + ",\"Val\":" + json::quoted(setting) + "}";
+  json::set_member(*doc, "Val", json::make_text(setting, doc->GetAllocator()), doc->GetAllocator());
   return json::compact(*doc);
 }
 
@@ -144,9 +144,9 @@ pref_map read_prefs(const msg::object_view& view) {
 
 std::string prefs_json(const pref_map& prefs) {
   std::string out = "{";
-  for (const auto& [name, value] : prefs) {
+  for (const auto& [name, setting] : prefs) {
     out += out.size() > 1 ? "," : "";
-    out += json::quoted(name) + ":" + json::quoted(value);
+    out += json::quoted(name) + ":" + json::quoted(setting);
   }
   return out + "}";
 }
@@ -161,30 +161,31 @@ pref_plan plan_prefs(const msg::object_view& view, const pref_map& wanted) {
       out.messages.push_back("Unknown Preference " + name);
       continue;
     }
-    const auto value = row->kind == pref_kind::level ? level_of(given) : given;
-    if (auto text = defect(*row, value); !text.empty()) {
+    const auto setting = row->kind == pref_kind::level ? level_of(given) : given;
+    if (auto text = defect(*row, setting); !text.empty()) {
       out.messages.push_back(std::move(text));
       continue;
     }
     const bool secret = row->kind == pref_kind::secret;
-    if (!secret && current.at(name) == value)
+    if (!secret && current.at(name) == setting)
       continue;
-    if (const auto named = named_by(*row, value); !named.prefix.empty()) {
-      if (!view.get(named.prefix, value)) {
-        out.messages.push_back(name + ": " + std::string(named.label) + " " + value + " does not exist");
+    if (const auto named = named_by(*row, setting); !named.prefix.empty()) {
+      if (!view.get(named.prefix, setting)) {
+        out.messages.push_back(name + ": " + std::string(named.label) + " " + setting + " does not exist");
         continue;
       }
-      out.tx.preconditions.push_back({std::string(named.prefix), value, msg::expectation::exists, {}});
+      out.tx.preconditions.push_back({std::string(named.prefix), setting, msg::expectation::exists, {}});
     }
     if (!secret)
-      out.after.insert_or_assign(name, value);
+      out.after.insert_or_assign(name, setting);
     const auto where = std::string(secret ? secrets_prefix : pref_prefix);
     const auto before = view.get(where, name);
     out.tx.preconditions.push_back({where, name,
                                     before ? msg::expectation::revision : msg::expectation::absent,
                                     before ? before->rev : msg::revision{}});
     out.tx.mutations.push_back(
-        {where, name, secret ? "{\"Val\":" + json::quoted(value) + "}" : with_value(before, name, value)});
+        {where, name,
+         secret ? "{\"Val\":" + json::quoted(setting) + "}" : with_value(before, name, setting)});
   }
   if (!out.messages.empty())
     out.tx = {};

@@ -1,4 +1,4 @@
-#include "actors/api/objects/schema/string_formats.hpp"
+#include "actors/api/rebar/params/string_formats.hpp"
 
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/text/go_time.hpp"

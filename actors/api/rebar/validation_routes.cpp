@@ -1,10 +1,10 @@
-#include "actors/api/system/validation_routes.hpp"
+#include "actors/api/rebar/validation_routes.hpp"
 
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
-#include "actors/api/objects/secure/secure_values.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
 

@@ -1,7 +1,7 @@
 // Texts and lists of texts as members of a JSON object. Pure: any thread.
 #pragma once
 
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include <string>
 #include <string_view>

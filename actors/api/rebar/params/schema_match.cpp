@@ -1,7 +1,7 @@
 // Evaluation of a JSON Schema (drafts 4 to 7) over a value. It recurses along the schema. References can make that
 // deeper than the value is, hence the limit schema-depth.
-#include "actors/api/objects/schema/param_schema.hpp"
-#include "actors/api/objects/schema/string_formats.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
+#include "actors/api/rebar/params/string_formats.hpp"
 #include "actors/api/text/text_pattern.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"

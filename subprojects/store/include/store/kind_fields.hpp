@@ -1,7 +1,7 @@
 // The fields of every prefix, in the order the original's models list them (contract §3.2, §3.3).
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
+#include "store/object_fields.hpp"
 
 namespace holdfast::api::fields {
 
@@ -205,33 +205,5 @@ inline constexpr field subnets[] = {{"Name"},
                                     {"Unmanaged", k::boolean},
                                     {"SkipDAD", k::boolean},
                                     {"Params", k::any_map, true}};
-
-inline constexpr reference machine_refs[] = {
-    {.path = "Stage", .target = "stages", .label = "Stage", .strict_label = "Stage"},
-    {.path = "BootEnv",
-     .target = "bootenvs",
-     .label = "BootEnv",
-     .strict_label = "Bootenv",
-     .barred_by = "OnlyUnknown"},
-    {.path = "Workflow", .target = "workflows", .label = "Workflow", .strict_label = "Workflow"},
-    {.path = "Context", .target = "contexts", .label = "Context", .strict_label = "Context"},
-    {.path = "Profiles",
-     .target = "profiles",
-     .label = "Profile",
-     .strict_label = "Profile",
-     .distinct = true},
-    {.path = "Tasks", .target = "tasks", .label = "Task", .strict_label = "Task", .directives = true}};
-inline constexpr reference stage_refs[] = {
-    {.path = "BootEnv", .target = "bootenvs", .label = "BootEnv"},
-    {.path = "Tasks", .target = "tasks", .label = "Task", .directives = true},
-    {.path = "Profiles", .target = "profiles", .label = "Profile", .distinct = true},
-    {.path = "Templates", .target = "templates", .label = "Template"}};
-inline constexpr reference workflow_refs[] = {{.path = "Stages", .target = "stages", .label = "Stage"}};
-inline constexpr reference template_refs[] = {
-    {.path = "Templates", .target = "templates", .label = "Template"}};
-inline constexpr reference profile_refs[] = {
-    {.path = "Profiles", .target = "profiles", .label = "Profile", .distinct = true}};
-inline constexpr reference user_refs[] = {{.path = "Roles", .target = "roles", .label = "Role"}};
-inline constexpr reference tenant_refs[] = {{.path = "Users", .target = "users", .label = "User"}};
 
 } // namespace holdfast::api::fields

@@ -1,4 +1,4 @@
-#include "actors/api/access/foreign_jobs.hpp"
+#include "actors/api/access/ownership.hpp"
 
 namespace holdfast::api {
 

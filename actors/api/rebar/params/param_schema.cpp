@@ -1,6 +1,6 @@
-#include "actors/api/objects/schema/param_schema.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
 
-#include "actors/api/objects/schema/string_formats.hpp"
+#include "actors/api/rebar/params/string_formats.hpp"
 #include "actors/api/text/text_pattern.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"

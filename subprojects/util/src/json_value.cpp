@@ -1,4 +1,4 @@
-#include "actors/api/text/json_value.hpp"
+#include "util/json_value.hpp"
 
 #include "util/json_reader.hpp"
 #include "util/work_meter.hpp"

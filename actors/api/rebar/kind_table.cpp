@@ -1,8 +1,8 @@
 #include "actors/api/objects/kinds.hpp"
 
-#include "actors/api/objects/kind_fields.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/rebar/newer_kinds.hpp"
+#include "store/kind_fields.hpp"
 
 #include <algorithm>
 
@@ -11,6 +11,33 @@ namespace {
 
 constexpr std::uint8_t vamob = validation | access_group | meta_group | owned | bundled;
 constexpr std::uint8_t vamobp = vamob | partialed;
+
+constexpr reference machine_refs[] = {
+    {.path = "Stage", .target = "stages", .label = "Stage", .strict_label = "Stage"},
+    {.path = "BootEnv",
+     .target = "bootenvs",
+     .label = "BootEnv",
+     .strict_label = "Bootenv",
+     .barred_by = "OnlyUnknown"},
+    {.path = "Workflow", .target = "workflows", .label = "Workflow", .strict_label = "Workflow"},
+    {.path = "Context", .target = "contexts", .label = "Context", .strict_label = "Context"},
+    {.path = "Profiles",
+     .target = "profiles",
+     .label = "Profile",
+     .strict_label = "Profile",
+     .distinct = true},
+    {.path = "Tasks", .target = "tasks", .label = "Task", .strict_label = "Task", .directives = true}};
+constexpr reference stage_refs[] = {
+    {.path = "BootEnv", .target = "bootenvs", .label = "BootEnv"},
+    {.path = "Tasks", .target = "tasks", .label = "Task", .directives = true},
+    {.path = "Profiles", .target = "profiles", .label = "Profile", .distinct = true},
+    {.path = "Templates", .target = "templates", .label = "Template"}};
+constexpr reference workflow_refs[] = {{.path = "Stages", .target = "stages", .label = "Stage"}};
+constexpr reference template_refs[] = {{.path = "Templates", .target = "templates", .label = "Template"}};
+constexpr reference profile_refs[] = {
+    {.path = "Profiles", .target = "profiles", .label = "Profile", .distinct = true}};
+constexpr reference user_refs[] = {{.path = "Roles", .target = "roles", .label = "Role"}};
+constexpr reference tenant_refs[] = {{.path = "Users", .target = "users", .label = "User"}};
 
 index_desc string_index(std::string_view name, std::string_view path = {}) {
   return {.name = name, .path = path.empty() ? name : path, .type = "string", .regex = true};
@@ -105,7 +132,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::bootenvs,
        .indexes = {key_index("Name"), boolean_index("OnlyUnknown"), string_index("OsName", "OS/Name")},
-       .references = f::template_refs},
+       .references = template_refs},
       {.name = "catalog_items",
        .singular = "CatalogItem",
        .key_field = "Id",
@@ -152,7 +179,7 @@ std::vector<kind> build() {
        .groups = vamobp,
        .fields = f::machines,
        .indexes = machine_indexes(),
-       .references = f::machine_refs,
+       .references = machine_refs,
        .has_params = true,
        .name_field = "Name",
        .has_secret = true,
@@ -194,7 +221,7 @@ std::vector<kind> build() {
        .groups = vamobp,
        .fields = f::profiles,
        .indexes = {key_index("Name"), list_index("Params"), list_index("Profiles")},
-       .references = f::profile_refs,
+       .references = profile_refs,
        .has_params = true},
       {.name = "reservations",
        .singular = "Reservation",
@@ -220,7 +247,7 @@ std::vector<kind> build() {
        .fields = f::stages,
        .indexes = {key_index("Name"), string_index("BootEnv"), list_index("Params"), list_index("Profiles"),
                    boolean_index("Reboot"), list_index("Tasks")},
-       .references = f::stage_refs,
+       .references = stage_refs,
        .has_params = true},
       {.name = "subnets",
        .singular = "Subnet",
@@ -247,7 +274,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::tasks,
        .indexes = {key_index("Name"), boolean_index("Elevated", "ExtraClaims"), list_index("ExtraRoles")},
-       .references = f::template_refs,
+       .references = template_refs,
        .agent_templates = true},
       {.name = "templates",
        .singular = "Template",
@@ -263,7 +290,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::tenants,
        .indexes = {key_index("Name"), list_index("Users")},
-       .references = f::tenant_refs},
+       .references = tenant_refs},
       {.name = "users",
        .singular = "User",
        .key_field = "Name",
@@ -271,7 +298,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::users,
        .indexes = {key_index("Name"), list_index("Roles")},
-       .references = f::user_refs,
+       .references = user_refs,
        .has_secret = true},
       {.name = "version_sets",
        .singular = "VersionSet",
@@ -287,7 +314,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::workflows,
        .indexes = {key_index("Name"), list_index("Stages")},
-       .references = f::workflow_refs},
+       .references = workflow_refs},
   };
   for (auto& desc : newer_kinds())
     table.push_back(std::move(desc));

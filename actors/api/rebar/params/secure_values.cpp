@@ -1,9 +1,9 @@
-#include "actors/api/objects/secure/secure_values.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
-#include "actors/api/objects/schema/param_schema.hpp"
+#include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
