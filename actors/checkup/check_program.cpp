@@ -1,7 +1,8 @@
 #include "actors/checkup/check_program.hpp"
 
+#include "util/process.hpp"
+
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,31 +14,11 @@
 namespace holdfast::checkup {
 
 check_program::check_program(const std::string& path, time_point deadline) : deadline_(deadline) {
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDWR, 0);
-  ::posix_spawn_file_actions_adddup2(&files, STDIN_FILENO, STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, STDIN_FILENO, STDERR_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_t how;
-  ::posix_spawnattr_init(&how);
-  sigset_t signals;
-  ::sigfillset(&signals);
-  ::posix_spawnattr_setsigdefault(&how, &signals);
-  ::sigemptyset(&signals);
-  ::posix_spawnattr_setsigmask(&how, &signals);
-  ::posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-  std::string name = path;
-  std::string search = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  const std::array<char*, 2> arguments = {name.data(), nullptr};
-  const std::array<char*, 2> variables = {search.data(), nullptr};
+  const std::vector<std::string> variables{
+      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"};
   if (const int error =
-          ::posix_spawn(&pid_, path.c_str(), &files, &how, arguments.data(), variables.data())) {
-    pid_ = -1;
+          util::spawn_process({.arguments = {path}, .environment = variables, .own_group = true}, pid_))
     failure_ = "could not be started (" + std::generic_category().message(error) + ")";
-  }
-  ::posix_spawnattr_destroy(&how);
-  ::posix_spawn_file_actions_destroy(&files);
 }
 
 check_program::~check_program() {

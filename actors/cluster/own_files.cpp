@@ -47,7 +47,7 @@ awaitable<void> own_files::put_passive_back() {
     co_return;
   auto look = [path = store_.path(), kept = known_.state]() -> io_error {
     io_error error;
-    const auto text = real_files().read(path, largest_own_state, error);
+    const auto text = read_state_file(real_files(), path, largest_own_state, error);
     const auto parsed =
         text ? msg::parse_ha_state(*text) : std::variant<msg::parsed_ha_state, std::string>("");
     const auto* there = std::get_if<msg::parsed_ha_state>(&parsed);

@@ -10,13 +10,13 @@ using namespace holdfast;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  const auto doc = api::json::parse(text);
+  const auto doc = json::parse(text);
   if (!doc) {
     fuzz::require(!doc.error().empty());
     return 0;
   }
-  fuzz::require(static_cast<bool>(api::json::parse(api::json::compact(*doc))));
-  fuzz::require(static_cast<bool>(api::json::parse(api::json::pretty(*doc))));
+  fuzz::require(static_cast<bool>(json::parse(json::compact(*doc))));
+  fuzz::require(static_cast<bool>(json::parse(json::pretty(*doc))));
   return 0;
 }
 

@@ -94,9 +94,9 @@ std::string create_layout(const base_layout& layout) {
     if (auto error = make(path, open); !error.empty())
       return error;
   }
-  if (auto error = cluster::real_files().sync_directory(layout.tftpboot); !error.empty())
+  if (auto error = cluster::sync_state_directory(cluster::real_files(), layout.tftpboot); !error.empty())
     return error;
-  return cluster::real_files().sync_directory(layout.root);
+  return cluster::sync_state_directory(cluster::real_files(), layout.root);
 }
 
 } // namespace holdfast::daemon

@@ -112,8 +112,8 @@ private:
         role_->role == msg::standby_role::passive && is_original(probe(settings_.active_url())))
       return reset("it has the ConsensusID of its active node", true);
     if (error.empty())
-      out_.former_url = cluster::real_files()
-                            .read(out_.layout.raft + "/former-url", longest_start_file, error)
+      out_.former_url = cluster::read_state_file(cluster::real_files(), out_.layout.raft + "/former-url",
+                                                 longest_start_file, error)
                             .value_or("");
     return as_disk_failure(error);
   }
@@ -196,7 +196,8 @@ private:
 
 std::optional<msg::fatal_report> finish_reset(const base_layout& layout) {
   cluster::io_error error;
-  const auto intent = cluster::real_files().read(layout.raft + "/reset", longest_start_file, error);
+  const auto intent =
+      cluster::read_state_file(cluster::real_files(), layout.raft + "/reset", longest_start_file, error);
   if (!intent)
     return as_disk_failure(error);
   const auto backup = intent->substr(0, intent->find('\n'));
@@ -215,9 +216,9 @@ std::optional<msg::fatal_report> finish_reset(const base_layout& layout) {
   }
   error = cluster::ha_state_store(cluster::real_files(), layout.root).save(next->state);
   if (error.empty())
-    error = cluster::real_files().remove(layout.raft + "/reset");
+    error = cluster::remove_state_file(cluster::real_files(), layout.raft + "/reset");
   if (error.empty())
-    error = cluster::real_files().sync_directory(layout.raft);
+    error = cluster::sync_state_directory(cluster::real_files(), layout.raft);
   return as_disk_failure(error.empty() ? create_layout(layout) : error);
 }
 

@@ -3,11 +3,11 @@
 #include "net/peer/peer_hello.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/json_text.hpp"
+#include "util/process.hpp"
 #include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/auxv.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -50,18 +50,10 @@ std::string first_line_of(std::string path, std::string option) {
     return std::generic_category().message(errno);
   const net::unique_fd from(ends[0]);
   net::unique_fd into(ends[1]);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, into.get(), STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, into.get(), STDERR_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  const std::array<char*, 3> arguments = {path.data(), option.data(), nullptr};
-  const std::array<char*, 1> no_variables = {nullptr};
+  const util::process_options program{.arguments = {std::move(path), std::move(option)},
+                                      .streams = {util::null_stream, into.get(), into.get()}};
   pid_t child = -1;
-  const int error =
-      ::posix_spawn(&child, path.c_str(), &files, nullptr, arguments.data(), no_variables.data());
-  ::posix_spawn_file_actions_destroy(&files);
-  if (error != 0)
+  if (const int error = util::spawn_process(program, child))
     return std::generic_category().message(error);
   into = net::unique_fd();
   pollfd wait{from.get(), POLLIN, 0};
@@ -69,8 +61,7 @@ std::string first_line_of(std::string path, std::string option) {
   const auto got =
       ::poll(&wait, 1, program_patience_ms) == 1 ? ::read(from.get(), text.data(), text.size()) : 0;
   ::kill(child, SIGKILL);
-  while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  util::wait_for_process(child);
   text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
   return text.substr(0, text.find('\n'));
 }

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-namespace holdfast::api::json {
+namespace holdfast::json {
 
 /// As parse(). A missing object is a failure like any other.
 [[nodiscard]] inline msg::result<document> parse_stored(std::optional<std::string_view> text,
@@ -18,4 +18,4 @@ namespace holdfast::api::json {
   return object ? parse(object->json) : msg::failure("not there");
 }
 
-} // namespace holdfast::api::json
+} // namespace holdfast::json

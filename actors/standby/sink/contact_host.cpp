@@ -49,13 +49,7 @@ struct contact_user {
 };
 
 bool lists_text(const rapidjson::Value& object, const char* field, std::string_view wanted) {
-  const auto list = object.FindMember(field);
-  if (list == object.MemberEnd() || !list->value.IsArray())
-    return false;
-  const auto items = list->value.GetArray();
-  return std::any_of(items.begin(), items.end(), [wanted](const rapidjson::Value& one) {
-    return one.IsString() && std::string_view(one.GetString(), one.GetStringLength()) == wanted;
-  });
+  return std::ranges::count(json::array_at(object, field), wanted, json::text) > 0;
 }
 
 std::optional<contact_user> read_contact_user(const msg::object_view& view, const std::string& name) {

@@ -42,12 +42,12 @@ void check_format(file_disk& disk) {
 }
 
 void make_folders(file_disk& disk) {
-  require_done(disk.make_directory(std::string(area_folder), 0700));
+  require_done(disk.ensure_directory(std::string(area_folder), 0700));
   for (const auto* name : {"blobs", "young", "in", "tmp", "bad", "aside"})
-    require_done(disk.make_directory(area_path(name), 0700));
+    require_done(disk.ensure_directory(area_path(name), 0700));
   for (unsigned i = 0; i < 256; ++i) {
     const auto first = static_cast<std::uint8_t>(i);
-    require_done(disk.make_directory(area_path("blobs/" + msg::to_hex({&first, 1})), 0700));
+    require_done(disk.ensure_directory(area_path("blobs/" + msg::to_hex({&first, 1})), 0700));
   }
 }
 
@@ -58,7 +58,7 @@ public:
         parts_(std::make_shared<part_files>(blobs_)) {
     make_folders(disk);
     check_format(disk);
-    const auto links = disk.list(area_path("tmp"));
+    const auto links = disk.entries(area_path("tmp"));
     require_done(links ? wal::status() : wal::status(links.failure()));
     for (const auto& one : *links)
       blobs_->discard(area_path("tmp/" + one.name));

@@ -60,7 +60,7 @@ wal::status blob_files::load() {
   const std::lock_guard lock(mutex_);
   for (unsigned i = 0; i < 256; ++i) {
     const std::uint8_t first = static_cast<std::uint8_t>(i);
-    const auto there = disk_.list(area_path("blobs/" + msg::to_hex({&first, 1})));
+    const auto there = disk_.entries(area_path("blobs/" + msg::to_hex({&first, 1})));
     if (!there)
       return there.failure();
     for (const auto& file : *there) {
@@ -325,7 +325,7 @@ void blob_files::set_aside(const msg::blob_id& id) {
 }
 
 void blob_files::trim_bad() {
-  auto there = disk_.list(area_path("bad"));
+  auto there = disk_.entries(area_path("bad"));
   if (!there || there->size() <= kept_bad)
     return;
   std::sort(there->begin(), there->end(),

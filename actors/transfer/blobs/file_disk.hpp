@@ -13,6 +13,7 @@
 #include <wal/file_system.hpp>
 
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,25 +39,34 @@ struct disk_room {
   std::uint64_t total_inodes = 0; ///< 0: the file system has no limit
 };
 
-class file_disk {
+/// rename() between two links to one inode does nothing and leaves both.
+class file_disk : public wal::file_system {
 public:
-  virtual ~file_disk() = default;
+  wal::result<std::vector<std::string>> list(const std::string& path) final {
+    auto found = entries(path);
+    if (!found)
+      return found.failure();
+    std::vector<std::string> names;
+    for (auto& one : *found)
+      if (one.what == disk_entry::kind::file)
+        names.push_back(std::move(one.name));
+    return names;
+  }
+  wal::status make_directory(const std::string& path) final {
+    const auto made = ensure_directory(path, 0700);
+    return made ? sync_directory(std::filesystem::path(path).parent_path()) : made;
+  }
 
-  virtual wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) = 0;
-  /// Atomic replace; durable after sync_directory. Two links to one inode: does nothing and leaves both.
-  virtual wal::status rename(const std::string& from, const std::string& to) = 0;
   /// `invalid` when the kernel forbids it (another owner, too many links, another file system): copy instead.
   virtual wal::status link(const std::string& from, const std::string& to) = 0;
-  virtual wal::status unlink(const std::string& path) = 0;
   /// Nothing happens when it is there.
-  virtual wal::status make_directory(const std::string& path, unsigned mode) = 0;
+  virtual wal::status ensure_directory(const std::string& path, unsigned mode) = 0;
   /// An empty one; `invalid` when it is not empty.
   virtual wal::status remove_directory(const std::string& path) = 0;
-  virtual wal::status sync_directory(const std::string& path) = 0;
   /// Everything written to this file system is durable on return (syncfs).
   virtual wal::status sync_all() = 0;
   /// Sorted by name.
-  virtual wal::result<std::vector<disk_entry>> list(const std::string& path) = 0;
+  virtual wal::result<std::vector<disk_entry>> entries(const std::string& path) = 0;
   virtual wal::result<disk_entry> look(const std::string& path) = 0;
   virtual wal::status set_mode(const std::string& path, unsigned mode) = 0;
   virtual wal::status set_time(const std::string& path, std::int64_t mtime_ns) = 0;

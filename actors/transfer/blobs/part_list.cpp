@@ -80,7 +80,7 @@ std::optional<part_facts> parse_part_facts(std::string_view json) {
 
 wal::status part_files::load() {
   auto& disk = blobs_->disk();
-  const auto there = disk.list(area_path("in"));
+  const auto there = disk.entries(area_path("in"));
   if (!there)
     return there.failure();
   for (const auto& file : *there) {

@@ -1,6 +1,7 @@
 #include "actors/transfer/blobs/file_disk.hpp"
 
 #include "util/unique_fd.hpp"
+#include "wal/posix_files.hpp"
 
 #include <linux/openat2.h>
 
@@ -29,13 +30,11 @@ namespace {
 constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 wal::error disk_failure(const char* operation, const std::string& path, int code) {
-  wal::error out;
-  out.kind = code == ENOSPC || code == EDQUOT    ? wal::error_kind::no_space
-             : code == ENOENT || code == ENOTDIR ? wal::error_kind::not_found
-             : code == ELOOP || code == EXDEV    ? wal::error_kind::invalid // a link on the way, or a way out
-                                                 : wal::error_kind::io;
-  out.system_error = code;
-  out.what = std::string(operation) + " " + path + ": " + std::generic_category().message(code);
+  auto out = wal::system_failure(operation, path, code);
+  if (code == ENOTDIR)
+    out.kind = wal::error_kind::not_found;
+  else if (code == ELOOP || code == EXDEV) // a link on the way, or a way out
+    out.kind = wal::error_kind::invalid;
   return out;
 }
 
@@ -84,54 +83,16 @@ int open_beneath(int root, const std::string& path, int flags, unsigned mode = 0
   return open_without_links(folder.get(), path.substr(std::min(path.size(), top.size() + 1)), flags, mode);
 }
 
-class disk_file final : public wal::file {
+class disk_file final : public wal::posix_file {
 public:
-  disk_file(net::unique_fd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
-
-  wal::result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> out) override {
-    std::size_t done = 0;
-    while (done < out.size()) {
-      const auto n =
-          ::pread(fd_.get(), out.data() + done, out.size() - done, static_cast<off_t>(offset + done));
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return disk_failure("read", path_, errno);
-      if (n == 0)
-        break;
-      done += static_cast<std::size_t>(n);
-    }
-    return done;
-  }
-
-  wal::status write_at(std::uint64_t offset, wal::byte_view data) override {
-    std::size_t done = 0;
-    while (done < data.size()) {
-      const auto n =
-          ::pwrite(fd_.get(), data.data() + done, data.size() - done, static_cast<off_t>(offset + done));
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return disk_failure("write", path_, errno);
-      done += static_cast<std::size_t>(n);
-    }
-    return {};
-  }
-
-  wal::status truncate(std::uint64_t size) override {
-    int answer = 0;
-    do
-      answer = ::ftruncate(fd_.get(), static_cast<off_t>(size));
-    while (answer < 0 && errno == EINTR);
-    return disk_status(answer, "truncate", path_);
-  }
+  using posix_file::posix_file;
 
   wal::status write_out(std::uint64_t offset, std::uint64_t length) override {
-    auto done = ::sync_file_range(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(length),
-                                  SYNC_FILE_RANGE_WRITE);
+    auto done =
+        ::sync_file_range(fd_, static_cast<off_t>(offset), static_cast<off_t>(length), SYNC_FILE_RANGE_WRITE);
     if (done == 0 && begun_length_ > 0)
       done =
-          ::sync_file_range(fd_.get(), static_cast<off_t>(begun_offset_), static_cast<off_t>(begun_length_),
+          ::sync_file_range(fd_, static_cast<off_t>(begun_offset_), static_cast<off_t>(begun_length_),
                             SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
     begun_offset_ = offset;
     begun_length_ = length;
@@ -141,19 +102,10 @@ public:
   }
 
   wal::status sync() override {
-    return is_sync_skipped() ? wal::status() : disk_status(::fdatasync(fd_.get()), "fdatasync", path_);
-  }
-
-  wal::result<std::uint64_t> size() override {
-    struct stat st {};
-    if (::fstat(fd_.get(), &st) < 0)
-      return disk_failure("stat", path_, errno);
-    return static_cast<std::uint64_t>(st.st_size);
+    return is_sync_skipped() ? wal::status() : disk_status(::fdatasync(fd_), "fdatasync", path_);
   }
 
 private:
-  net::unique_fd fd_;
-  std::string path_;
   std::uint64_t begun_offset_ = 0; ///< what the last write_out() began
   std::uint64_t begun_length_ = 0;
 };
@@ -202,7 +154,7 @@ public:
     net::unique_fd fd(open_beneath(root_.get(), path, flags, mode == wal::open_mode::create ? 0600 : 0));
     if (!fd.valid())
       return disk_failure("open", path, errno);
-    return std::unique_ptr<wal::file>(std::make_unique<disk_file>(std::move(fd), path));
+    return std::unique_ptr<wal::file>(std::make_unique<disk_file>(fd.release(), path));
   }
 
   wal::status rename(const std::string& from, const std::string& to) override {
@@ -232,7 +184,7 @@ public:
   wal::status unlink(const std::string& path) override { return remove(path, 0); }
   wal::status remove_directory(const std::string& path) override { return remove(path, AT_REMOVEDIR); }
 
-  wal::status make_directory(const std::string& path, unsigned mode) override {
+  wal::status ensure_directory(const std::string& path, unsigned mode) override {
     const auto place = place_of(path);
     if (!place)
       return place.failure();
@@ -257,7 +209,7 @@ public:
     return is_sync_skipped() ? wal::status() : disk_status(::syncfs(root_.get()), "syncfs", ".");
   }
 
-  wal::result<std::vector<disk_entry>> list(const std::string& path) override {
+  wal::result<std::vector<disk_entry>> entries(const std::string& path) override {
     const int fd = open_beneath(root_.get(), path, O_RDONLY | O_DIRECTORY);
     if (fd < 0)
       return disk_failure("list", path, errno);

@@ -13,7 +13,7 @@ wal::status unlink_names_of(file_disk& disk, const std::unordered_set<std::uint6
   while (!folders.empty()) {
     const auto folder = std::move(folders.back());
     folders.pop_back();
-    const auto there = disk.list(folder);
+    const auto there = disk.entries(folder);
     if (!there &&
         (there.failure().kind == wal::error_kind::not_found || there.failure().system_error == EACCES))
       continue; // such as lost+found
@@ -34,7 +34,7 @@ wal::status unlink_names_of(file_disk& disk, const std::unordered_set<std::uint6
 
 wal::status young_bodies::mend() {
   auto& disk = blobs_->disk();
-  const auto there = disk.list(area_path("young"));
+  const auto there = disk.entries(area_path("young"));
   if (!there)
     return there.failure();
   std::unordered_set<std::uint64_t> shown; // under a name that other programs read

@@ -21,7 +21,7 @@ std::uint64_t count_or_delete(file_disk& disk, const std::string& top, bool dele
   std::uint64_t left = 0;
   std::vector<std::string> directories{top};
   for (std::size_t at = 0; at < directories.size(); ++at) { // those above come first
-    const auto entries = disk.list(directories[at]);
+    const auto entries = disk.entries(directories[at]);
     for (const auto& entry : entries ? *entries : std::vector<disk_entry>()) {
       auto path = directories[at] + '/' + entry.name;
       if (entry.what == disk_entry::kind::directory)
@@ -40,7 +40,7 @@ std::uint64_t count_or_delete(file_disk& disk, const std::string& top, bool dele
 std::uint64_t look_at_aside(file_disk& disk, std::int64_t now_ms) {
   const std::string all(aside_directory);
   std::uint64_t left = 0;
-  const auto entries = disk.list(all);
+  const auto entries = disk.entries(all);
   for (const auto& entry : entries ? *entries : std::vector<disk_entry>()) {
     const auto path = all + '/' + entry.name;
     if (entry.what != disk_entry::kind::directory)

@@ -68,7 +68,7 @@ std::vector<present_path> stranger_finder::find(file_disk& disk, blob_store& blo
       seen.listed = now;
       seen.strangers = false;
       seen.directories.clear();
-      const auto entries = disk.list(directory);
+      const auto entries = disk.entries(directory);
       for (const auto& entry : entries ? *entries : std::vector<disk_entry>()) {
         auto below = directory + '/' + entry.name;
         if (entry.what == disk_entry::kind::directory) {

@@ -37,7 +37,7 @@ std::optional<msg::blob_id> content_of_copy(file_disk& disk, const std::string& 
 
 wal::status mark_copy(file_disk& disk, const std::string& path, const disk_entry& file,
                       const msg::blob_id& content) {
-  if (auto made = disk.make_directory(area_path("placed"), 0700); !made)
+  if (auto made = disk.ensure_directory(area_path("placed"), 0700); !made)
     return made;
   unmark_copy(disk, path, file); // a marker may be linked to others
   const auto marker = disk.open(copy_marker(path, file), wal::open_mode::create);

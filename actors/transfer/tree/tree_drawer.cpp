@@ -87,7 +87,7 @@ wal::status tree_drawer::take(const tree_step& step) {
   case tree_step::kind::make_directory:
     if (auto room = require_room(0); !room)
       return room;
-    return disk_.make_directory(step.path, open_to_all);
+    return disk_.ensure_directory(step.path, open_to_all);
   case tree_step::kind::link:
     return place(step);
   case tree_step::kind::unlink:
@@ -221,7 +221,7 @@ wal::status tree_drawer::stamp_copy(const tree_step& step, const std::string& at
 wal::status tree_drawer::set_aside(const std::string& path) {
   const auto to = aside_ + '/' + path;
   for (auto slash = to.find('/'); slash != std::string::npos; slash = to.find('/', slash + 1)) {
-    if (auto made = disk_.make_directory(to.substr(0, slash), own_directory); !made)
+    if (auto made = disk_.ensure_directory(to.substr(0, slash), own_directory); !made)
       return made;
   }
   const auto moved = disk_.rename(path, to);

@@ -21,7 +21,7 @@ bool is_one_name(file_disk& disk, const std::string& made, const std::string& as
 
 wal::result<owner_marks> touch_mark(file_disk& disk, const std::string& self, std::int64_t now_ns) {
   const auto own = owners_directory + '/' + self;
-  if (const auto made = disk.make_directory(owners_directory, 0700); !made)
+  if (const auto made = disk.ensure_directory(owners_directory, 0700); !made)
     return made.failure();
   if (!disk.look(own)) {
     if (const auto made = disk.open(own, wal::open_mode::create); !made)
@@ -29,7 +29,7 @@ wal::result<owner_marks> touch_mark(file_disk& disk, const std::string& self, st
   }
   if (const auto touched = disk.set_time(own, now_ns); !touched)
     return touched.failure();
-  const auto found = disk.list(owners_directory);
+  const auto found = disk.entries(owners_directory);
   if (!found)
     return found.failure();
   owner_marks out;

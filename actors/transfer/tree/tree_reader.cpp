@@ -69,7 +69,7 @@ std::string tree_path(std::string_view prefix, std::string_view key) {
 
 tree_reader::tree_reader(file_disk& disk, blob_store& blobs, const msg::object_view& view)
     : disk_(disk), blobs_(blobs), view_(view) {
-  if (auto found = disk_.list(std::string(copies_directory))) {
+  if (auto found = disk_.entries(std::string(copies_directory))) {
     for (auto& entry : *found)
       copies_.push_back({std::move(entry.name), entry.inode});
   }
@@ -199,7 +199,7 @@ void tree_reader::add_below(std::string path, std::vector<present_path>& out) {
   while (!directories.empty()) {
     const auto directory = std::move(directories.back());
     directories.pop_back();
-    auto found = disk_.list(directory);
+    auto found = disk_.entries(directory);
     if (!found) // it went meanwhile, or is closed to us: then what is to stand in it fails by itself
       continue;
     for (auto& entry : *found) {

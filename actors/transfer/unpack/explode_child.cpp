@@ -2,10 +2,10 @@
 
 #include "actors/transfer/unpack/archive_reader.hpp"
 #include "actors/transfer/unpack/reader_cage.hpp"
+#include "util/process.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,25 +25,6 @@ namespace {
 
 constexpr std::size_t child_pipe_bytes = std::size_t{1} << 20;
 constexpr std::chrono::milliseconds child_patience{30'000};
-
-/// What the child begins with: the archive, the pipe, this process's errors, and nothing else of what is open here.
-class child_files {
-public:
-  child_files(int archive, int out) {
-    if (::posix_spawn_file_actions_init(&actions_) != 0)
-      throw std::runtime_error("no memory for a child process");
-    ::posix_spawn_file_actions_adddup2(&actions_, archive, STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions_, out, STDOUT_FILENO);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions_, STDERR_FILENO + 1);
-  }
-  ~child_files() { ::posix_spawn_file_actions_destroy(&actions_); }
-  child_files(const child_files&) = delete;
-  child_files& operator=(const child_files&) = delete;
-  [[nodiscard]] const posix_spawn_file_actions_t* get() const { return &actions_; }
-
-private:
-  posix_spawn_file_actions_t actions_{};
-};
 
 } // namespace
 
@@ -67,17 +48,11 @@ explode_child::explode_child(const net::unique_fd& archive) {
   out_ = net::unique_fd(ends[0]);
   const net::unique_fd into(ends[1]);
   ::fcntl(into.get(), F_SETPIPE_SZ, static_cast<int>(child_pipe_bytes)); // fewer turns; it works without, too
-  const child_files files(archive.get(), into.get());
-  std::string name = "holdfastd";
-  std::string word = explode_word;
-  const std::array<char*, 3> arguments = {name.data(), word.data(), nullptr};
-  const std::array<char*, 1> environment = {nullptr};
-  const int error =
-      ::posix_spawn(&pid_, "/proc/self/exe", files.get(), nullptr, arguments.data(), environment.data());
-  if (error != 0) {
-    pid_ = -1;
+  const util::process_options reader{.arguments = {"holdfastd", explode_word},
+                                     .program = "/proc/self/exe",
+                                     .streams = {archive.get(), into.get(), util::inherited_stream}};
+  if (const int error = util::spawn_process(reader, pid_))
     throw std::system_error(error, std::generic_category(), "posix_spawn");
-  }
 }
 
 explode_child::~explode_child() {

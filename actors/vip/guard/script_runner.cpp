@@ -1,6 +1,7 @@
 #include "actors/vip/guard/script_runner.hpp"
 
 #include "actors/vip/guard/script_file.hpp"
+#include "util/process.hpp"
 #include "util/unique_fd.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +13,6 @@
 #include <cstring>
 #include <ctime>
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,72 +34,30 @@ const std::string sudo = R"(() { while case ${1-} in -*) ;; *) false ;; esac; do
 
 /// The script's environment. The daemon's own is not passed on, because it may lead a script astray. The last
 /// entry is the form in which bash takes a function.
-const std::array<std::string, 5> environment{
+const std::vector<std::string> environment{
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "LANG=C.UTF-8",
     "SHELL=/bin/sh", "BASH_FUNC_sudo%%=" + sudo};
-
-/// As exec wants them.
-template <std::size_t N>
-std::array<char*, N + 1> pointers_to(std::array<std::string, N>& words) {
-  std::array<char*, N + 1> out{};
-  std::transform(words.begin(), words.end(), out.begin(), [](std::string& word) { return word.data(); });
-  return out;
-}
 
 std::string trimmed(const std::string& text) {
   return text.substr(0, text.find_last_not_of(" \n") + 1);
 }
 
-struct spawn_actions {
-  posix_spawn_file_actions_t raw;
-  spawn_actions() { posix_spawn_file_actions_init(&raw); }
-  ~spawn_actions() { posix_spawn_file_actions_destroy(&raw); }
-  spawn_actions(const spawn_actions&) = delete;
-  spawn_actions& operator=(const spawn_actions&) = delete;
-};
-
-struct spawn_attributes {
-  posix_spawnattr_t raw;
-  explicit spawn_attributes(bool removes) {
-    posix_spawnattr_init(&raw);
-    // A process group of its own, so that a time-out ends everything the script started.
-    // At ordinary priority, whatever the guard's own is.
-    posix_spawnattr_setflags(&raw, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSCHEDULER);
-    const sched_param ordinary{.sched_priority = 0};
-    posix_spawnattr_setschedpolicy(&raw, SCHED_OTHER);
-    posix_spawnattr_setschedparam(&raw, &ordinary);
-    sigset_t defaults;
-    sigfillset(&defaults);
-    // A removal goes on while a service manager ends the daemon's processes: it keeps ignoring these signals,
-    // as the guard does.
-    if (removes) {
-      for (const int number : {SIGTERM, SIGINT, SIGHUP})
-        sigdelset(&defaults, number);
-    }
-    posix_spawnattr_setsigdefault(&raw, &defaults);
-    posix_spawnattr_setpgroup(&raw, 0);
-  }
-  ~spawn_attributes() { posix_spawnattr_destroy(&raw); }
-  spawn_attributes(const spawn_attributes&) = delete;
-  spawn_attributes& operator=(const spawn_attributes&) = delete;
-};
+util::process_options script_process(std::vector<std::string> arguments) {
+  return {.arguments = std::move(arguments),
+          .environment = environment,
+          .directory = "/",
+          .own_group = true,
+          .normal_priority = true};
+}
 
 } // namespace
 
 /// A background process would die of SIGPIPE once nobody reads the pipe. The reader exits when the last writer does.
 void script_runner::discard_output(net::unique_fd pipe) {
   ::fcntl(pipe.get(), F_SETFL, 0);
-  spawn_actions actions;
-  posix_spawn_file_actions_adddup2(&actions.raw, pipe.get(), 3);
-  for (const int standard : {0, 1, 2})
-    posix_spawn_file_actions_addopen(&actions.raw, standard, "/dev/null", O_RDWR, 0);
-  posix_spawn_file_actions_addchdir_np(&actions.raw, "/");
-  const spawn_attributes attributes(false);
-  std::array<std::string, 3> words{"/bin/sh", "-c", "exec cat <&3"};
-  auto own = environment;
-  pid_t reader = 0;
-  if (::posix_spawn(&reader, "/bin/sh", &actions.raw, &attributes.raw, pointers_to(words).data(),
-                    pointers_to(own).data()) == 0)
+  auto process = script_process({"/bin/sh", "-c", "exec cat"});
+  process.streams[0] = pipe.get();
+  if (pid_t reader = 0; util::spawn_process(process, reader) == 0)
     readers_.push_back(reader);
   std::erase_if(readers_, [](pid_t one) { return ::waitpid(one, nullptr, WNOHANG) != 0; });
 }
@@ -124,15 +82,16 @@ bool script_runner::start(mono_ns now, const std::string& script, const std::str
   output_ = net::unique_fd{ends[0]};
   const net::unique_fd write_end{ends[1]};
   ::fcntl(write_end.get(), F_SETFL, 0); // programs do not expect EAGAIN from their output
-  std::array<std::string, 7> words{"/bin/sh", "-c", "sudo " + sudo + "; . \"$0\"", script, action,
-                                   interface, cidr};
-  const auto argv = pointers_to(words);
-  constexpr std::size_t itself = 3;
-  int error = spawn(argv.data() + itself, write_end.get(), action == "remove");
-  if (error == ENOEXEC) // a text without `#!`: a shell runs it, as it would at a prompt
-    error = spawn(argv.data(), write_end.get(), action == "remove");
+  auto process = script_process({script, action, interface, cidr});
+  process.streams = {util::null_stream, write_end.get(), write_end.get()};
+  if (action == "remove") // it must finish while a service manager stops the daemon's processes
+    process.inherited_signals = {SIGTERM, SIGINT, SIGHUP};
+  int error = util::spawn_process(process, pid_);
+  if (error == ENOEXEC) { // a text without `#!`: a shell runs it, as it would at a prompt
+    process.arguments.insert(process.arguments.begin(), {"/bin/sh", "-c", "sudo " + sudo + "; . \"$0\""});
+    error = util::spawn_process(process, pid_);
+  }
   if (error != 0) {
-    pid_ = -1;
     why = fmt::format("{} cannot be run: {}", script, std::strerror(error));
     return false;
   }
@@ -142,17 +101,6 @@ bool script_runner::start(mono_ns now, const std::string& script, const std::str
   timed_out_ = false;
   deadline_ = now + time_limit;
   return true;
-}
-
-int script_runner::spawn(char* const* argv, int output, bool removes) {
-  spawn_actions actions;
-  posix_spawn_file_actions_addopen(&actions.raw, 0, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_adddup2(&actions.raw, output, 1);
-  posix_spawn_file_actions_adddup2(&actions.raw, output, 2);
-  posix_spawn_file_actions_addchdir_np(&actions.raw, "/");
-  const spawn_attributes attributes(removes);
-  auto own = environment;
-  return ::posix_spawn(&pid_, argv[0], &actions.raw, &attributes.raw, argv, pointers_to(own).data());
 }
 
 void script_runner::stop(mono_ns now) {

@@ -62,7 +62,6 @@ private:
   void discard_output(net::unique_fd pipe);
   [[nodiscard]] bool leader_ended() const;
   [[nodiscard]] bool group_gone() const;
-  [[nodiscard]] int spawn(char* const* argv, int output, bool removes);
   script_result collect();
   script_result give_up(bool gone);
   net::unique_fd output_;

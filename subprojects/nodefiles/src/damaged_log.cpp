@@ -21,13 +21,14 @@ constexpr const char* seeds_name = "members.json";
 
 } // namespace
 
-io_error save_seeds(file_seam& files, const std::string& root, const std::vector<join_member>& members) {
+io_error save_seeds(wal::file_system& files, const std::string& root,
+                    const std::vector<join_member>& members) {
   return write_atomically(files, root + "/raft", seeds_name, to_json(members));
 }
 
-std::vector<join_member> load_seeds(file_seam& files, const std::string& root) {
+std::vector<join_member> load_seeds(wal::file_system& files, const std::string& root) {
   io_error error;
-  const auto text = files.read(root + "/raft/" + seeds_name, std::size_t{1} << 16, error);
+  const auto text = read_state_file(files, root + "/raft/" + seeds_name, std::size_t{1} << 16, error);
   std::vector<join_member> out;
   rapidjson::Document doc;
   if (!text || !msg::parse_value(*text, doc, msg::own_text_depth) || !doc.IsArray())
@@ -60,7 +61,7 @@ io_error set_log_aside(const std::string& wal, std::string& kept_in) {
   const bool created = fs::create_directories(wal, error);
   if (error)
     return wal + ": " + error.message();
-  return created ? real_files().sync_directory(parent.string()) : io_error{};
+  return created ? sync_state_directory(real_files(), parent.string()) : io_error{};
 }
 
 } // namespace holdfast::cluster

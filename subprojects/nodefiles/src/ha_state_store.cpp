@@ -133,12 +133,13 @@ std::string check_content(const msg::ha_state& state) {
 
 } // namespace
 
-ha_state_store::ha_state_store(file_seam& files, std::string base_root)
+ha_state_store::ha_state_store(wal::file_system& files, std::string base_root)
     : files_(files), root_(std::move(base_root)), path_(root_ + "/" + std::string(state_name)) {}
 
 std::optional<ha_state_store::copy_content> ha_state_store::read_copy() const {
   io_error error;
-  const auto bytes = files_.read(root_ + "/raft/" + std::string(copy_name), largest_state + 512, error);
+  const auto bytes =
+      read_state_file(files_, root_ + "/raft/" + std::string(copy_name), largest_state + 512, error);
   if (!bytes || !bytes->starts_with(copy_mark))
     return std::nullopt;
   const auto gap = bytes->find("\n\n");
@@ -164,7 +165,7 @@ io_error ha_state_store::save(msg::ha_state state) {
   state.valid = true;
   const auto text = msg::to_json(state, msg::secrets::keep);
   io_error ignored;
-  const auto before = files_.read(path_, largest_state, ignored);
+  const auto before = read_state_file(files_, path_, largest_state, ignored);
   const auto copy = std::string(copy_mark) + " " + net::sha256_hex(text) + " " +
                     (before ? net::sha256_hex(*before) : "-") + "\n\n" + text;
   // The copy first: whatever falls between the two writes, one of them is whole and the copy tells which is
@@ -182,14 +183,15 @@ io_error ha_state_store::save(msg::ha_state state) {
 
 bool ha_state_store::has_role_file() const {
   io_error error;
-  return files_.read(root_ + "/raft/standby.json", largest_state, error).has_value() || !error.empty();
+  return read_state_file(files_, root_ + "/raft/standby.json", largest_state, error).has_value() ||
+         !error.empty();
 }
 
 ha_state_load ha_state_store::load(const ha_options& from, const host_facts& host,
                                    const known_identity& known,
                                    const std::function<std::string()>& new_uuid) {
   io_error error;
-  const auto bytes = files_.read(path_, largest_state, error);
+  const auto bytes = read_state_file(files_, path_, largest_state, error);
   ha_state_load out;
   if (!error.empty()) {
     out.refusal = "cannot read the HA state: " + error;
@@ -347,7 +349,7 @@ ha_state_load ha_state_store::fill(const msg::parsed_ha_state* legacy, const ha_
 ha_state_store::repair_report ha_state_store::repair(const known_identity& known) {
   repair_report out;
   io_error error;
-  const auto bytes = files_.read(path_, largest_state, error);
+  const auto bytes = read_state_file(files_, path_, largest_state, error);
   if (bytes) {
     auto parsed = msg::parse_ha_state(*bytes);
     const auto* good = std::get_if<msg::parsed_ha_state>(&parsed);

@@ -55,7 +55,7 @@ io_error sync_all(const std::string& root, const std::string& backup) {
     std::error_code ignored;
     if (!fs::exists(directory, ignored))
       continue;
-    if (auto error = real_files().sync_directory(directory); !error.empty())
+    if (auto error = sync_state_directory(real_files(), directory); !error.empty())
       return error;
   }
   return {};
@@ -147,13 +147,14 @@ std::optional<join_intent> parse_join_intent(const std::string& text) {
   return out;
 }
 
-io_error save_join_intent(file_seam& files, const std::string& root, const join_intent& intent) {
+io_error save_join_intent(wal::file_system& files, const std::string& root, const join_intent& intent) {
   return write_atomically(files, raft_of(root), std::string(join_name), to_json(intent));
 }
 
-std::optional<join_intent> load_join_intent(file_seam& files, const std::string& root, io_error& error) {
+std::optional<join_intent> load_join_intent(wal::file_system& files, const std::string& root,
+                                            io_error& error) {
   const auto path = raft_of(root) + "/" + std::string(join_name);
-  const auto text = files.read(path, std::size_t{1} << 20, error);
+  const auto text = read_state_file(files, path, std::size_t{1} << 20, error);
   if (!text)
     return std::nullopt;
   auto intent = parse_join_intent(*text);
@@ -162,13 +163,13 @@ std::optional<join_intent> load_join_intent(file_seam& files, const std::string&
   return intent;
 }
 
-io_error drop_join_intent(file_seam& files, const std::string& root) {
-  if (auto error = files.remove(raft_of(root) + "/" + std::string(join_name)); !error.empty())
+io_error drop_join_intent(wal::file_system& files, const std::string& root) {
+  if (auto error = remove_state_file(files, raft_of(root) + "/" + std::string(join_name)); !error.empty())
     return error;
-  return files.sync_directory(raft_of(root));
+  return sync_state_directory(files, raft_of(root));
 }
 
-io_error save_member_identity(file_seam& files, const std::string& root, const member_identity& who) {
+io_error save_member_identity(wal::file_system& files, const std::string& root, const member_identity& who) {
   return write_atomically(files, raft_of(root), std::string(member_name),
                           msg::json_object()
                               .text("ConsensusID", who.consensus_id)
@@ -177,9 +178,9 @@ io_error save_member_identity(file_seam& files, const std::string& root, const m
                               .take());
 }
 
-std::optional<member_identity> load_member_identity(file_seam& files, const std::string& root) {
+std::optional<member_identity> load_member_identity(wal::file_system& files, const std::string& root) {
   io_error error;
-  const auto text = files.read(raft_of(root) + "/" + std::string(member_name), 4096, error);
+  const auto text = read_state_file(files, raft_of(root) + "/" + std::string(member_name), 4096, error);
   rapidjson::Document doc;
   if (!text || !msg::parse_object(*text, doc))
     return std::nullopt;

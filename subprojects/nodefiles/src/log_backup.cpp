@@ -49,13 +49,13 @@ io_error remove_files(const fs::path& folder) {
     if (!fs::remove(file, error))
       return io_failure(file, error);
   }
-  return error ? io_failure(folder, error) : real_files().sync_directory(folder.string());
+  return error ? io_failure(folder, error) : sync_state_directory(real_files(), folder.string());
 }
 
 io_error rename_durably(const fs::path& from, const fs::path& to) {
   std::error_code error;
   fs::rename(from, to, error);
-  return error ? io_failure(from, error) : real_files().sync_directory(to.parent_path().string());
+  return error ? io_failure(from, error) : sync_state_directory(real_files(), to.parent_path().string());
 }
 
 } // namespace
@@ -69,9 +69,9 @@ io_error move_files(const std::string& from, const std::string& to) {
   }
   if (error)
     return io_failure(from, error);
-  if (auto why = real_files().sync_directory(to); !why.empty())
+  if (auto why = sync_state_directory(real_files(), to); !why.empty())
     return why;
-  return real_files().sync_directory(from);
+  return sync_state_directory(real_files(), from);
 }
 
 bool log_is_away(const std::string& wal, const std::string& backup) {
@@ -115,7 +115,7 @@ io_error bring_log_back(const std::string& wal, const std::string& backup) {
     return why;
   std::error_code error;
   fs::remove(*part, error);
-  return error ? io_failure(*part, error) : real_files().sync_directory(part->parent_path().string());
+  return error ? io_failure(*part, error) : sync_state_directory(real_files(), part->parent_path().string());
 }
 
 std::string log_backup_elsewhere(const std::string& wal, const std::string& backup) {

@@ -32,7 +32,7 @@ std::unique_ptr<lone_survivor> lone_survivor::open(const std::string& base_root,
 
 std::string lone_survivor::read(const std::string& wal) {
   io_error error;
-  const auto text = real_files().read(root_ + "/ha-state.json", std::size_t{1} << 20, error);
+  const auto text = read_state_file(real_files(), root_ + "/ha-state.json", std::size_t{1} << 20, error);
   auto parsed = msg::parse_ha_state(text.value_or(""));
   auto* good = std::get_if<msg::parsed_ha_state>(&parsed);
   if (good == nullptr || !good->state.valid)

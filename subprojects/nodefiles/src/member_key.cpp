@@ -57,7 +57,7 @@ std::optional<stored_key> load_member_key(const std::string& root, bool afresh, 
   const auto folder = root + "/raft";
   const auto path = folder + "/" + member_key_name;
   std::string note;
-  const auto text = afresh ? std::nullopt : real_files().read(path, longest_key_file, error);
+  const auto text = afresh ? std::nullopt : read_state_file(real_files(), path, longest_key_file, error);
   if (!error.empty())
     return std::nullopt;
   auto key = text ? parse_key(*text) : std::nullopt;

@@ -21,7 +21,7 @@ constexpr std::string_view days_name = "days";
 
 std::uint64_t read_days(const fs::path& backup) {
   io_error ignored;
-  const auto text = real_files().read((backup / days_name).string(), 32, ignored).value_or("");
+  const auto text = read_state_file(real_files(), (backup / days_name).string(), 32, ignored).value_or("");
   std::uint64_t out = 0;
   std::from_chars(text.data(), text.data() + text.size(), out);
   return out;

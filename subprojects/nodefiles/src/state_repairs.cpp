@@ -71,13 +71,13 @@ std::optional<state_repairs> state_repairs::parse(std::string_view text) {
   return out;
 }
 
-io_error save_state_repairs(file_seam& files, const std::string& root, const state_repairs& repairs) {
+io_error save_state_repairs(wal::file_system& files, const std::string& root, const state_repairs& repairs) {
   return write_atomically(files, root + "/raft", repairs_name, repairs.to_json());
 }
 
-state_repairs load_state_repairs(file_seam& files, const std::string& root) {
+state_repairs load_state_repairs(wal::file_system& files, const std::string& root) {
   io_error error;
-  const auto text = files.read(root + "/raft/" + repairs_name, repairs_file_limit, error);
+  const auto text = read_state_file(files, root + "/raft/" + repairs_name, repairs_file_limit, error);
   return text ? state_repairs::parse(*text).value_or(state_repairs{}) : state_repairs{};
 }
 

@@ -85,7 +85,7 @@ io_error copy_folder_away(const fs::path& from, const fs::path& place) {
     fs::rename(partial, place / from.filename(), error);
   std::error_code ignored;
   fs::remove_all(partial, ignored);
-  return error ? tree_failure(from, error) : real_files().sync_directory(place.string());
+  return error ? tree_failure(from, error) : sync_state_directory(real_files(), place.string());
 }
 
 /// Into the first place that is on the same file system.
@@ -96,7 +96,7 @@ io_error put_folder_away(const fs::path& from, const std::array<fs::path, 2>& pl
       return why;
     fs::rename(from, place / from.filename(), error);
     if (!error)
-      return real_files().sync_directory(place.string());
+      return sync_state_directory(real_files(), place.string());
     if (error != std::errc::cross_device_link)
       break;
   }
@@ -127,7 +127,7 @@ io_error put_tree_away(const std::string& tree, const std::string& backup) {
     if (auto why = make_tree_folder(from, for_all); !why.empty())
       return why;
   }
-  return real_files().sync_directory(tree);
+  return sync_state_directory(real_files(), tree);
 }
 
 io_error bring_tree_back(const std::string& tree, const std::string& backup) {
@@ -147,7 +147,7 @@ io_error bring_tree_back(const std::string& tree, const std::string& backup) {
     }
     fs::remove(place, error); // when it is empty
   }
-  return real_files().sync_directory(tree);
+  return sync_state_directory(real_files(), tree);
 }
 
 io_error delete_tree_backup(const std::string& tree, const std::string& backup) {

@@ -2,6 +2,7 @@
 
 #include "util/json_depth.hpp"
 #include "util/json_numbers.hpp"
+#include "util/json_value.hpp"
 
 #include <rapidjson/document.h>
 #include <rapidjson/error/en.h>
@@ -44,10 +45,6 @@ constexpr std::array<bool_field, 6> bool_fields{{{"ConsensusEnabled", &ha_state:
                                                  {"Passive", &ha_state::passive},
                                                  {"Valid", &ha_state::valid}}};
 
-std::string_view text_of(const rapidjson::Value& value) {
-  return {value.GetString(), value.GetStringLength()};
-}
-
 std::string read_roots(const rapidjson::Value& value, std::vector<trust_root>& out) {
   if (value.IsNull())
     return {};
@@ -58,20 +55,20 @@ std::string read_roots(const rapidjson::Value& value, std::vector<trust_root>& o
     if (!item.IsObject())
       return "Roots holds something that is not an object";
     for (const auto& member : item.GetObject()) {
-      const auto name = text_of(member.name);
+      const auto name = json::text(member.name);
       if (member.value.IsNull())
         continue;
       if (name == "Key") {
         if (!member.value.IsString())
           return "Roots[].Key is not a string";
-        root.key = text_of(member.value);
+        root.key = json::text(member.value);
       } else if (name == "Data") {
         if (!member.value.IsArray())
           return "Roots[].Data is not a list";
         for (const auto& der : member.value.GetArray()) {
           if (!der.IsString())
             return "Roots[].Data holds something that is not a string";
-          root.data.emplace_back(text_of(der));
+          root.data.emplace_back(json::text(der));
         }
       }
     }
@@ -85,7 +82,7 @@ bool read_known(std::string_view name, const rapidjson::Value& value, ha_state& 
   for (const auto& field : string_fields) {
     if (name == field.name) {
       if (value.IsString())
-        out.*field.at = text_of(value);
+        out.*field.at = json::text(value);
       else
         error = std::string(name) + " is not a string";
       return true;
@@ -137,10 +134,10 @@ std::variant<parsed_ha_state, std::string> parse_ha_state(std::string_view text)
   parsed_ha_state out;
   std::string alias;
   for (const auto& member : doc.GetObject()) {
-    const auto name = text_of(member.name);
+    const auto name = json::text(member.name);
     std::string error;
     if (name == "ActiveUrl" && member.value.IsString()) { // older files spell it so (HST-09)
-      alias = text_of(member.value);
+      alias = json::text(member.value);
       continue;
     }
     if (read_known(name, member.value, out.state, error)) {

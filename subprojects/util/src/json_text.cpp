@@ -31,30 +31,6 @@ bool parse_object(std::string_view text, rapidjson::Document& out, std::size_t l
   return parse_value(text, out, levels) && out.IsObject();
 }
 
-std::string text_at(const rapidjson::Value& object, const char* name) {
-  const auto at = object.FindMember(name);
-  return at != object.MemberEnd() && at->value.IsString()
-             ? std::string(at->value.GetString(), at->value.GetStringLength())
-             : std::string();
-}
-
-bool flag_at(const rapidjson::Value& object, const char* name) {
-  const auto at = object.FindMember(name);
-  return at != object.MemberEnd() && at->value.IsBool() && at->value.GetBool();
-}
-
-std::uint64_t number_at(const rapidjson::Value& object, const char* name) {
-  const auto at = object.FindMember(name);
-  return at != object.MemberEnd() && at->value.IsUint64() ? at->value.GetUint64() : 0;
-}
-
-std::string json_of(const rapidjson::Value& value) {
-  rapidjson::StringBuffer buffer;
-  rapidjson::Writer<rapidjson::StringBuffer> out(buffer);
-  value.Accept(out);
-  return {buffer.GetString(), buffer.GetSize()};
-}
-
 std::string json_string(std::string_view value) {
   rapidjson::StringBuffer buffer;
   rapidjson::Writer<rapidjson::StringBuffer> out(buffer);
@@ -63,10 +39,12 @@ std::string json_string(std::string_view value) {
 }
 
 std::string json_list(const std::vector<std::string>& items) {
-  std::string out = "[";
+  object_writer out;
+  out.raw().StartArray();
   for (const auto& item : items)
-    out += (out.size() > 1 ? "," : "") + item;
-  return out + "]";
+    out.raw().RawValue(item.data(), item.size(), rapidjson::kObjectType);
+  out.raw().EndArray();
+  return out.take();
 }
 
 void object_writer::key(std::string_view name) {

@@ -13,7 +13,7 @@
 #include <memory>
 #include <vector>
 
-namespace holdfast::api::json {
+namespace holdfast::json {
 namespace {
 
 constexpr std::size_t most_compared = 40; ///< a search among more members is metered
@@ -165,6 +165,30 @@ bool flag_at(const value& object, std::string_view name) {
   return found && found->IsTrue();
 }
 
+std::string string_at(const value& object, std::string_view name) {
+  return std::string(text_at(object, name));
+}
+
+std::uint64_t number_at(const value& object, std::string_view name) {
+  const auto* found = member(object, name);
+  return found && found->IsUint64() ? found->GetUint64() : 0;
+}
+
+std::int64_t integer_at(const value& object, std::string_view name) {
+  const auto* found = member(object, name);
+  return found && found->IsInt64() ? found->GetInt64() : -1;
+}
+
+const value* object_at(const value& object, std::string_view name) {
+  const auto* found = member(object, name);
+  return found && found->IsObject() ? found : nullptr;
+}
+
+std::span<const value> array_at(const value& object, std::string_view name) {
+  const auto* found = member(object, name);
+  return found && found->IsArray() ? std::span(found->Begin(), found->Size()) : std::span<const value>();
+}
+
 value make_text(std::string_view s, allocator& memory) {
   return value(s.empty() ? "" : s.data(), narrow(s.size()), memory);
 }
@@ -201,4 +225,4 @@ std::string_view kind_word(const value& v) {
   }
 }
 
-} // namespace holdfast::api::json
+} // namespace holdfast::json

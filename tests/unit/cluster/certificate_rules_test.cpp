@@ -83,7 +83,7 @@ TEST_CASE("a start finds the certificate that was shown last, and none in a dama
   CHECK(load_certificate(files, "/base") == msg::certificate_record{});
   CHECK(save_certificate(files, "/base", record).empty());
   CHECK(load_certificate(files, "/base") == record);
-  static_cast<void>(files.write_new("/base/raft/certificate.json", "{\"Cert\":"));
+  files.place("/base/raft/certificate.json", "{\"Cert\":");
   CHECK(load_certificate(files, "/base") == msg::certificate_record{});
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "nodefiles/state_file.hpp"
+#include "wal/posix_files.hpp"
 
 #include <cstdint>
 #include <map>
@@ -14,7 +15,7 @@ namespace holdfast::cluster::test {
 
 struct power_lost {};
 
-class fake_files final : public file_seam {
+class fake_files final : public wal::file_system {
 public:
   explicit fake_files(std::uint32_t seed = 1) : random_(seed) {}
 
@@ -36,48 +37,37 @@ public:
     current_ = durable_;
   }
 
-  io_error write_new(const std::string& path, std::string_view bytes) override {
-    step();
-    const auto id = ++next_;
-    inodes_[id] = {std::string(bytes), false};
-    change({path, id, {}});
-    return {};
+  wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) override {
+    if (mode == wal::open_mode::create) {
+      step();
+      change({path, ++next_, {}});
+    } else if (unreadable == path || !has(path)) {
+      return wal::system_failure("read", path, unreadable == path ? EIO : ENOENT);
+    }
+    return std::unique_ptr<wal::file>(std::make_unique<open_file>(*this, inodes_[current_.at(path)]));
   }
-  io_error sync_file(const std::string& path) override {
-    step();
-    inodes_.at(current_.at(path)).synced = true;
-    return {};
-  }
-  io_error rename(const std::string& from, const std::string& to) override {
+  wal::status rename(const std::string& from, const std::string& to) override {
     step();
     if (!current_.contains(from))
-      return "rename " + from + ": no such file";
+      return wal::system_failure("rename", from, ENOENT);
     const auto id = current_.at(from);
     change({to, id, from});
     return {};
   }
-  io_error sync_directory(const std::string&) override {
+  wal::status sync_directory(const std::string&) override {
     step();
     for (const auto& one : pending_)
       apply(one, durable_);
     pending_.clear();
     return {};
   }
-  io_error remove(const std::string& path) override {
+  wal::status unlink(const std::string& path) override {
     step();
     change({path, 0, {}});
     return {};
   }
-  std::optional<std::string> read(const std::string& path, std::size_t, io_error& error) override {
-    if (unreadable == path) {
-      error = "read " + path + ": Input/output error";
-      return std::nullopt;
-    }
-    const auto found = current_.find(path);
-    if (found == current_.end())
-      return std::nullopt;
-    return inodes_.at(found->second).bytes;
-  }
+  wal::result<std::vector<std::string>> list(const std::string&) override { return wal::invalid("unused"); }
+  wal::status make_directory(const std::string&) override { return wal::invalid("unused"); }
 
   /// Puts a file there as an operator would.
   void place(const std::string& path, std::string bytes) {
@@ -101,6 +91,27 @@ private:
   struct inode {
     std::string bytes;
     bool synced = false;
+  };
+  struct open_file final : wal::file {
+    open_file(fake_files& owner, inode& opened) : files(owner), node(opened) {}
+    wal::result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> out) override {
+      return node.bytes.copy(reinterpret_cast<char*>(out.data()), out.size(), offset);
+    }
+    wal::status write_at(std::uint64_t offset, wal::byte_view data) override {
+      node.bytes.replace(offset, data.size(), reinterpret_cast<const char*>(data.data()), data.size());
+      return {};
+    }
+    wal::status sync() override {
+      files.step();
+      node.synced = true;
+      return {};
+    }
+    wal::status truncate(std::uint64_t) override { return wal::invalid("unused"); }
+    wal::status write_out(std::uint64_t, std::uint64_t) override { return {}; }
+    wal::result<std::uint64_t> size() override { return node.bytes.size(); }
+
+    fake_files& files;
+    inode& node;
   };
   struct name_change {
     std::string path;

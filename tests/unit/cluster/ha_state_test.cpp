@@ -30,7 +30,7 @@ host_facts this_host() {
   return host;
 }
 
-ha_state_load load(file_seam& files, const ha_options& from = {}, const known_identity& known = {}) {
+ha_state_load load(wal::file_system& files, const ha_options& from = {}, const known_identity& known = {}) {
   return ha_state_store(files, root).load(from, this_host(), known, net::random_uuid);
 }
 
@@ -320,8 +320,8 @@ TEST_CASE("HST-06, HST-29 the real file is replaced whole and owner-only whateve
   REQUIRE(::stat((directory + "/ha-state.json").c_str(), &info) == 0);
   CHECK((info.st_mode & 07777) == 0600);
   io_error error;
-  CHECK(real_files().read(directory + "/ha-state.json", 10, error) == "two");
-  CHECK_FALSE(real_files().read(directory + "/ha-state.json", 2, error));
+  CHECK(read_state_file(real_files(), directory + "/ha-state.json", 10, error) == "two");
+  CHECK_FALSE(read_state_file(real_files(), directory + "/ha-state.json", 2, error));
   CHECK_FALSE(error.empty());
   CHECK_FALSE(write_atomically(real_files(), directory + "/none", "x", "y").empty());
   std::filesystem::remove_all(directory);

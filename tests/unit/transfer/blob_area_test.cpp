@@ -24,7 +24,7 @@ struct area_world {
   std::unique_ptr<blob_store> area;
 
   explicit area_world(std::uint64_t limit = 0) {
-    (void)disk.make_directory("files", 0755);
+    (void)disk.ensure_directory("files", 0755);
     area = open_blob_area(disk, {limit, [this] { return clock; }});
   }
   void reopen() {
@@ -314,8 +314,8 @@ TEST_CASE("PRE-18 the disk never leaves its root, and follows no links") {
   const auto cut = disk->cut_unused("second", 4); // it has another name, and is open
   REQUIRE(cut);
   CHECK_FALSE(*cut);
-  REQUIRE(disk->list(""));
-  CHECK(disk->list("")->size() == 4);
+  REQUIRE(disk->entries(""));
+  CHECK(disk->entries("")->size() == 4);
 }
 
 TEST_CASE("C-28 a large file on a real disk is taken in, survives a restart, and goes") {
@@ -340,7 +340,7 @@ TEST_CASE("C-28 a large file on a real disk is taken in, survives a restart, and
   clock += blob_store::pinned_ms;
   CHECK(area->sweep(made->id));
   CHECK_FALSE(std::filesystem::exists(path));
-  CHECK(disk->list(".holdfast/tmp")->empty());
+  CHECK(disk->entries(".holdfast/tmp")->empty());
 }
 
 } // namespace holdfast::transfer

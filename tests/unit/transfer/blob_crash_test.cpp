@@ -68,7 +68,7 @@ void live_for_a_while(crash_disk& disk, crash_history& known) {
 
 std::unique_ptr<crash_disk> disk_with_a_file() {
   auto out = std::make_unique<crash_disk>();
-  (void)out->make_directory("files", 0755);
+  (void)out->ensure_directory("files", 0755);
   out->write("files/by-hand", "put there by hand");
   return out;
 }

@@ -149,7 +149,7 @@ public:
     pending_.push_back({path, "", nullptr});
     return {};
   }
-  wal::status make_directory(const std::string& path, unsigned) override {
+  wal::status ensure_directory(const std::string& path, unsigned) override {
     const std::lock_guard lock(mutex_);
     folders_.insert(path);
     return {};
@@ -187,7 +187,7 @@ public:
     pending_.clear();
     return {};
   }
-  wal::result<std::vector<disk_entry>> list(const std::string& path) override {
+  wal::result<std::vector<disk_entry>> entries(const std::string& path) override {
     const std::lock_guard lock(mutex_);
     std::vector<disk_entry> out;
     const auto prefix = path.empty() ? path : path + "/";

@@ -25,11 +25,11 @@ public:
   wal::status rename(const std::string&, const std::string&) override { return none(); }
   wal::status link(const std::string&, const std::string&) override { return none(); }
   wal::status unlink(const std::string&) override { return none(); }
-  wal::status make_directory(const std::string&, unsigned) override { return none(); }
+  wal::status ensure_directory(const std::string&, unsigned) override { return none(); }
   wal::status remove_directory(const std::string&) override { return none(); }
   wal::status sync_directory(const std::string&) override { return none(); }
   wal::status sync_all() override { return none(); }
-  wal::result<std::vector<disk_entry>> list(const std::string&) override { return none(); }
+  wal::result<std::vector<disk_entry>> entries(const std::string&) override { return none(); }
   wal::result<disk_entry> look(const std::string&) override { return none(); }
   wal::status set_mode(const std::string&, unsigned) override { return none(); }
   wal::status set_time(const std::string&, std::int64_t) override { return none(); }

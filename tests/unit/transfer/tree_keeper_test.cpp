@@ -21,8 +21,8 @@ public:
     return counted().rename(from, to);
   }
   wal::status unlink(const std::string& path) override { return counted().unlink(path); }
-  wal::status make_directory(const std::string& path, unsigned mode) override {
-    return counted().make_directory(path, mode);
+  wal::status ensure_directory(const std::string& path, unsigned mode) override {
+    return counted().ensure_directory(path, mode);
   }
   std::size_t calls = 0;
 

@@ -1,27 +1,15 @@
 #include "tools/chaos/cluster/json_edit.hpp"
 
-#include <rapidjson/document.h>
-#include <rapidjson/stringbuffer.h>
-#include <rapidjson/writer.h>
-
 namespace holdfast::chaos {
 
 namespace {
 
-rapidjson::Document parse(std::string_view text) {
-  rapidjson::Document doc;
-  doc.Parse<rapidjson::kParseIterativeFlag>(text.data(), text.size());
-  if (doc.HasParseError())
-    doc.SetNull();
-  return doc;
+json::document parse(std::string_view text) {
+  auto parsed = json::parse(text, {.bytes = text.size()});
+  return parsed ? std::move(*parsed) : json::document();
 }
 
-std::string compact(const rapidjson::Value& value) {
-  rapidjson::StringBuffer out;
-  rapidjson::Writer<rapidjson::StringBuffer> writer(out);
-  value.Accept(writer);
-  return out.GetString();
-}
+using json::compact;
 
 std::string plain(const rapidjson::Value& value) {
   return value.IsString() ? std::string(value.GetString(), value.GetStringLength()) : compact(value);
@@ -47,13 +35,7 @@ std::string with_members(std::string_view json, const std::map<std::string, std:
     doc.SetObject();
   auto& memory = doc.GetAllocator();
   for (const auto& [name, text] : values) {
-    rapidjson::Value value;
-    value.CopyFrom(parse(text), memory);
-    rapidjson::Value key(name.c_str(), memory);
-    if (doc.HasMember(name.c_str()))
-      doc[name.c_str()] = value;
-    else
-      doc.AddMember(key, value, memory);
+    json::set_member(doc, name, json::value(parse(text), memory), memory);
   }
   return compact(doc);
 }
@@ -69,21 +51,14 @@ std::map<std::string, std::string> members_json(std::string_view from,
   return out;
 }
 
-std::string json_string(std::string_view text) {
-  rapidjson::Value value(text.data(), static_cast<rapidjson::SizeType>(text.size()));
-  return compact(value);
-}
-
 std::map<std::string, std::string> named(std::string_view list, std::string_view prefix) {
   std::map<std::string, std::string> out;
   const auto doc = parse(list);
   if (!doc.IsArray())
     return out;
   for (const auto& one : doc.GetArray()) {
-    if (!one.IsObject() || !one.HasMember("Name") || !one["Name"].IsString())
-      continue;
-    std::string name = one["Name"].GetString();
-    if (name.starts_with(prefix))
+    auto name = json::string_at(one, "Name");
+    if (!name.empty() && name.starts_with(prefix))
       out[std::move(name)] = one.HasMember("Description") ? plain(one["Description"]) : "";
   }
   return out;
@@ -95,11 +70,10 @@ std::vector<std::uint64_t> logged(std::string_view list, std::string_view prefix
   if (!doc.IsArray())
     return out;
   for (const auto& one : doc.GetArray()) {
-    if (!one.IsObject() || !one.HasMember("Name") || !one["Name"].IsString() ||
-        !std::string_view(one["Name"].GetString()).starts_with(prefix) || !one.HasMember("Params") ||
-        !one["Params"].IsObject() || !one["Params"].HasMember("log") || !one["Params"]["log"].IsArray())
+    const auto* params = json::object_at(one, "Params");
+    if (!params || !json::text_at(one, "Name").starts_with(prefix))
       continue;
-    for (const auto& id : one["Params"]["log"].GetArray()) {
+    for (const auto& id : json::array_at(*params, "log")) {
       if (id.IsUint64())
         out.push_back(id.GetUint64());
     }

@@ -2,6 +2,8 @@
 // RapidJSON.
 #pragma once
 
+#include "util/json_value.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -21,7 +23,7 @@ namespace holdfast::chaos {
 /// The members of `from` named here, as JSON, to pass on to with_members.
 [[nodiscard]] std::map<std::string, std::string> members_json(std::string_view from,
                                                               const std::vector<std::string>& names);
-[[nodiscard]] std::string json_string(std::string_view text);
+inline constexpr auto& json_string = json::quoted;
 
 /// Name → Description of a list of objects whose names begin so.
 [[nodiscard]] std::map<std::string, std::string> named(std::string_view list, std::string_view prefix);

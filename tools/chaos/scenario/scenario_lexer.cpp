@@ -1,5 +1,7 @@
 #include "tools/chaos/scenario/scenario_lexer.hpp"
 
+#include "util/values.hpp"
+
 #include <charconv>
 
 namespace holdfast::chaos {
@@ -133,20 +135,11 @@ milliseconds line_reader::take_time(bool may_be_signed) {
     sign = text[0] == '-' ? -1 : 1;
     text.remove_prefix(1);
   }
-  std::uint64_t value = 0;
-  const auto [end, bad] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const std::uint64_t day =
-      may_be_signed ? 24ULL * 3'600'000 : 0; // nothing lasts so long here, but a clock may jump
-  const std::uint64_t scale = unit == "ms"    ? 1
-                              : unit == "s"   ? 1000
-                              : unit == "min" ? 60'000
-                              : unit == "d"   ? day
-                                              : 0;
-  if (bad != std::errc{} || scale == 0 || value > (may_be_signed ? longest_jump_ms : longest_ms) / scale)
+  const auto span = util::parse_duration(text, {});
+  if (!span || *span > milliseconds(may_be_signed ? longest_jump_ms : longest_ms))
     fail(expected);
   ++at_;
-  return milliseconds{sign * static_cast<std::int64_t>(value * scale)};
+  return sign * std::chrono::ceil<milliseconds>(*span);
 }
 
 target line_reader::take_target() {

@@ -151,7 +151,7 @@ std::string content_path(const std::string& folder, const msg::blob_id& id) {
 backup_record read_backup(const std::string& folder) {
   const auto path = folder + "/" + std::string(record_name);
   cluster::io_error error;
-  const auto text = cluster::real_files().read(path, longest_record, error);
+  const auto text = cluster::read_state_file(cluster::real_files(), path, longest_record, error);
   if (!text)
     throw failure{error.empty() ? folder + " holds no backup: there is no " + std::string(record_name)
                                 : error};

@@ -1,8 +1,8 @@
 #include "tools/holdfast/backup/backup_hooks.hpp"
 
 #include "tools/holdfast/client/document.hpp"
+#include "util/process.hpp"
 
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,14 +18,13 @@ namespace {
 
 /// How it failed; empty: it did not.
 std::string run_backup_hook(std::string program, std::string folder) {
-  const std::array<char*, 3> arguments = {program.data(), folder.data(), nullptr};
+  util::process_options hook{.arguments = {std::move(program), std::move(folder)},
+                             .environment = std::nullopt};
+  hook.streams.fill(util::inherited_stream);
   pid_t child = -1;
-  if (const int error = ::posix_spawn(&child, program.c_str(), nullptr, nullptr, arguments.data(), environ);
-      error != 0)
+  if (const int error = util::spawn_process(hook, child))
     return "cannot be run: " + std::generic_category().message(error);
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = util::wait_for_process(child);
   if (WIFSIGNALED(status))
     return "died of signal " + std::to_string(WTERMSIG(status));
   return WEXITSTATUS(status) == 0 ? "" : "ended with " + std::to_string(WEXITSTATUS(status));

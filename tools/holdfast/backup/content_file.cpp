@@ -15,7 +15,8 @@ namespace holdfast::cli {
 namespace {
 
 void sync_content_folder(const std::filesystem::path& folder) {
-  if (const auto error = cluster::real_files().sync_directory(folder.string()); !error.empty())
+  if (const auto error = cluster::sync_state_directory(cluster::real_files(), folder.string());
+      !error.empty())
     throw folder_failure{error};
 }
 
@@ -95,8 +96,8 @@ void mark_gone(const std::string& folder, const msg::blob_id& id) {
 
 void touch_marker(const std::string& path) {
   make_content_folder(std::filesystem::path(path).parent_path());
-  if (const auto error = cluster::real_files().write_new(path, {}); !error.empty())
-    throw folder_failure{error};
+  if (const auto made = cluster::real_files().open(path, wal::open_mode::create); !made)
+    throw folder_failure{made.failure().what};
 }
 
 } // namespace holdfast::cli

@@ -57,7 +57,7 @@ std::vector<key_record> read_key_files(const std::string& folder, const backup_r
   for (std::uint64_t number = 1;; ++number) {
     const auto path = folder + "/keys/" + key_file_name(number);
     cluster::io_error error;
-    const auto json = cluster::real_files().read(path, longest, error);
+    const auto json = cluster::read_state_file(cluster::real_files(), path, longest, error);
     if (!json && number > record.key_files)
       return out;
     auto& one = out.emplace_back();

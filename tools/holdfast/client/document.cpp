@@ -90,10 +90,6 @@ struct patch_maker {
 
 } // namespace
 
-value string_value(std::string_view text, document::AllocatorType& alloc) {
-  return {text.empty() ? "" : text.data(), static_cast<rapidjson::SizeType>(text.size()), alloc};
-}
-
 std::string string_of(const value& string) {
   return {string.GetString(), string.GetStringLength()};
 }
@@ -179,13 +175,6 @@ document word_to_json(const std::string& word) {
   if (msg::read_json(word, deepest_json, parsed))
     string_value(word, parsed.GetAllocator()).Swap(parsed);
   return parsed;
-}
-
-std::string to_compact(const value& v) {
-  rapidjson::StringBuffer buffer;
-  rapidjson::Writer<rapidjson::StringBuffer> writer{buffer};
-  v.Accept(writer);
-  return {buffer.GetString(), buffer.GetSize()};
 }
 
 namespace {

@@ -4,6 +4,8 @@
 // Single-threaded. Every function here throws cli::failure with a text for people when the input is bad.
 #pragma once
 
+#include "util/json_value.hpp"
+
 #include <rapidjson/document.h>
 
 #include <functional>
@@ -24,7 +26,7 @@ struct failure : std::runtime_error {
 /// Gets what is doubtful in an input that can still be read. Where it is empty, such input is an error.
 using warning_sink = std::function<void(const std::string&)>;
 
-[[nodiscard]] value string_value(std::string_view text, document::AllocatorType& alloc);
+inline constexpr auto& string_value = json::make_text;
 [[nodiscard]] std::string string_of(const value& string);
 
 /// The text behind an argument, after util::decode_text unless it is the argument itself.
@@ -62,7 +64,7 @@ struct input_text {
 /// A word of the command line as a JSON value: valid JSON stays what it is, anything else is a string.
 [[nodiscard]] document word_to_json(const std::string& word);
 
-[[nodiscard]] std::string to_compact(const value& v);
+inline constexpr auto& to_compact = json::compact;
 
 /// A copy of `v` with the keys of every object in order: server key order never shows in output.
 [[nodiscard]] document sorted(const value& v);

@@ -12,11 +12,6 @@
 namespace holdfast::api {
 namespace {
 
-std::size_t number_in(const json::value& from, std::string_view name) {
-  const auto* found = json::member(from, name);
-  return found && found->IsUint64() ? found->GetUint64() : 0;
-}
-
 /// Appends of different jobs must not wait for one counter: it is kept in 256 parts (FNV-1a of the key).
 std::string shard_of(std::string_view job) {
   std::uint32_t hash = 2166136261U;
@@ -38,15 +33,16 @@ log_head parse_log_head(const msg::object_ref& stored) {
   if (!doc)
     return {};
   const json::value& head = *doc;
-  log_head out{number_in(head, "Size"),
-               number_in(head, "Chunks"),
-               number_in(head, "First"),
-               number_in(head, "Moved"),
+  log_head out{json::number_at(head, "Size"),
+               json::number_at(head, "Chunks"),
+               json::number_at(head, "First"),
+               json::number_at(head, "Moved"),
                {}};
   out.movable = out.moved != 0 || json::flag_at(head, "Movable");
   if (const auto* last = json::member(head, "Last"))
-    out.last = {number_in(*last, "Bytes"), std::string(json::text_at(*last, "Sha256")),
-                std::string(json::text_at(*last, "By")), static_cast<std::int64_t>(number_in(*last, "At"))};
+    out.last = {json::number_at(*last, "Bytes"), std::string(json::text_at(*last, "Sha256")),
+                std::string(json::text_at(*last, "By")),
+                static_cast<std::int64_t>(json::number_at(*last, "At"))};
   return out;
 }
 

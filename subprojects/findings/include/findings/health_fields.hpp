@@ -2,6 +2,8 @@
 // empty, so that an older or newer member is no error. Pure.
 #pragma once
 
+#include "util/json_value.hpp"
+
 #include <rapidjson/document.h>
 
 #include <cstdint>
@@ -13,45 +15,24 @@ using value = rapidjson::Value;
 
 inline constexpr std::uint64_t day_s = 24 * 60 * 60; ///< seconds
 
-[[nodiscard]] inline std::uint64_t number(const value& from, const char* name) {
-  if (!from.IsObject())
-    return 0;
-  const auto found = from.FindMember(name);
-  return found != from.MemberEnd() && found->value.IsUint64() ? found->value.GetUint64() : 0;
+[[nodiscard]] inline auto number(const value& from, const char* name) {
+  return json::number_at(from, name);
 }
-
-[[nodiscard]] inline std::string text(const value& from, const char* name) {
-  if (!from.IsObject())
-    return {};
-  const auto found = from.FindMember(name);
-  return found != from.MemberEnd() && found->value.IsString() ? found->value.GetString() : "";
+[[nodiscard]] inline auto whole(const value& from, const char* name) {
+  return json::integer_at(from, name);
 }
-
-[[nodiscard]] inline bool flag(const value& from, const char* name) {
-  const auto found = from.IsObject() ? from.FindMember(name) : value::ConstMemberIterator{};
-  return from.IsObject() && found != from.MemberEnd() && found->value.IsTrue();
+[[nodiscard]] inline auto text(const value& from, const char* name) {
+  return json::string_at(from, name);
 }
+[[nodiscard]] inline auto flag(const value& from, const char* name) {
+  return json::flag_at(from, name);
+}
+inline constexpr auto& object_in = json::object_at;
 
 template <class Each>
 void for_each_in(const value& from, const char* name, const Each& each) {
-  const auto found = from.IsObject() ? from.FindMember(name) : value::ConstMemberIterator{};
-  if (from.IsObject() && found != from.MemberEnd() && found->value.IsArray()) {
-    for (const auto& item : found->value.GetArray())
-      each(item);
-  }
-}
-
-/// The object of that name; null when there is none.
-[[nodiscard]] inline const value* object_in(const value& from, const char* name) {
-  const auto found = from.IsObject() ? from.FindMember(name) : value::ConstMemberIterator{};
-  return from.IsObject() && found != from.MemberEnd() && found->value.IsObject() ? &found->value : nullptr;
-}
-
-/// The number of that name. Negative when the member says "never", or says nothing.
-[[nodiscard]] inline std::int64_t whole(const value& from, const char* name) {
-  const auto found = from.IsObject() ? from.FindMember(name) : value::ConstMemberIterator{};
-  return from.IsObject() && found != from.MemberEnd() && found->value.IsInt64() ? found->value.GetInt64()
-                                                                                : -1;
+  for (const auto& item : json::array_at(from, name))
+    each(item);
 }
 
 } // namespace holdfast::findings

@@ -13,9 +13,9 @@
 
 namespace holdfast::cluster {
 
-[[nodiscard]] io_error save_certificate(file_seam& files, const std::string& root,
+[[nodiscard]] io_error save_certificate(wal::file_system& files, const std::string& root,
                                         const msg::certificate_record& record);
 /// An empty record when there is none, or none that can be read: the store has it too.
-[[nodiscard]] msg::certificate_record load_certificate(file_seam& files, const std::string& root);
+[[nodiscard]] msg::certificate_record load_certificate(wal::file_system& files, const std::string& root);
 
 } // namespace holdfast::cluster

@@ -15,10 +15,10 @@
 
 namespace holdfast::cluster {
 
-[[nodiscard]] io_error save_seeds(file_seam& files, const std::string& root,
+[[nodiscard]] io_error save_seeds(wal::file_system& files, const std::string& root,
                                   const std::vector<join_member>& members);
 /// Empty: none are known, or the file cannot be read.
-[[nodiscard]] std::vector<join_member> load_seeds(file_seam& files, const std::string& root);
+[[nodiscard]] std::vector<join_member> load_seeds(wal::file_system& files, const std::string& root);
 
 /// Renames `wal` to `<wal>.damaged-<UTC>` (a number behind it when there is one of that name already) and
 /// makes an empty one. A crash in between leaves an empty or no `wal`, which the next start takes for lost.

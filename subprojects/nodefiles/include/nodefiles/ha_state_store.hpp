@@ -51,7 +51,7 @@ struct ha_state_load {
 class ha_state_store {
 public:
   /// `files` is borrowed. `base_root` must exist; `<base_root>/raft` is used for the copy and must exist too.
-  ha_state_store(file_seam& files, std::string base_root);
+  ha_state_store(wal::file_system& files, std::string base_root);
 
   /// Decides what this start runs with and writes it when it changed. Refreshes ApiUrl (HST-12).
   [[nodiscard]] ha_state_load load(const ha_options& from, const host_facts& host,
@@ -89,7 +89,7 @@ private:
                                    const host_facts& host, const known_identity& known,
                                    const std::function<std::string()>& new_uuid);
 
-  file_seam& files_;
+  wal::file_system& files_;
   std::string root_;
   std::string path_;
 };

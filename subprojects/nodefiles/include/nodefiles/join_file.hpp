@@ -65,13 +65,15 @@ struct member_identity {
 [[nodiscard]] std::optional<join_intent> parse_join_intent(const std::string& text);
 
 /// Each takes the base root. An error is what failed and why.
-[[nodiscard]] io_error save_join_intent(file_seam& files, const std::string& root, const join_intent& intent);
-[[nodiscard]] std::optional<join_intent> load_join_intent(file_seam& files, const std::string& root,
+[[nodiscard]] io_error save_join_intent(wal::file_system& files, const std::string& root,
+                                        const join_intent& intent);
+[[nodiscard]] std::optional<join_intent> load_join_intent(wal::file_system& files, const std::string& root,
                                                           io_error& error);
-[[nodiscard]] io_error drop_join_intent(file_seam& files, const std::string& root);
-[[nodiscard]] io_error save_member_identity(file_seam& files, const std::string& root,
+[[nodiscard]] io_error drop_join_intent(wal::file_system& files, const std::string& root);
+[[nodiscard]] io_error save_member_identity(wal::file_system& files, const std::string& root,
                                             const member_identity& who);
-[[nodiscard]] std::optional<member_identity> load_member_identity(file_seam& files, const std::string& root);
+[[nodiscard]] std::optional<member_identity> load_member_identity(wal::file_system& files,
+                                                                  const std::string& root);
 
 /// A folder below the base root that no earlier enrolment has used, also when two fall into one second or the
 /// clock went back: what stands in a used one would be taken for moved already.

@@ -12,8 +12,9 @@ namespace holdfast::cluster {
 
 /// Counts this start, durably, and returns its number; the first one is 1. A file that cannot be read counts
 /// as none.
-[[nodiscard]] std::uint64_t count_start(file_seam& files, const std::string& root, io_error& error);
+[[nodiscard]] std::uint64_t count_start(wal::file_system& files, const std::string& root, io_error& error);
 /// After a roll-back: this start is number `starts`.
-[[nodiscard]] io_error save_start_count(file_seam& files, const std::string& root, std::uint64_t starts);
+[[nodiscard]] io_error save_start_count(wal::file_system& files, const std::string& root,
+                                        std::uint64_t starts);
 
 } // namespace holdfast::cluster

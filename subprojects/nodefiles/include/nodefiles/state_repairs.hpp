@@ -57,8 +57,8 @@ private:
 };
 
 /// Both take the base root. A file that is damaged counts as none: the worst of it is a few repairs more.
-[[nodiscard]] io_error save_state_repairs(file_seam& files, const std::string& root,
+[[nodiscard]] io_error save_state_repairs(wal::file_system& files, const std::string& root,
                                           const state_repairs& repairs);
-[[nodiscard]] state_repairs load_state_repairs(file_seam& files, const std::string& root);
+[[nodiscard]] state_repairs load_state_repairs(wal::file_system& files, const std::string& root);
 
 } // namespace holdfast::cluster

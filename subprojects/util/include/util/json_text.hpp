@@ -1,6 +1,7 @@
 // A few helpers around RapidJSON for small objects. Reading is bounded and iterative. Pure; any thread.
 #pragma once
 
+#include "util/json_value.hpp"
 #include "util/limits.hpp"
 
 #include <rapidjson/document.h>
@@ -25,13 +26,10 @@ inline constexpr std::size_t own_text_depth = 64;
 /// True when `text` is any one JSON value, within the same bounds.
 [[nodiscard]] bool parse_value(std::string_view text, rapidjson::Document& out, std::size_t levels);
 
-/// The member as that type, or an empty value.
-[[nodiscard]] std::string text_at(const rapidjson::Value& object, const char* name);
-[[nodiscard]] bool flag_at(const rapidjson::Value& object, const char* name);
-[[nodiscard]] std::uint64_t number_at(const rapidjson::Value& object, const char* name);
-
-/// JSON text of any value of a document that parse_object() made: it recurses.
-[[nodiscard]] std::string json_of(const rapidjson::Value& value);
+using json::flag_at;
+using json::number_at;
+inline constexpr auto& text_at = json::string_at;
+inline constexpr auto& json_of = json::compact;
 
 /// Writes JSON member by member. Whoever nests says through raw() where an object or a list begins and ends.
 class object_writer {

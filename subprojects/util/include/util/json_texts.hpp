@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace holdfast::api::json {
+namespace holdfast::json {
 
 /// The elements of an array member as texts; none when it is no array.
 [[nodiscard]] inline std::vector<std::string> texts_at(const value& object, std::string_view name) {
@@ -30,4 +30,4 @@ inline void set_text(value& object, std::string_view name, std::string_view cont
   set_member(object, name, make_text(content, memory), memory);
 }
 
-} // namespace holdfast::api::json
+} // namespace holdfast::json

@@ -1,4 +1,4 @@
-// JSON values as the API uses them: bounded parsing, compact and indented text, comparison by value.
+// JSON values for all programs: bounded parsing, compact and indented text, comparison by value.
 // RapidJSON does the parsing and the writing; this file adds the limits and the rules of RFC 6902 §4.6.
 // Pure: any thread, no clock.
 #pragma once
@@ -9,10 +9,11 @@
 
 #include <array>
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 
-namespace holdfast::api::json {
+namespace holdfast::json {
 
 using value = rapidjson::Value;
 using document = rapidjson::Document;
@@ -63,6 +64,17 @@ struct limits {
 /// True when that member is `true`.
 [[nodiscard]] bool flag_at(const value& object, std::string_view name);
 
+/// As text_at(), but the result outlives the tree.
+[[nodiscard]] std::string string_at(const value& object, std::string_view name);
+/// An unsigned member, else 0.
+[[nodiscard]] std::uint64_t number_at(const value& object, std::string_view name);
+/// A signed member, else -1.
+[[nodiscard]] std::int64_t integer_at(const value& object, std::string_view name);
+/// A member that is an object, else null.
+[[nodiscard]] const value* object_at(const value& object, std::string_view name);
+/// The elements of an array member, else none.
+[[nodiscard]] std::span<const value> array_at(const value& object, std::string_view name);
+
 /// A string value that copies `s` into the allocator.
 [[nodiscard]] value make_text(std::string_view s, allocator& memory);
 /// Sets or replaces a member (name and value are taken over).
@@ -81,4 +93,4 @@ void set_member(value& object, std::string_view name, value&& v, allocator& memo
   return v.IsInt64() ? static_cast<long double>(v.GetInt64()) : static_cast<long double>(v.GetUint64());
 }
 
-} // namespace holdfast::api::json
+} // namespace holdfast::json

@@ -24,6 +24,8 @@ public:
   unique_fd(const unique_fd&) = delete;
   unique_fd& operator=(const unique_fd&) = delete;
   [[nodiscard]] int get() const { return fd_; }
+  /// The caller owns the descriptor from now on.
+  [[nodiscard]] int release() { return std::exchange(fd_, -1); }
   [[nodiscard]] bool valid() const { return fd_ >= 0; }
 
 private:
