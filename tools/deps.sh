@@ -11,6 +11,7 @@ set -euo pipefail
 build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yaml curl iproute2
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
+  'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
   libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq

@@ -10,4 +10,4 @@ transfer_sources = files('blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/bl
   'unpack/archive_reader.cpp', 'unpack/archive_rules.cpp', 'unpack/archive_source.cpp', 'unpack/explode_child.cpp',
   'unpack/reader_cage.cpp', 'unpack/unpacker.cpp')
 transfer_faulty_sources = files('blobs/posix_disk.cpp', 'blobs/sweep_rules.cpp', 'links/upload_rules.cpp')
-transfer_needs = [archive_dep]
+transfer_needs = [archive_dep, dependency('libseccomp')]

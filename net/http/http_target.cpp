@@ -1,6 +1,8 @@
 #include "net/http/http_target.hpp"
 
-#include "util/hex.hpp"
+#include <boost/url/encode.hpp>
+#include <boost/url/pct_string_view.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
 
 #include <algorithm>
 #include <cstdint>
@@ -17,24 +19,18 @@ constexpr std::string_view bad_start = "the path must start with '/'";
 
 /// Decodes into `out`; the result names what is wrong, empty when nothing is.
 std::string_view percent_decode(std::string_view in, bool plus_is_blank, std::string& out) {
-  out.clear();
-  out.reserve(in.size());
+  const auto encoded = boost::urls::make_pct_string_view(in);
+  if (!encoded)
+    return bad_escape;
+  boost::urls::encoding_opts options;
+  options.space_as_plus = plus_is_blank;
+  encoded->decode(options, boost::urls::string_token::assign_to(out));
   bool plain_ascii = true;
-  for (std::size_t i = 0; i < in.size(); ++i) {
-    char c = in[i];
-    if (c == '%') {
-      if (i + 2 >= in.size() || msg::hex_value(in[i + 1]) < 0 || msg::hex_value(in[i + 2]) < 0)
-        return bad_escape;
-      c = static_cast<char>(msg::hex_value(in[i + 1]) * 16 + msg::hex_value(in[i + 2]));
-      i += 2;
-    } else if (c == '+' && plus_is_blank) {
-      c = ' ';
-    }
+  for (const char c : out) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte == 0 || (!plus_is_blank && (byte < 0x20 || byte == 0x7f)))
       return bad_control;
     plain_ascii = plain_ascii && byte < 0x80;
-    out.push_back(c);
   }
   return plain_ascii || valid_utf8(out) ? std::string_view{} : bad_utf8;
 }
@@ -84,25 +80,6 @@ std::string_view strip_origin(std::string_view target) {
   return target;
 }
 
-std::string encode(std::string_view text, bool keep_slash) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '.' || c == '_' || c == '~' || (keep_slash && c == '/');
-    if (plain) {
-      out.push_back(c);
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out.push_back('%');
-    out.push_back(digits[byte >> 4U]);
-    out.push_back(digits[byte & 15U]);
-  }
-  return out;
-}
-
 } // namespace
 
 std::string_view decode_target(std::string_view target, http_head& head) {
@@ -129,10 +106,10 @@ std::string_view decode_target(std::string_view target, http_head& head) {
 }
 
 std::string encode_path(std::string_view path) {
-  return encode(path, true);
+  return boost::urls::encode(path, boost::urls::unreserved_chars + '/');
 }
 std::string encode_query(std::string_view text) {
-  return encode(text, false);
+  return boost::urls::encode(text, boost::urls::unreserved_chars);
 }
 
 } // namespace holdfast::net
