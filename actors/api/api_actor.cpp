@@ -1,27 +1,36 @@
 #include "actors/api/api_actor.hpp"
-#include <boost/asio/co_spawn.hpp>
+
+#include "actors/runtime/tasks.hpp"
 
 namespace holdfast::api {
 
+namespace {
+
+/// Lets writes in progress report their outcome, and streams send their close frame.
+constexpr auto request_grace = std::chrono::seconds(1);
+
+boost::asio::awaitable<bool> vacate_address(api_listener& listener) {
+  co_await listener.vacate();
+  co_return true;
+}
+
+} // namespace
+
 api_impl::api_impl(caf::actor_config& cfg, runtime::card_ptr card, api_config config)
-    : counting_actor(cfg, std::move(card)), config_(std::move(config)) {}
+    : task_actor(cfg, card, config.listener->executor(), request_grace), config_(std::move(config)) {}
 
 api_impl::behavior_type api_impl::make_behavior() {
-  instance_ = std::make_shared<api_instance>(config_.make_parts());
+  auto parts = config_.make_parts();
+  parts.tasks = tasks();
+  instance_ = std::make_shared<api_instance>(std::move(parts));
   // Subscribed before the first request, so that no cached right outlives a change.
   this->send(config_.replay, msg::changes_atom::value, caf::actor_cast<caf::actor>(this));
   config_.listener->set_instance(instance_);
-  instance_->open(config_.listener->executor());
+  instance_->open(tasks()->executor());
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
           [this](msg::listen_atom, const std::string& ip) { config_.listener->set_virtual_ip(ip); },
-          [this](msg::vacate_atom) {
-            auto promise = make_response_promise<caf::typed_response_promise<bool>>();
-            boost::asio::co_spawn(
-                config_.listener->executor(), config_.listener->vacate(),
-                [promise](const std::exception_ptr& error) mutable { promise.deliver(error == nullptr); });
-            return promise;
-          }};
+          [this](msg::vacate_atom) { return respond(config_.listener, vacate_address(*config_.listener)); }};
 }
 
 void api_impl::abandon() {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/api/api_listener.hpp"
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 #include "messages/actors.hpp"
 #include "messages/notice.hpp"
 #include "messages/vip.hpp"
@@ -25,7 +25,7 @@ struct api_config {
   std::function<instance_parts()> make_parts;
 };
 
-class api_impl final : public runtime::counting_actor<api_handle::base> {
+class api_impl final : public runtime::task_actor<api_handle::base> {
 public:
   api_impl(caf::actor_config& cfg, runtime::card_ptr card, api_config config);
   behavior_type make_behavior() override;

@@ -12,15 +12,14 @@
 #include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -38,6 +37,8 @@ api_instance::api_instance(instance_parts parts)
       router_(shared_, auth_, find_object_key), system_{shared_, auth_, *parts_.node}, events_(changes_) {
   shared_.instance = net::random_text(16);
   shared_.announce = [this](std::string_view action, std::string_view user, std::string_view principal) {
+    if (shared_.held()) // the subscribers' permissions may be outdated
+      return;
     event e;
     e.time = shared_.now();
     e.type = "users";
@@ -47,6 +48,7 @@ api_instance::api_instance(instance_parts parts)
     events_.publish(e);
   };
   shared_.workers = &workers_;
+  shared_.tasks = parts_.tasks;
   shared_.writes = parts_.forwarding.writes = &writes_;
   shared_.files = parts_.files.get();
   shared_.gate = parts_.gate;
@@ -87,9 +89,9 @@ api_instance::api_instance(instance_parts parts)
     fast_.end_sessions();
     if (active) {
       events_.hear_own_events(true);
-      boost::asio::co_spawn(loop_, add_missing_flags(), boost::asio::detached);
-      boost::asio::co_spawn(loop_, purge_jobs(), boost::asio::detached);
-      boost::asio::co_spawn(loop_, move_job_logs(), boost::asio::detached);
+      runtime::spawn(loop_, "api_instance.add_missing_flags", add_missing_flags());
+      runtime::spawn(loop_, "api_instance.purge_jobs", purge_jobs());
+      runtime::spawn(loop_, "api_instance.move_job_logs", move_job_logs());
     } else {
       events_.close_all(restarting, "this node is no longer active: reconnect");
     }
@@ -107,15 +109,7 @@ void api_instance::open(const boost::asio::any_io_executor& loop) {
   events_.open(loop);
   if (parts_.ring)
     publish_log_lines(*parts_.ring, events_, loop);
-  boost::asio::co_spawn(loop, keep_house(), [](const std::exception_ptr& thrown) {
-    if (!thrown)
-      return;
-    try {
-      std::rethrow_exception(thrown);
-    } catch (const std::exception& failure) {
-      msg::log_line("api_house_keeping").with("reason", failure.what()).error();
-    }
-  });
+  runtime::spawn(loop, "bootstrap", keep_house());
 }
 
 awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchange) {
@@ -157,10 +151,10 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
       co_return co_await forwarder_->handle_here(std::move(exchange));
   }
   auto* const latencies = latencies_of(head);
-  const auto arrived = std::chrono::steady_clock::now();
+  const auto arrived = runtime::clock::now();
   co_await forwarder_->handle(std::move(exchange));
   if (latencies != nullptr)
-    latencies->add(std::chrono::steady_clock::now() - arrived);
+    latencies->add(runtime::clock::now() - arrived);
 }
 
 /// Null for a request that lasts as long as its client likes, or waits for members on purpose.
@@ -251,6 +245,7 @@ void api_instance::close() {
   if (closed_)
     return;
   closed_ = true;
+  auth_.forget();
   fast_.end_sessions();
   changes_.end();
   forwarder_->close();
@@ -330,16 +325,16 @@ awaitable<net::http_response> api_instance::ask_active(const net::http_head& for
   // A backup from a standby needs the active node to compact its log.
   if (place && place->paired && !place->serves && request.target == "/api/v3/system/standby/stream")
     co_return co_await get_from_pair(console_.members, shared_, for_whom, request.target);
-  const auto end = std::chrono::steady_clock::now() + patience;
+  const auto end = runtime::clock::now() + patience;
   for (;;) {
     const auto exchange = std::make_shared<inner_exchange>(loop_, for_whom, request, shared_.instance);
     co_await forwarder_->ask_active(exchange);
     auto answer = exchange->take_answer();
     const bool open =
         answer.status == http_status::gateway_timeout || answer.status == http_status::service_unavailable;
-    if (!open || request.idempotency_key.empty() || closed_ || std::chrono::steady_clock::now() > end)
+    if (!open || request.idempotency_key.empty() || closed_ || runtime::clock::now() > end)
       co_return answer;
-    boost::asio::steady_timer pause(loop_, 100ms);
+    runtime::timer pause(loop_, 100ms);
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
 }
@@ -374,7 +369,7 @@ awaitable<bool> api_instance::fill_store() {
 /// before.
 awaitable<void> api_instance::add_missing_flags() {
   const auto self = shared_from_this();
-  boost::asio::steady_timer pause(loop_);
+  runtime::timer pause(loop_);
   for (flag_sweep sweep; active_ && !closed_ && !sweep.done();) {
     const auto read = co_await shared_.store.read(msg::consistency::linear);
     auto next = sweep;

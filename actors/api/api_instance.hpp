@@ -17,6 +17,7 @@
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "actors/runtime/clock.hpp"
 #include "messages/notice.hpp"
 
 #include <functional>
@@ -37,6 +38,7 @@ struct instance_parts {
   runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>(); ///< for traces
   forwarder_config forwarding;
   request_loops loops{};
+  std::shared_ptr<runtime::task_scope> tasks{}; ///< set by the actor
   /// Password of the default user, when this node fills an empty store. Without one that user is not made.
   std::optional<std::string> first_password{default_password};
   /// How often the active node looks for old jobs to delete.
@@ -115,10 +117,10 @@ private:
   std::shared_ptr<request_forwarder> forwarder_;
   std::optional<event_relay> relay_;
   boost::asio::any_io_executor loop_;
-  std::optional<boost::asio::steady_timer> alarm_;
-  std::optional<boost::asio::steady_timer> purge_alarm_;
+  std::optional<runtime::timer> alarm_;
+  std::optional<runtime::timer> purge_alarm_;
   std::uint64_t purge_turn_ = 0; ///< number of the loop that runs; an earlier loop ends when it wakes
-  std::optional<boost::asio::steady_timer> log_alarm_;
+  std::optional<runtime::timer> log_alarm_;
   std::uint64_t log_turn_ = 0; ///< as purge_turn_
   bool active_ = false;
   bool closed_ = false;

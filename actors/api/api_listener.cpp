@@ -1,5 +1,6 @@
 #include "actors/api/api_listener.hpp"
 
+#include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
 #include "messages/vip.hpp"
@@ -8,6 +9,45 @@
 namespace holdfast::api {
 
 namespace {
+
+/// These run outside the actor, so that an operator can see, resume and restart it.
+bool controls_actors(const net::http_head& head) {
+  return head.path.starts_with("/api/v3/system/actors") || head.path == "/api/v3/system/console";
+}
+
+/// What the CLI and the web UI request before they can control an actor.
+bool opens_session(const net::http_head& head) {
+  return head.method == net::http_method::get &&
+         (head.path == "/api/v3/system/consensus/peers" ||
+          (head.path.starts_with("/api/v3/users/") && head.path.ends_with("/token")));
+}
+
+runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_exchange> exchange) {
+  const auto& head = exchange->head();
+  const bool held = instance.shared().held();
+  if (held && !controls_actors(head) && !opens_session(head)) {
+    auto error =
+        unavailable(head.method_name,
+                    "The api actor is suspended: try another member, or run holdfast actors resume api");
+    error.not_done = true;
+    auto response = to_response(error);
+    co_return co_await exchange->respond(std::move(response));
+  }
+  auto work = instance.handle(exchange);
+  // A join restarts the actor, and its client must still get the response.
+  if (held || controls_actors(head) || head.path.starts_with("/api/v3/system/consensus/enroll"))
+    co_return co_await std::move(work);
+  try {
+    const auto executor = instance.shared().tasks->executor();
+    co_await runtime::run_on(executor, std::move(work));
+  } catch (const std::exception& error) {
+    if (!runtime::is_cancellation(error))
+      throw;
+    throw net::request_cancelled{
+        to_response(only_reads(head) ? unavailable(head.method_name, "The API is restarting; try again")
+                                     : outcome_unknown(head.method_name))};
+  }
+}
 
 net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
                                browser_options browsers) {
@@ -25,7 +65,7 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
     // Copied: the slot may be emptied while this request is on its way.
     const auto instance = *slot;
     if (instance) {
-      co_await instance->handle(std::move(exchange));
+      co_await serve_as_actor(*instance, std::move(exchange));
       co_return;
     }
     auto refusal = to_response(unavailable(exchange->head().method_name, "The API is restarting; try again"));

@@ -1,9 +1,9 @@
 #include "actors/api/listener_probe.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "messages/vitals.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -29,7 +29,7 @@ listener_probe::listener_probe(const boost::asio::any_io_executor& loop, listene
     : config_(std::move(config)), timer_(loop), client_(loop, without_kept_connections()) {}
 
 void listener_probe::open() {
-  boost::asio::co_spawn(timer_.get_executor(), run(shared_from_this()), boost::asio::detached);
+  runtime::spawn(timer_.get_executor(), "listener_probe.run", run(shared_from_this()));
 }
 
 void listener_probe::close() {
@@ -41,7 +41,7 @@ void listener_probe::close() {
 
 boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_ptr<listener_probe> self) {
   for (unsigned turn = 0; !closed_; ++turn) {
-    const auto began = std::chrono::steady_clock::now();
+    const auto began = runtime::clock::now();
     const auto view = config_.view();
     const bool in_company = view && view->clustered && view->members.size() > 1;
     std::string virtual_ip;
@@ -72,20 +72,20 @@ boost::asio::awaitable<net::client_failure> listener_probe::call(std::string hos
 
 boost::asio::awaitable<void> listener_probe::check(std::string virtual_ip) {
   const auto host = virtual_ip.empty() ? config_.where.host : virtual_ip;
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = runtime::clock::now();
   const auto accepted = config_.accepted();
   const auto failure = co_await call(host);
   if (closed_)
     co_return;
   // A listener that takes connections and is slow with them is busy, and a call that ends late met a loop that stood still. Another
   // member would be no better off with the same clients.
-  const auto ended = std::chrono::steady_clock::now();
+  const auto ended = runtime::clock::now();
   const bool late = ended - began > own_call_every;
   const bool busy = config_.accepted() != accepted || late;
   bool only_virtual = false;
   if (failure && !late && !virtual_ip.empty()) {
     const auto at_own_address = co_await call(config_.where.host);
-    only_virtual = !at_own_address && std::chrono::steady_clock::now() - ended < own_call_limit / 2;
+    only_virtual = !at_own_address && runtime::clock::now() - ended < own_call_limit / 2;
   }
   if (closed_)
     co_return;

@@ -3,11 +3,11 @@
 // the virtual IP calls that address, also in a pair. Any answer will do. Event loop only.
 #pragma once
 
+#include "actors/runtime/clock.hpp"
 #include "messages/routing_view.hpp"
 #include "net/http/http_client.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -39,7 +39,7 @@ private:
   boost::asio::awaitable<net::client_failure> call(std::string host);
 
   listener_probe_config config_;
-  boost::asio::steady_timer timer_;
+  runtime::timer timer_;
   net::http_client client_;
   std::shared_ptr<net::client_cancel> cancel_;
   std::uint32_t failures_ = 0;

@@ -1,10 +1,9 @@
 #include "actors/cluster/cluster.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 
 #include <algorithm>
 
@@ -21,8 +20,8 @@ cluster::cluster(cluster_config config) : config_(std::move(config)) {}
 boost::asio::awaitable<bool> cluster::finish(std::chrono::milliseconds limit) {
   const auto self = shared_from_this();
   known_.close();
-  const auto deadline = std::chrono::steady_clock::now() + limit;
-  while (errands_.use_count() > 1 && std::chrono::steady_clock::now() < deadline)
+  const auto deadline = runtime::clock::now() + limit;
+  while (errands_.use_count() > 1 && runtime::clock::now() < deadline)
     co_await node_.rest(std::chrono::milliseconds(1));
   const bool at_rest = errands_.use_count() == 1;
   co_await node_.rest(std::chrono::milliseconds(1)); // who asked for the last of them hears of it
@@ -107,7 +106,7 @@ void cluster::poke() {
     return;
   }
   following_ = true;
-  boost::asio::co_spawn(config_.executor, follow(), boost::asio::detached);
+  runtime::spawn(config_.executor, "cluster.follow", follow());
 }
 
 awaitable<void> cluster::follow() {
@@ -120,6 +119,7 @@ awaitable<void> cluster::follow() {
       again_ = again_ || more;
       watch_trust();
     } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
       msg::log_line("cluster_follow").with("reason", failure.what()).error();
     }
   } while (again_ && !known_.closed);
@@ -132,7 +132,7 @@ void cluster::compare_starts() {
   auto work = [self = shared_from_this(), errand = errands_]() -> awaitable<void> {
     co_await self->starts_.compare();
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "cluster.compare_starts", std::move(work));
 }
 
 void cluster::renew_trust() {
@@ -145,7 +145,7 @@ void cluster::renew_trust() {
       self->poke();
     }
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "cluster.renew_trust", std::move(work));
 }
 
 void cluster::watch_trust() {
@@ -155,7 +155,7 @@ void cluster::watch_trust() {
   auto work = [self = shared_from_this(), errand = errands_]() -> awaitable<void> {
     co_await self->trust_watch_.send();
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "cluster.watch_trust", std::move(work));
 }
 
 void cluster::note_upgrade() {
@@ -164,7 +164,7 @@ void cluster::note_upgrade() {
   auto work = [self = shared_from_this(), errand = errands_]() -> awaitable<void> {
     co_await self->gate_.note_upgrade();
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "cluster.note_upgrade", std::move(work));
 }
 
 awaitable<msg::cluster_answer> cluster::answer(msg::cluster_call call) {
@@ -179,6 +179,7 @@ awaitable<msg::cluster_answer> cluster::answer(msg::cluster_call call) {
     else
       out = co_await std::visit(hand, std::move(call));
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     msg::log_line("cluster_call").with("verb", name).with("reason", failure.what()).error();
     out = refused(500, std::string("the call failed: ") + failure.what());
   }
@@ -256,7 +257,7 @@ std::vector<std::string> cluster::newcomers() const {
 void cluster::on_newcomer_down(const std::string& raft_id, const std::string& reason) {
   const auto name = known_.to_consensus_id(raft_id);
   const auto what = "the replay actor of new member " + name + " exited: " + reason;
-  known_.unsteady = {raft_id, what, std::chrono::steady_clock::now() + std::chrono::seconds(5)};
+  known_.unsteady = {raft_id, what, runtime::clock::now() + std::chrono::seconds(5)};
   msg::log_line("newcomer_down")
       .with("member", name)
       .with("reason", reason)

@@ -1,6 +1,6 @@
 #include "actors/cluster/cluster_actor.hpp"
 
-#include <boost/asio/co_spawn.hpp>
+#include "actors/runtime/tasks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -48,11 +48,11 @@ cluster_impl::behavior_type cluster_impl::make_behavior() {
         auto work = [owner = cluster_, call]() -> boost::asio::awaitable<msg::cluster_answer> {
           co_return co_await owner->answer(*call);
         };
-        boost::asio::co_spawn(executor_, std::move(work),
-                              [promise](const std::exception_ptr&, msg::cluster_answer answer) mutable {
-                                promise.deliver(msg::cluster_answer_ptr(
-                                    std::make_shared<const msg::cluster_answer>(std::move(answer))));
-                              });
+        runtime::spawn(executor_, std::move(work),
+                       [promise](const std::exception_ptr&, msg::cluster_answer answer) mutable {
+                         promise.deliver(msg::cluster_answer_ptr(
+                             std::make_shared<const msg::cluster_answer>(std::move(answer))));
+                       });
         return promise;
       },
   };

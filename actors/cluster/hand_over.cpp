@@ -1,6 +1,7 @@
 // Requirements: STA-07, STA-08, STA-09, STA-10, OBS-08.
 #include "actors/cluster/hand_over.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>
@@ -23,8 +24,8 @@ constexpr auto safe_margin = 400ms;
 
 awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target) {
   // A member that has just connected cannot take over for an election timeout.
-  const auto deadline = std::chrono::steady_clock::now() + 2s + config_.limits.election_timeout_max;
-  while (!known_.closed && std::chrono::steady_clock::now() < deadline) {
+  const auto deadline = runtime::clock::now() + 2s + config_.limits.election_timeout_max;
+  while (!known_.closed && runtime::clock::now() < deadline) {
     const auto status = co_await node_.status();
     for (const auto& id : status.successors) {
       if (!target.is_nil() && id != to_string(target))
@@ -81,9 +82,9 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
                                ": see which node is active (ha active) before you repeat it");
   if (!done.value->done)
     co_return refused(409, "Leadership was not transferred: " + why);
-  const auto deadline = std::chrono::steady_clock::now() + 3s;
+  const auto deadline = runtime::clock::now() + 3s;
   auto after = co_await node_.status();
-  while (std::chrono::steady_clock::now() < deadline && !known_.closed &&
+  while (runtime::clock::now() < deadline && !known_.closed &&
          (after.active_id.empty() || after.active_id == raw.node_id)) {
     co_await node_.rest(5ms);
     after = co_await node_.status();
@@ -101,7 +102,7 @@ awaitable<msg::cluster_answer> hand_over::take_role() {
 }
 
 awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::milliseconds wait) {
-  const auto deadline = std::chrono::steady_clock::now() + wait;
+  const auto deadline = runtime::clock::now() + wait;
   msg::cluster_answer out;
   out.json = "false";
   auto raw = co_await node_.status();
@@ -119,7 +120,7 @@ awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::millisecon
   while (!raw.active_id.empty() && !known_.closed) {
     if (held_.fail_over_safe(raw, named))
       out.json = "true";
-    if (out.json == "true" || std::chrono::steady_clock::now() >= deadline)
+    if (out.json == "true" || runtime::clock::now() >= deadline)
       break;
     co_await node_.rest(20ms);
     raw = co_await node_.status();

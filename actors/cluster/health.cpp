@@ -1,6 +1,7 @@
 #include "actors/cluster/health.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/error_table.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
@@ -52,7 +53,7 @@ std::string files_json(const msg::files_status& files) {
 
 std::string persistent_errors_json() {
   std::vector<std::string> out;
-  for (const auto& error : msg::logged_errors().current(std::chrono::steady_clock::now()))
+  for (const auto& error : msg::logged_errors().current(runtime::clock::now()))
     out.push_back(msg::json_object()
                       .text("Event", error.event)
                       .text("Reason", error.reason)
@@ -183,11 +184,11 @@ void health::write_vitals(const msg::consensus_status& status, msg::json_object&
 
 awaitable<msg::cluster_answer> health::report() {
   const auto seen = co_await node_.status();
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = runtime::clock::now();
   const auto digest =
       co_await config_.ask->ask(config_.log_writer, part_limit, msg::digests_atom::value, std::uint64_t{0});
   const auto waited =
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began).count();
+      std::chrono::duration_cast<std::chrono::microseconds>(runtime::clock::now() - began).count();
   const auto links = co_await config_.ask->ask(config_.links, part_limit, msg::status_atom::value);
   const auto actors = co_await config_.ask->ask(config_.node, part_limit, msg::actors_atom::value);
   const auto vip = co_await config_.ask->ask(config_.vip, part_limit, msg::status_atom::value);

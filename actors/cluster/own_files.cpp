@@ -1,8 +1,8 @@
 #include "actors/cluster/own_files.hpp"
 
+#include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::cluster {
@@ -25,9 +25,7 @@ own_files::~own_files() {
 }
 
 awaitable<io_error> own_files::run(std::function<io_error()> work) {
-  auto on_thread = [work = std::move(work)]() -> awaitable<io_error> { co_return work(); };
-  co_return co_await boost::asio::co_spawn(thread_.get_executor(), std::move(on_thread),
-                                           boost::asio::use_awaitable);
+  return runtime::offload(thread_.get_executor(), std::move(work));
 }
 
 awaitable<std::string> own_files::keep_state(msg::ha_state next) {

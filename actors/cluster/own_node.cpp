@@ -1,10 +1,10 @@
 #include "actors/cluster/own_node.hpp"
 
 #include "actors/cluster/upkeep/change_fate.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::cluster {
@@ -81,9 +81,9 @@ awaitable<msg::admin_result> own_node::change_members(raft::membership_change ch
 /// Does not take "unknown" for an answer while it can still be found out: leadership that was lost on the way
 /// comes back here or is somebody else's soon, and then what is committed tells (change_fate.hpp).
 awaitable<msg::admin_result> own_node::change_members_surely(raft::membership_change change) {
-  const auto deadline = std::chrono::steady_clock::now() + fate_limit;
+  const auto deadline = runtime::clock::now() + fate_limit;
   auto out = co_await change_members(change);
-  while (out.unknown && !known_.closed && std::chrono::steady_clock::now() < deadline) {
+  while (out.unknown && !known_.closed && runtime::clock::now() < deadline) {
     const auto read = co_await config_.ask->ask(config_.replay, status_limit, msg::read_atom::value,
                                                 msg::consistency::linear);
     const auto seen = co_await status();
@@ -117,8 +117,8 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
           .with("reason", killed ? *killed.value : killed.error)
           .warn();
   }
-  const auto deadline = std::chrono::steady_clock::now() + life_limit;
-  while (!known_.closed && std::chrono::steady_clock::now() < deadline) {
+  const auto deadline = runtime::clock::now() + life_limit;
+  while (!known_.closed && runtime::clock::now() < deadline) {
     if (known_.members() && known_.members()->self == expected)
       co_return std::string{};
     co_await known_.members_changed(deadline);
@@ -127,7 +127,7 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
 }
 
 awaitable<void> own_node::rest(std::chrono::milliseconds span) {
-  boost::asio::steady_timer timer(config_.executor, span);
+  runtime::timer timer(config_.executor, span);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 

@@ -1,6 +1,7 @@
 #include "actors/cluster/removal.hpp"
 
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
+#include "actors/runtime/clock.hpp"
 #include "store/fault_tolerance.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
@@ -70,12 +71,12 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
   if (!votes)
     co_return std::string{};
   co_await held_.last_name(); // the first file may be younger than the last look
-  const auto deadline = std::chrono::steady_clock::now() + wait;
+  const auto deadline = runtime::clock::now() + wait;
   for (;;) {
     const auto seen = co_await node_.status();
     held_.watch(nullptr, seen);
     auto why = held_.vote_defect(seen);
-    if (why.empty() || known_.closed || std::chrono::steady_clock::now() >= deadline)
+    if (why.empty() || known_.closed || runtime::clock::now() >= deadline)
       co_return why;
     co_await node_.rest(100ms);
   }
@@ -83,8 +84,8 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
 
 /// Calls are judged by the records of the last look. The next one must not find the token that a removal has ended.
 awaitable<void> removal::until_seen(std::function<bool()> shown) {
-  const auto deadline = std::chrono::steady_clock::now() + next_look_limit;
-  while (!known_.closed && !shown() && std::chrono::steady_clock::now() < deadline)
+  const auto deadline = runtime::clock::now() + next_look_limit;
+  while (!known_.closed && !shown() && runtime::clock::now() < deadline)
     co_await node_.rest(5ms);
   if (!known_.closed && !shown())
     msg::log_line("removal_seen_late")

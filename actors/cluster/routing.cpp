@@ -1,6 +1,7 @@
 #include "actors/cluster/routing.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
@@ -118,7 +119,7 @@ void routing::journal_active(const std::string& active_id) {
 void routing::note_active(const msg::routing_view& before, const msg::routing_view& now) {
   if (before.active_id.empty() || before.active || before.active_id == now.active_id || !now.clustered)
     return;
-  if (!replication_lines_.allow(before.active_id, std::chrono::steady_clock::now()))
+  if (!replication_lines_.allow(before.active_id, runtime::clock::now()))
     return;
   const auto api = ":" + std::to_string(config_.api_port);
   const auto virtual_ip = net::url_host(net::without_prefix(known_.state->virt_addr));

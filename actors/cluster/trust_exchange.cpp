@@ -1,5 +1,7 @@
 #include "actors/cluster/trust_exchange.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
@@ -95,7 +97,7 @@ trust_exchange::trust_exchange(const cluster_tools& with)
     : cluster_part(with), secret_(net::random_hex(32)) {}
 
 bool trust_exchange::asks_too_often(const std::string& address) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   if (callers_.size() >= most_callers)
     std::erase_if(callers_, [now](const auto& row) { return now - row.second.second_began >= 1s; });
   if (callers_.size() >=
@@ -113,7 +115,7 @@ std::string trust_exchange::make_challenge(const std::string& raft_id, std::int6
 }
 
 bool trust_exchange::is_open(const std::string& challenge, const std::string& raft_id) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   std::erase_if(answered_, [now](const auto& row) { return row.second < now; });
   std::int64_t ends_ms = 0;
   const auto* end = challenge.data() + std::min(challenge.find('.'), challenge.size());
@@ -153,7 +155,7 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
   if (!known_.state->consensus_enabled || !key)
     co_return refused(403, "You are not a member of this cluster, or your key is not known here: re-enroll "
                            "this node (holdfast system ha enroll)");
-  const auto ends = std::chrono::steady_clock::now() + challenge_life;
+  const auto ends = runtime::clock::now() + challenge_life;
   if (ticket.empty()) {
     msg::cluster_answer out;
     out.json = msg::json_object()
@@ -200,7 +202,7 @@ std::vector<std::string> trust_exchange::whom_to_ask() const {
 awaitable<bool> trust_exchange::renew() {
   asking_ = true;
   const std::shared_ptr<void> done(nullptr, [this](void*) { asking_ = false; });
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto others = whom_to_ask(); // links may change meanwhile
   for (const auto& raft_id : others) {
     auto& last = asked_[raft_id];
@@ -212,10 +214,10 @@ awaitable<bool> trust_exchange::renew() {
     try {
       trouble = co_await ask(raft_id, renewed);
     } catch (const std::exception& failure) { // a root or key that cannot be read
+      runtime::rethrow_cancellation(failure);
       trouble = failure.what();
     }
-    const auto held =
-        trouble.empty() ? std::nullopt : lines_.allow(raft_id, std::chrono::steady_clock::now());
+    const auto held = trouble.empty() ? std::nullopt : lines_.allow(raft_id, runtime::clock::now());
     if (held)
       msg::log_line("trust_not_renewed")
           .with("member", known_.to_consensus_id(raft_id))

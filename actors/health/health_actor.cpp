@@ -1,8 +1,7 @@
 #include "actors/health/health_actor.hpp"
 
 #include "actors/runtime/counting_actor.hpp"
-
-#include <boost/asio/co_spawn.hpp>
+#include "actors/runtime/tasks.hpp"
 
 namespace holdfast::node {
 
@@ -25,7 +24,7 @@ public:
           const auto work = [monitor = monitor_, query]() -> boost::asio::awaitable<msg::health_answer> {
             co_return co_await monitor->answer(query);
           };
-          boost::asio::co_spawn(
+          runtime::spawn(
               executor_, work,
               [promise, life = life_](const std::exception_ptr&, msg::health_answer answer) mutable {
                 promise.deliver(
@@ -37,7 +36,7 @@ public:
           const auto work = [monitor = monitor_]() -> boost::asio::awaitable<void> {
             co_await monitor->tick();
           };
-          boost::asio::co_spawn(executor_, work, [life = life_](const std::exception_ptr&) {});
+          runtime::spawn(executor_, work, [life = life_](const std::exception_ptr&) {});
           delayed_send(this, health_beat, caf::tick_atom::value);
         },
     };

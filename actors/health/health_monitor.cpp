@@ -1,5 +1,6 @@
 #include "actors/health/health_monitor.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "findings/health_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -216,7 +217,7 @@ boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(
     box->entries = std::move(entries);
   });
   // It polls, because the journal's thread may outlive the loop, and so must not post to it.
-  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+  runtime::timer pause(co_await boost::asio::this_coro::executor);
   for (const auto until = steady::now() + journal_patience; steady::now() < until;) {
     pause.expires_after(std::chrono::milliseconds(5));
     co_await pause.async_wait(boost::asio::use_awaitable);

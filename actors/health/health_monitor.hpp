@@ -7,6 +7,7 @@
 #include "actors/health/sample.hpp"
 #include "actors/health/trends.hpp"
 #include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "findings/finding_book.hpp"
 #include "messages/notice.hpp"
@@ -32,7 +33,7 @@ public:
   boost::asio::awaitable<msg::health_answer> answer(msg::health_query query);
 
 private:
-  using steady = std::chrono::steady_clock;
+  using steady = runtime::clock;
 
   boost::asio::awaitable<void> look_unless_younger(std::chrono::milliseconds age);
   void take(const msg::api_report& report);

@@ -1,13 +1,12 @@
 #include "actors/rotation/root_rotation.hpp"
 
 #include "actors/rotation/token_plan.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "net/api_token.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 
 #include <algorithm>
 #include <cstdlib>
@@ -47,7 +46,7 @@ void root_rotation::poke() {
   if (std::exchange(following_, true))
     return;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->follow(); };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "root_rotation.poke", std::move(work));
 }
 
 awaitable<void> root_rotation::follow() {
@@ -55,6 +54,7 @@ awaitable<void> root_rotation::follow() {
     try {
       co_await look();
     } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
       msg::log_line("trust_rotation").with("reason", failure.what()).error();
     }
     looks_.set(0);
@@ -75,7 +75,7 @@ awaitable<void> root_rotation::look() {
   const auto now = std::min(before_comparison, std::chrono::system_clock::now());
   const auto step = next_step(picture_, config_.options, now, asked_.has_value());
   const auto trouble = step && depends_on_clock(*step) ? clock_trouble() : std::string();
-  const auto looked = std::chrono::steady_clock::now();
+  const auto looked = runtime::clock::now();
   const auto own_id = name_of(self_);
   news_.clock_in_the_way(own_id, trouble, looked);
   news_.look_at_clocks(own_id, clocks_, looked);
@@ -249,6 +249,7 @@ awaitable<msg::trust_status> root_rotation::status() {
       out.trouble = "this node is not serving";
     }
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     out.trouble = failure.what();
   }
   co_return out;
@@ -276,8 +277,8 @@ awaitable<msg::trust_status> root_rotation::rotate(msg::rotation_order order) {
   } else if (!under_way) {
     asked_ = order.principal;
   }
-  const auto deadline = std::chrono::steady_clock::now() + answer_limit;
-  while (!out.done && !closed_ && std::chrono::steady_clock::now() < deadline) {
+  const auto deadline = runtime::clock::now() + answer_limit;
+  while (!out.done && !closed_ && runtime::clock::now() < deadline) {
     const auto seen = looks_.version();
     poke();
     co_await looks_.changed(seen, deadline);
@@ -285,7 +286,7 @@ awaitable<msg::trust_status> root_rotation::rotate(msg::rotation_order order) {
     const bool signs = !out.roots.empty() && out.roots.front().number >= target;
     out.done = signs && (!order.distrust || out.roots.back().number >= target);
     if (!out.done) {
-      boost::asio::steady_timer pause(config_.executor, look_pause);
+      runtime::timer pause(config_.executor, look_pause);
       co_await pause.async_wait(boost::asio::use_awaitable);
     }
   }

@@ -3,13 +3,13 @@
 #pragma once
 
 #include "actors/rotation/root_rotation.hpp"
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 
 #include <memory>
 
 namespace holdfast::rotation {
 
-class rotation_impl final : public runtime::counting_actor<msg::rotation_actor::base> {
+class rotation_impl final : public runtime::task_actor<msg::rotation_actor::base> {
 public:
   rotation_impl(caf::actor_config& cfg, runtime::card_ptr card, rotation_config config);
   behavior_type make_behavior() override;
@@ -18,7 +18,6 @@ protected:
   void abandon() override { work_->close(); }
 
 private:
-  boost::asio::any_io_executor executor_;
   std::shared_ptr<root_rotation> work_;
 };
 

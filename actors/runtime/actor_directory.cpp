@@ -57,6 +57,7 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
   mailbox_.store(0, std::memory_order_relaxed);
   recorder_->forget_mailbox();
   suspend(false);
+  caught_up(suspensions());
   set_state(life_state::running);
   const std::lock_guard lock(error_mutex_);
   ++lives_.born;

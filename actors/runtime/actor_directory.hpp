@@ -57,6 +57,8 @@ public:
   void begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns);
   void handled(std::uint64_t busy_ns);
   void skipped();
+  /// The actor's own thread: work that did not pass through the mailbox.
+  void count(std::uint64_t messages) { messages_.fetch_add(messages, std::memory_order_relaxed); }
 
   /// The last messages and their times (actors/runtime/message_recorder.hpp).
   [[nodiscard]] const message_recorder& recorder() const { return *recorder_; }
@@ -71,7 +73,17 @@ public:
   [[nodiscard]] std::uint64_t restarts() const { return restarts_.load(std::memory_order_relaxed); }
 
   /// While suspended the actor leaves its messages in the mailbox (see counting_actor).
-  void suspend(bool on) { suspended_.store(on, std::memory_order_relaxed); }
+  void suspend(bool on) {
+    suspensions_ += on ? 1 : 0;
+    suspended_.store(on, std::memory_order_relaxed);
+  }
+  [[nodiscard]] std::uint64_t suspensions() const { return suspensions_; }
+  /// The actor has handled what arrived during its first `count` suspensions. Until then its tasks are held.
+  void caught_up(std::uint64_t count) {
+    if (!suspended())
+      caught_up_ = count;
+  }
+  [[nodiscard]] bool held() const { return caught_up_ != suspensions_; }
   [[nodiscard]] bool suspended() const { return suspended_.load(std::memory_order_relaxed); }
 
   void set_last_error(std::string_view text);
@@ -100,6 +112,8 @@ private:
   std::atomic<std::int64_t> started_ms_{0};
   std::atomic<life_state> state_{life_state::starting};
   std::atomic<bool> suspended_{false};
+  std::atomic<std::uint64_t> suspensions_{0};
+  std::atomic<std::uint64_t> caught_up_{0};
   mutable std::mutex error_mutex_;
   std::string last_error_; ///< this and what follows are guarded by error_mutex_
   life_count lives_;

@@ -6,8 +6,9 @@
 // last.
 #pragma once
 
+#include "actors/runtime/clock.hpp"
+
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <caf/detail/simple_actor_clock.hpp>
 
 #include <atomic>
@@ -21,6 +22,8 @@ public:
 
   /// Names the thread that runs the io_context. Call on that thread, before it runs the loop.
   void bind_thread();
+
+  [[nodiscard]] time_point now() const noexcept override { return clock::now(); }
 
   void set_ordinary_timeout(time_point due, caf::abstract_actor* who, caf::atom_value type,
                             std::uint64_t id) override;
@@ -44,7 +47,7 @@ private:
   void arm();
 
   boost::asio::io_context& io_;
-  boost::asio::steady_timer timer_;
+  runtime::timer timer_;
   std::atomic<std::thread::id> loop_thread_{};
   bool armed_ = false;
   time_point armed_for_{};

@@ -1,8 +1,8 @@
 #include "actors/runtime/asker.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/spare_nodes.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <caf/make_actor.hpp>
 #include <caf/monitorable_actor.hpp>
 
@@ -14,7 +14,6 @@ namespace holdfast::runtime {
 
 namespace {
 
-using clock = std::chrono::steady_clock;
 constexpr auto sweep_interval = std::chrono::milliseconds(50);
 
 } // namespace
@@ -34,6 +33,11 @@ public:
       const std::lock_guard lock(mutex_);
       if (!closed_) {
         id = ++last_id_;
+        if (ask->slot.is_connected())
+          ask->slot.assign([this, id](boost::asio::cancellation_type) {
+            if (const auto open = take(id))
+              open->complete(ask_status::cancelled, {}, {});
+          });
         spare_.put(open_, id, entry{std::move(ask), clock::now() + timeout});
         wake_sweeper = !std::exchange(sweeping_, true);
       }
@@ -115,7 +119,7 @@ private:
   }
 
   boost::asio::io_context& io_;
-  boost::asio::steady_timer timer_;
+  runtime::timer timer_;
   std::mutex mutex_;
   std::unordered_map<std::uint64_t, entry> open_;
   spare_nodes<decltype(open_)> spare_;

@@ -9,6 +9,8 @@
 // ask() may be called on any thread; the coroutine resumes on its own executor.
 #pragma once
 
+#include "actors/runtime/tasks.hpp"
+
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -29,6 +31,7 @@ enum class ask_status : std::uint8_t {
   answered,
   dead,      ///< there is no such actor (any more): surely not handled
   refused,   ///< the actor answered with an error
+  cancelled, ///< the asking task was cancelled: ask() throws
   timed_out, ///< no answer by the deadline: handled or not, nobody knows
 };
 
@@ -47,6 +50,8 @@ class open_ask {
 public:
   virtual ~open_ask() = default;
   virtual void complete(ask_status status, caf::message content, std::string error) = 0;
+
+  boost::asio::cancellation_slot slot;
 };
 
 template <class List>
@@ -59,7 +64,9 @@ struct single_type<caf::detail::type_list<T>> {
 template <class T, class Handler>
 class typed_open_ask final : public open_ask {
 public:
-  explicit typed_open_ask(Handler handler) : handler_(std::move(handler)) {}
+  explicit typed_open_ask(Handler handler) : handler_(std::move(handler)) {
+    slot = boost::asio::get_associated_cancellation_slot(handler_);
+  }
 
   void complete(ask_status status, caf::message content, std::string error) override {
     asked<T> answer;
@@ -76,7 +83,10 @@ public:
     // Posted, not run in place: the caller stands inside an actor's handler and must get back to it.
     auto executor = boost::asio::get_associated_executor(handler_);
     auto resume = [handler = std::move(handler_), answer = std::move(answer)]() mutable {
-      std::move(handler)(std::move(answer));
+      boost::system::error_code aborted;
+      if (answer.status == ask_status::cancelled)
+        aborted = boost::asio::error::operation_aborted;
+      std::move(handler)(aborted, std::move(answer));
     };
     using of_loop = boost::asio::io_context::executor_type;
     if (executor.target_type() == typeid(of_loop)) // one allocation instead of two
@@ -115,7 +125,8 @@ private:
   template <class T>
   boost::asio::awaitable<asked<T>> ask_message(caf::strong_actor_ptr actor, std::chrono::milliseconds timeout,
                                                caf::message content) {
-    return boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(asked<T>)>(
+    return boost::asio::async_initiate<const boost::asio::use_awaitable_t<>,
+                                       void(boost::system::error_code, asked<T>)>(
         [this](auto handler, caf::strong_actor_ptr to, std::chrono::milliseconds limit, caf::message what) {
           using ask_type = detail::typed_open_ask<T, std::decay_t<decltype(handler)>>;
           begin(std::make_unique<ask_type>(std::move(handler)), std::move(to), limit, std::move(what));

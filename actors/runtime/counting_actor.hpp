@@ -100,18 +100,18 @@ protected:
 
   [[nodiscard]] const card_ptr& card() const { return card_; }
 
-private:
-  /// CAF would run the actor wherever its sender runs.
-  [[nodiscard]] caf::execution_unit* own_unit(caf::execution_unit* of_sender) const {
-    return unit_ != nullptr ? unit_ : of_sender;
-  }
-
   /// The atom that a message begins with; 0 for one without, as an answer is.
   static std::uint64_t word_of(const caf::mailbox_element& element) {
     const auto& content = element.content();
     return !content.empty() && content.template match_element<caf::atom_value>(0)
                ? static_cast<std::uint64_t>(content.template get_as<caf::atom_value>(0))
                : 0;
+  }
+
+private:
+  /// CAF would run the actor wherever its sender runs.
+  [[nodiscard]] caf::execution_unit* own_unit(caf::execution_unit* of_sender) const {
+    return unit_ != nullptr ? unit_ : of_sender;
   }
 
   // A suspended actor still hears that it should end, or that what it watches ended.

@@ -2,9 +2,10 @@
 // seen at once: unlike a message, it cannot be overtaken by an answer that was sent later. Loop thread only.
 #pragma once
 
+#include "actors/runtime/clock.hpp"
+
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -35,8 +36,8 @@ public:
   }
   /// Wakes everybody who waits, without a new value, for instance because the waiting coroutines are to end.
   void wake() {
-    for (auto* timer : std::exchange(waiting_, {}))
-      timer->cancel();
+    for (auto* alarm : std::exchange(waiting_, {}))
+      alarm->cancel();
   }
 
   /// Returns when the version is another than `seen`, at `until`, or on wake(), whatever is first. The value
@@ -44,18 +45,18 @@ public:
   boost::asio::awaitable<void> changed(std::uint64_t seen, time_point until) {
     if (version_ != seen)
       co_return;
-    boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, until);
-    waiting_.insert(&timer);
+    runtime::timer alarm(co_await boost::asio::this_coro::executor, until);
+    waiting_.insert(&alarm);
     // However this coroutine ends, nobody wakes a timer that is gone.
-    const std::shared_ptr<void> leave(nullptr, [this, &timer](void*) { waiting_.erase(&timer); });
+    const std::shared_ptr<void> leave(nullptr, [this, &alarm](void*) { waiting_.erase(&alarm); });
     boost::system::error_code woken;
-    co_await timer.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
+    co_await alarm.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
   }
 
 private:
   T value_;
   std::uint64_t version_ = 0;
-  std::unordered_set<boost::asio::steady_timer*> waiting_;
+  std::unordered_set<runtime::timer*> waiting_;
 };
 
 } // namespace holdfast::runtime

@@ -1,5 +1,6 @@
 #include "actors/standby/standby.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/standby_json.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -147,7 +148,7 @@ void standby::poke() {
     if (room->facts_.paired)
       with.certificate.renew(*room->config_.ha_state(), room->config_.member_key, *room->config_.cluster_tls);
     const auto place = room->config_.place ? room->config_.place->get() : nullptr;
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = runtime::clock::now();
     if (place && place->paired && place->serves && room->config_.files && now >= with.next_holder) {
       with.next_holder = now + std::chrono::seconds(1); // repeated, because transfer may have restarted
       caf::anon_send(caf::actor_cast<msg::following_files_actor>(room->config_.files),

@@ -1,6 +1,6 @@
 #include "actors/standby/standby_impl.hpp"
 
-#include <boost/asio/co_spawn.hpp>
+#include "actors/runtime/tasks.hpp"
 
 #include <chrono>
 #include <utility>
@@ -13,25 +13,11 @@ constexpr auto standby_look_interval = std::chrono::milliseconds(500);
 
 } // namespace
 
-template <class Answer, class Make>
-caf::typed_response_promise<Answer> standby_impl::answer(Make make) {
-  auto promise = make_response_promise<caf::typed_response_promise<Answer>>();
-  auto work = [to = work_, make = std::move(make)]() -> boost::asio::awaitable<Answer> {
-    co_return co_await make(*to);
-  };
-  boost::asio::co_spawn(
-      executor_, std::move(work), [promise](const std::exception_ptr& failed, Answer made) mutable {
-        if (failed)
-          promise.deliver(caf::make_error(caf::sec::runtime_error, runtime::describe(failed)));
-        else
-          promise.deliver(std::move(made));
-      });
-  return promise;
-}
-
 standby_impl::standby_impl(caf::actor_config& cfg, runtime::card_ptr card, standby_config config)
-    : counting_actor(cfg, std::move(card)), executor_(config.executor), log_writer_(config.log_writer),
-      work_(std::make_shared<standby>(std::move(config))) {}
+    : task_actor(cfg, card, config.executor), log_writer_(config.log_writer) {
+  config.executor = tasks()->executor();
+  work_ = std::make_shared<standby>(std::move(config));
+}
 
 standby_impl::behavior_type standby_impl::make_behavior() {
   using namespace msg;
@@ -44,14 +30,10 @@ standby_impl::behavior_type standby_impl::make_behavior() {
           send(log_writer_, synced_atom::value, caf::actor_cast<caf::actor>(this));
         delayed_send(this, standby_look_interval, caf::tick_atom::value);
       },
-      [this](call_atom, const standby_call_ptr& what) {
-        return answer<cluster_answer_ptr>([what](standby& to) { return to.call(what); });
-      },
+      [this](call_atom, const standby_call_ptr& what) { return respond(work_, work_->call(what)); },
       [this](stream_atom, const stream_offer_ptr& offer) { work_->on_stream(offer); },
-      [this](status_atom) { return answer<standby_status_ptr>([](standby& to) { return to.status(); }); },
-      [this](spread_atom, const blob& what) {
-        return answer<content_copies>([what](standby& to) { return to.spread(what); });
-      },
+      [this](status_atom) { return respond(work_, work_->status()); },
+      [this](spread_atom, const blob& what) { return respond(work_, work_->spread(what)); },
       [this](synced_atom, std::uint64_t index, const log_piece_ptr& added) {
         work_->on_synced(index, added);
       },

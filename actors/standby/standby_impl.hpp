@@ -2,27 +2,22 @@
 // streams come back by themselves.
 #pragma once
 
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 #include "actors/standby/standby.hpp"
 
 #include <memory>
 
 namespace holdfast::standby {
 
-class standby_impl final : public runtime::counting_actor<msg::standby_actor::base> {
+class standby_impl final : public runtime::task_actor<msg::standby_actor::base> {
 public:
   standby_impl(caf::actor_config& cfg, runtime::card_ptr card, standby_config config);
   behavior_type make_behavior() override;
 
 protected:
-  void abandon() override { work_->close(); }
+  void abandon() override { std::exchange(work_, nullptr)->close(); }
 
 private:
-  /// Runs `make(work)` on the loop and gives what it returns to whoever asked.
-  template <class Answer, class Make>
-  caf::typed_response_promise<Answer> answer(Make make);
-
-  boost::asio::any_io_executor executor_;
   msg::log_source_actor log_writer_;
   std::shared_ptr<standby> work_;
 };

@@ -1,12 +1,12 @@
 #include "actors/standby/standby_part.hpp"
 
 #include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "util/base64.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/host_name.hpp>
 
 #include <utility>
@@ -17,13 +17,7 @@ void standby_part::begin(const char* what, std::function<boost::asio::awaitable<
   const auto life = life_.lock();
   if (!life || facts_.closed)
     return;
-  boost::asio::co_spawn(config_.executor, std::move(work), [life, what](const std::exception_ptr& failed) {
-    if (failed)
-      msg::log_line("standby_work_failed")
-          .with("work", what)
-          .with("reason", runtime::describe(failed))
-          .error();
-  });
+  runtime::spawn(config_.executor, what, [life, work = std::move(work)] { return work(); });
 }
 
 msg::standby_record standby_part::own_record() const {

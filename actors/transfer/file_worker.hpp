@@ -3,6 +3,8 @@
 // more wait for the disk behind copies and at their end, so that the next bytes are written and hashed meanwhile.
 #pragma once
 
+#include "actors/runtime/tasks.hpp"
+
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -34,27 +36,7 @@ public:
   /// be void. Throws what it throws. Work of one lane begins in the order of the calls; but for urgent work it may overlap.
   template <class Work>
   boost::asio::awaitable<std::invoke_result_t<Work&>> run(work_lane lane, Work work) {
-    using result = std::invoke_result_t<Work&>;
-    using answer = std::shared_ptr<std::optional<result>>;
-    auto begin = [this, lane](auto handler, Work job) {
-      boost::asio::post(pool(lane), [handler = std::move(handler), job = std::move(job)]() mutable {
-        auto made = std::make_shared<std::optional<result>>();
-        std::exception_ptr failed;
-        try {
-          made->emplace(job());
-        } catch (...) {
-          failed = std::current_exception();
-        }
-        auto executor = boost::asio::get_associated_executor(handler);
-        boost::asio::post(executor, [handler = std::move(handler), failed, made]() mutable {
-          std::move(handler)(failed, made);
-        });
-      });
-    };
-    const auto out = co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>,
-                                                          void(std::exception_ptr, answer)>(
-        begin, boost::asio::use_awaitable, std::move(work));
-    co_return std::move(**out);
+    return runtime::offload(pool(lane).get_executor(), std::move(work));
   }
 
   /// The same for work that nobody waits for. It must not throw.

@@ -1,10 +1,8 @@
 #include "actors/transfer/transfer.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/transfer/transfer_parts.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -12,7 +10,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -155,7 +153,7 @@ void transfer::on_frame(const std::string& member, const msg::frame_ptr& frame) 
       co_await self->parts_->uploads.leave(offer.upload);
       self->parts_->pull.follow(member, offer);
     };
-    boost::asio::co_spawn(config_.executor, std::move(follow), boost::asio::detached);
+    runtime::spawn(config_.executor, "transfer.on_frame", std::move(follow));
   } else if (const auto* wrong = std::get_if<frames::doubt>(&*read)) {
     look_at_doubted(wrong->id);
   } else if (const auto* order = std::get_if<frames::unpack>(&*read)) {
@@ -173,7 +171,7 @@ void transfer::look_at_doubted(const msg::blob_id& id) {
     const std::vector<msg::blob_id> ids{id};
     co_await self->parts_->care.verify(ids);
   };
-  boost::asio::co_spawn(config_.executor, std::move(look), boost::asio::detached);
+  runtime::spawn(config_.executor, "transfer.look_at_doubted", std::move(look));
 }
 
 awaitable<msg::landing_result> transfer::receive(msg::upload_wish_ptr wish) {
@@ -326,7 +324,7 @@ awaitable<std::string> transfer::verify(const std::string& path) {
 }
 
 awaitable<bool> transfer::await_drawing(steady::time_point until) {
-  boost::asio::steady_timer pause(config_.executor);
+  runtime::timer pause(config_.executor);
   while (drawing_ || !facts_.caught_up || !facts_.moved.empty() || !changed_.empty()) {
     if (facts_.closed || steady::now() >= until)
       co_return false;

@@ -2,7 +2,7 @@
 // and decides nothing itself. Restarts alone; what was under way is found on the disk.
 #pragma once
 
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 #include "actors/transfer/transfer.hpp"
 
 #include <memory>
@@ -10,7 +10,7 @@
 
 namespace holdfast::transfer {
 
-class transfer_impl final : public runtime::counting_actor<msg::following_files_actor::base> {
+class transfer_impl final : public runtime::task_actor<msg::following_files_actor::base> {
 public:
   transfer_impl(caf::actor_config& cfg, runtime::card_ptr card, transfer_config config);
   behavior_type make_behavior() override;
@@ -21,11 +21,6 @@ protected:
   void abandon() override { std::exchange(work_, nullptr)->close(); }
 
 private:
-  /// Runs `make(work)` on the loop and gives what it returns to whoever asked.
-  template <class Answer, class Make>
-  caf::typed_response_promise<Answer> answer(Make make);
-
-  boost::asio::any_io_executor executor_;
   std::shared_ptr<transfer> work_;
 };
 

@@ -1,12 +1,12 @@
 // How transfer follows the names of the store.
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/transfer_names.hpp"
 #include "actors/transfer/transfer_parts.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -48,7 +48,7 @@ void transfer::poke() {
     return;
   looking_ = true;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->look_until_quiet(); };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "transfer_look.poke", std::move(work));
 }
 
 awaitable<void> transfer::look_until_quiet() {
@@ -56,6 +56,7 @@ awaitable<void> transfer::look_until_quiet() {
     try {
       co_await look();
     } catch (const std::exception& failed) {
+      runtime::rethrow_cancellation(failed);
       msg::log_line("files_look_failed").with("reason", failed.what()).error();
       anew_ = true;
       break; // the next tick looks again
@@ -256,12 +257,13 @@ void transfer::draw_soon() {
     try {
       co_await self->draw();
     } catch (const std::exception& failed) {
+      runtime::rethrow_cancellation(failed);
       msg::log_line("files_not_drawn").with("reason", failed.what()).error();
       self->draw_all_ = true;
     }
     self->drawing_ = false;
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "transfer_look.draw_soon", std::move(work));
 }
 
 awaitable<void> transfer::draw() {
@@ -283,7 +285,7 @@ awaitable<void> transfer::draw() {
         const std::string everything;
         co_await self->adopt(everything, steady::time_point::max());
       };
-      boost::asio::co_spawn(config_.executor, std::move(take_in), boost::asio::detached);
+      runtime::spawn(config_.executor, "transfer_look.draw", std::move(take_in));
     }
   }
 }
@@ -298,7 +300,7 @@ void transfer::care_soon() {
     co_await self->care();
     self->caring_ = false;
   };
-  boost::asio::co_spawn(config_.executor, std::move(work), boost::asio::detached);
+  runtime::spawn(config_.executor, "transfer_look.care_soon", std::move(work));
 }
 
 awaitable<void> transfer::care() {
@@ -311,9 +313,10 @@ awaitable<void> transfer::care() {
                     path = edited.size() == 1 ? *edited.begin() : std::string()]() -> awaitable<void> {
         co_await self->adopt(path, steady::now());
       };
-      boost::asio::co_spawn(config_.executor, std::move(again), boost::asio::detached);
+      runtime::spawn(config_.executor, "transfer_look.care", std::move(again));
     }
   } catch (const std::exception& failed) {
+    runtime::rethrow_cancellation(failed);
     msg::log_line("files_care_failed").with("reason", failed.what()).error();
   }
 }

@@ -1,10 +1,9 @@
 #include "actors/transfer/transfer_part.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -19,22 +18,20 @@ std::string own_name(const msg::files_setup& setup) {
 }
 
 void transfer_part::begin(const char* what, std::function<awaitable<void>()> work) const {
-  auto run = [life = life_.lock(), what, work = std::move(work)]() -> awaitable<void> {
-    try {
-      co_await work();
-    } catch (const std::exception& failed) {
-      msg::log_line("files_work_failed").with("work", what).with("reason", failed.what()).error();
-    }
-  };
-  boost::asio::co_spawn(config_.executor, std::move(run), boost::asio::detached);
+  runtime::spawn(config_.executor, what, [life = life_.lock(), work = std::move(work)] { return work(); });
+}
+
+void transfer_part::clean_up(const char* what, std::function<awaitable<void>()> work) const {
+  runtime::spawn_cleanup(config_.executor, what,
+                         [life = life_.lock(), work = std::move(work)] { return work(); });
 }
 
 awaitable<void> transfer_part::take_turn(std::uint64_t bytes) const {
-  using clock = std::chrono::steady_clock;
+  using clock = runtime::clock;
   if (!config_.pace)
     co_return;
   const auto pace = config_.pace;
-  boost::asio::steady_timer timer(config_.executor);
+  runtime::timer timer(config_.executor);
   for (auto rest = pace->wait(clock::now()); rest > clock::duration{}; rest = pace->wait(clock::now())) {
     timer.expires_after(rest);
     co_await timer.async_wait(boost::asio::use_awaitable);

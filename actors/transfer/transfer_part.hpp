@@ -59,6 +59,8 @@ protected:
 
   /// Runs `work` on the loop. The room lives until it ends; what it throws is logged under `what`.
   void begin(const char* what, std::function<boost::asio::awaitable<void>()> work) const;
+  /// The same, but the actor's exit does not cancel it.
+  void clean_up(const char* what, std::function<boost::asio::awaitable<void>()> work) const;
   /// Waits until bulk of that size may move, and counts it. Before each piece that is read or written.
   boost::asio::awaitable<void> take_turn(std::uint64_t bytes) const;
   /// This content came to this disk, or went: `table` knows it, and its names are drawn anew.

@@ -300,8 +300,12 @@ asio::awaitable<void> http_connection::handle() {
   body_error_ = 0;
   exchange_->connection = this;
   bool failed = false;
+  std::optional<http_response> cancelled;
   try {
     co_await shared_->handler(exchange_);
+  } catch (request_cancelled& thrown) {
+    cancelled = std::move(thrown.response);
+    close_after_ = true;
   } catch (const std::exception& error) {
     failed = true;
     log_failure(exchange_->head_, error.what());
@@ -322,7 +326,7 @@ asio::awaitable<void> http_connection::handle() {
     const unsigned status = body_error_ != 0 && !failed ? body_error_ : http_status::internal_server_error;
     const std::string text =
         status == http_status::internal_server_error ? std::string("internal error") : body_error_text_;
-    auto response = shared_->error(status, text, &exchange_->head_);
+    auto response = cancelled ? std::move(*cancelled) : shared_->error(status, text, &exchange_->head_);
     co_await respond(exchange_->head_, std::move(response));
   }
   // The next request begins behind the body, so the rest of the body must be read first.

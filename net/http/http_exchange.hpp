@@ -149,4 +149,9 @@ public:
 /// the caller configured and logs; it never takes the process down.
 using http_handler = std::function<boost::asio::awaitable<void>(std::shared_ptr<http_exchange>)>;
 
+/// Thrown by a handler that was cancelled. The client gets `response` unless another has begun, and the connection closes.
+struct request_cancelled {
+  http_response response;
+};
+
 } // namespace holdfast::net

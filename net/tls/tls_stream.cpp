@@ -1,6 +1,7 @@
 #include "net/tls/tls_stream.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/bind_executor.hpp>
 #include <boost/asio/post.hpp>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -96,11 +97,14 @@ tls_progress tls_stream::attempt(asio::const_buffer bytes) {
 // NOLINTBEGIN(misc-no-recursion): the loop makes the next call
 template <class Buffer, class Handler>
 void tls_stream::go_on(Buffer buffer, const tls_progress& so_far, Handler handler) {
+  // Only a cancellable coroutine may have an executor other than the socket's. The others save the detour.
+  const auto slot = asio::get_associated_cancellation_slot(handler);
+  const auto executor =
+      slot.is_connected() ? asio::get_associated_executor(handler, get_executor()) : get_executor();
   if (so_far.needs == tls_progress::need::nothing)
-    return asio::post(get_executor(), [handler = std::move(handler), so_far]() mutable {
+    return asio::post(executor, [handler = std::move(handler), so_far]() mutable {
       std::move(handler)(so_far.error, so_far.bytes);
     });
-  const auto slot = asio::get_associated_cancellation_slot(handler);
   auto ready = [this, buffer, handler = std::move(handler)](const error_code& failed) mutable {
     const auto next = failed ? tls_progress{.error = failed} : attempt(buffer);
     if (next.needs == tls_progress::need::nothing)
@@ -108,7 +112,11 @@ void tls_stream::go_on(Buffer buffer, const tls_progress& so_far, Handler handle
     else
       go_on(buffer, next, std::move(handler));
   };
-  socket_.async_wait(wait_type_of(so_far.needs), asio::bind_cancellation_slot(slot, std::move(ready)));
+  if (slot.is_connected())
+    socket_.async_wait(wait_type_of(so_far.needs),
+                       asio::bind_executor(executor, asio::bind_cancellation_slot(slot, std::move(ready))));
+  else
+    socket_.async_wait(wait_type_of(so_far.needs), std::move(ready));
 }
 // NOLINTEND(misc-no-recursion)
 

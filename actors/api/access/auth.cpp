@@ -4,6 +4,7 @@
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "store/cluster_records.hpp"
@@ -50,7 +51,7 @@ api_auth::~api_auth() {
 
 const api_auth::entry* api_auth::known(const net::http_head& head) {
   const auto header = head.header("authorization");
-  if (header.empty())
+  if (header.empty() || shared_.held() || shared_.changes.ended()) // a revocation would go unnoticed
     return nullptr;
   const auto key = cache_key_.sign(header);
   const auto* found = identities_.use(key);
@@ -263,8 +264,8 @@ boost::asio::awaitable<api_auth::turn_ptr> api_auth::worker_turn() {
   if (worker_busy_) {
     if (waiting_.size() >= most_waiting)
       throw api_error(unavailable("", "Too many logins at once; try again"));
-    boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
-    timer.expires_at(boost::asio::steady_timer::time_point::max());
+    runtime::timer timer(co_await boost::asio::this_coro::executor);
+    timer.expires_at(runtime::timer::time_point::max());
     const auto place = waiting_.insert(waiting_.end(), &timer);
     // However this coroutine ends, its place in the line ends with it.
     const std::shared_ptr<void> leave(nullptr, [this, place](void*) {

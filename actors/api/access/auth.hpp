@@ -8,10 +8,10 @@
 #include "actors/api/access/login_gate.hpp"
 #include "actors/api/access/recent_table.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/digest.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -99,14 +99,10 @@ private:
   using turn_ptr = std::shared_ptr<void>;
   boost::asio::awaitable<turn_ptr> worker_turn();
   void end_turn();
-  template <class Result, class Work>
-  static boost::asio::awaitable<Result> perform(Work work) {
-    co_return work();
-  }
+
   template <class Work>
   boost::asio::awaitable<std::invoke_result_t<Work>> on_worker(Work work) {
-    auto piece = perform<std::invoke_result_t<Work>, Work>(std::move(work));
-    co_return co_await boost::asio::co_spawn(worker_, std::move(piece), boost::asio::use_awaitable);
+    return runtime::offload(worker_.get_executor(), std::move(work));
   }
   void remember(std::string_view header, entry made);
 
@@ -122,7 +118,7 @@ private:
   counters counters_;
   std::string decoy_hash_;
   bool worker_busy_ = false;
-  std::list<boost::asio::steady_timer*> waiting_;
+  std::list<runtime::timer*> waiting_;
   boost::asio::thread_pool worker_{1};
 };
 

@@ -2,12 +2,12 @@
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/http/error_body.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/address.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -29,7 +29,7 @@ std::string address_of(std::string_view client) {
 awaitable<void> hold_back(milliseconds time) {
   if (time.count() <= 0)
     co_return;
-  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, time);
+  runtime::timer timer(co_await boost::asio::this_coro::executor, time);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 
@@ -74,8 +74,7 @@ awaitable<void> login_gate::refuse_closed(const login_source& from) const {
 /// Returns with a turn that end_turn() gave away.
 awaitable<void> login_gate::wait_in_line(const login_source& from) {
   using outcome = login_line::outcome;
-  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor,
-                                  boost::asio::steady_timer::time_point::max());
+  runtime::timer timer(co_await boost::asio::this_coro::executor, runtime::timer::time_point::max());
   login_line::asker mine{address_of(from.client), known_.contains(from.user), [&timer] { timer.cancel(); }};
   bool taken = false;
   // However this coroutine ends, its place ends with it, and a turn that it did not take goes to the next.

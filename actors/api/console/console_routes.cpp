@@ -1,9 +1,8 @@
 #include "actors/api/console/console_routes.hpp"
 
 #include "actors/api/console/console_session.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
-
-#include <boost/asio/steady_timer.hpp>
 
 namespace holdfast::api {
 
@@ -38,7 +37,7 @@ awaitable<identity_ptr> log_in_by_message(request_context& ctx, console_services
                                           std::shared_ptr<net::websocket> socket, net::http_head& head) {
   constexpr std::uint16_t not_allowed = 1008; // RFC 6455 §7.4.1
   constexpr std::uint16_t try_later = 1013;
-  boost::asio::steady_timer limit(ctx.exchange->executor(), console_log_in_time);
+  runtime::timer limit(ctx.exchange->executor(), console_log_in_time);
   limit.async_wait([socket](const boost::system::error_code& cancelled) {
     if (!cancelled)
       socket->close_with(not_allowed, "no authentication within 5 s");

@@ -1,8 +1,7 @@
 #include "actors/api/console/console_session.hpp"
 
+#include "actors/runtime/tasks.hpp"
 #include "util/json_text.hpp"
-
-#include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
 
@@ -97,14 +96,13 @@ awaitable<void> console_session::run() {
 
 void console_session::start(awaitable<void> task) {
   ++tasks_;
-  boost::asio::co_spawn(loop_, std::move(task),
-                        [self = shared_from_this()](const std::exception_ptr& thrown) {
-                          constexpr std::uint16_t internal_error = 1011;
-                          if (thrown)
-                            self->end(internal_error, "the stream failed: reconnect");
-                          --self->tasks_;
-                          self->changed_.wake();
-                        });
+  runtime::spawn(loop_, std::move(task), [self = shared_from_this()](const std::exception_ptr& thrown) {
+    constexpr std::uint16_t internal_error = 1011;
+    if (thrown)
+      self->end(internal_error, "the stream failed: reconnect");
+    --self->tasks_;
+    self->changed_.wake();
+  });
 }
 
 awaitable<void> console_session::rest(steady::duration span) {

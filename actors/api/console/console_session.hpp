@@ -6,6 +6,7 @@
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
 #include "actors/api/console/console_routes.hpp"
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 
 #include <map>
@@ -25,7 +26,7 @@ public:
   boost::asio::awaitable<void> run();
 
 private:
-  using steady = std::chrono::steady_clock;
+  using steady = runtime::clock;
   /// The stream of another member.
   struct relay {
     line_subject member;

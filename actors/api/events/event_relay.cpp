@@ -1,8 +1,8 @@
 #include "actors/api/events/event_relay.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
+
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
@@ -19,7 +19,7 @@ constexpr std::chrono::seconds relay_opening{1};
 constexpr std::uint16_t relay_unneeded = 1000;
 
 awaitable<void> relay_pause(std::chrono::milliseconds span) {
-  boost::asio::steady_timer alarm(co_await boost::asio::this_coro::executor, span);
+  runtime::timer alarm(co_await boost::asio::this_coro::executor, span);
   co_await alarm.async_wait(boost::asio::use_awaitable);
 }
 
@@ -84,7 +84,7 @@ awaitable<std::shared_ptr<void>> event_relay::hold(std::shared_ptr<void> owner) 
   const auto failures = failures_;
   if (!std::exchange(running_, true)) {
     const auto loop = co_await boost::asio::this_coro::executor;
-    boost::asio::co_spawn(loop, run(std::move(owner)), boost::asio::detached);
+    runtime::spawn(loop, "event_relay.run", run(std::move(owner)));
   }
   for (const auto end = clock::now() + relay_opening;
        running_ && !heard_ && failures == failures_ && clock::now() < end;)
@@ -119,7 +119,7 @@ awaitable<void> event_relay::connect(std::shared_ptr<void> owner, std::string ac
   source_id_ = std::move(active_id);
   const auto loop = co_await boost::asio::this_coro::executor;
   if (source_)
-    boost::asio::co_spawn(loop, read(std::move(owner), source_), boost::asio::detached);
+    runtime::spawn(loop, "event_relay.read", read(std::move(owner), source_));
   else
     ++failures_;
 }

@@ -10,6 +10,7 @@
 
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/runtime/clock.hpp"
 
 #include <chrono>
 #include <memory>
@@ -32,7 +33,7 @@ public:
   boost::asio::awaitable<std::shared_ptr<void>> hold(std::shared_ptr<void> owner);
 
 private:
-  using clock = std::chrono::steady_clock;
+  using clock = runtime::clock;
 
   boost::asio::awaitable<void> run(std::shared_ptr<void> owner);
   boost::asio::awaitable<void> connect(std::shared_ptr<void> owner, std::string active_id);

@@ -1,9 +1,9 @@
 #include "actors/api/events/event_routes.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <atomic>
@@ -29,7 +29,7 @@ awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
     co_return;
   }
   const auto session = hub.open(socket, ctx.who);
-  boost::asio::steady_timer pace(ctx.exchange->executor());
+  runtime::timer pace(ctx.exchange->executor());
   for (std::size_t messages = 0;; ++messages) {
     if (messages > 2 * msg::limit("registrations")) { // a client that sends so many lets others use the loop
       pace.expires_after(std::chrono::milliseconds(msg::limit("registration-pace")));

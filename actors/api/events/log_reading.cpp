@@ -1,6 +1,7 @@
 #include "actors/api/events/log_reading.hpp"
 
-#include <boost/asio/steady_timer.hpp>
+#include "actors/runtime/clock.hpp"
+
 #include <boost/asio/use_awaitable.hpp>
 
 #include <chrono>
@@ -17,10 +18,10 @@ constexpr std::uint64_t log_read_bytes = std::uint64_t{128} << 10;
 } // namespace
 
 boost::asio::awaitable<bool> log_reading::find_missed(request_context& ctx, missed_keys& into) {
-  const auto until = std::chrono::steady_clock::now() + log_reading_limit;
-  boost::asio::steady_timer pause(ctx.exchange->executor());
+  const auto until = runtime::clock::now() + log_reading_limit;
+  runtime::timer pause(ctx.exchange->executor());
   std::shared_ptr<void> turn;
-  while (!into.whole() && std::chrono::steady_clock::now() < until && !ctx.shared->changes.ended()) {
+  while (!into.whole() && runtime::clock::now() < until && !ctx.shared->changes.ended()) {
     if (!busy_) {
       busy_ = true;
       turn = std::shared_ptr<void>(this, [this](void*) { busy_ = false; });

@@ -3,14 +3,13 @@
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -48,7 +47,7 @@ struct object_feed {
   std::size_t bytes = 0; ///< that `waiting` keeps in memory
   bool missed = false;   ///< some changes: the client must begin again
   bool gone = false;     ///< the client is
-  boost::asio::steady_timer news;
+  runtime::timer news;
 };
 
 std::size_t kept_by(const std::vector<msg::change>& batch) {
@@ -374,7 +373,8 @@ awaitable<void> object_stream::run(const std::string& own_id) {
     feed->news.cancel();
   };
   const auto following = ctx_.shared->changes.subscribe(on_change, on_end); // before the view: no gap
-  boost::asio::co_spawn(ctx_.exchange->executor(), hear_client(socket_, feed_), boost::asio::detached);
+  const auto executor = co_await boost::asio::this_coro::executor;
+  runtime::spawn(executor, "object_stream.hear_client", hear_client(socket_, feed_));
   bool open = co_await begin(own_id);
   while (open) {
     const bool silent = feed_->waiting.empty();

@@ -1,6 +1,7 @@
 #include "actors/api/fast/fast_path.hpp"
 
 #include "actors/api/fast/fast_session.hpp"
+#include "actors/runtime/clock.hpp"
 
 #include <algorithm>
 #include <array>
@@ -71,8 +72,8 @@ void fast_path::contest(const msg::transaction& lost, bool costly) {
   using namespace std::chrono_literals;
   constexpr std::size_t most_contested = 256;
   // Long enough for the next attempt, whose plan may take all that a worker allows.
-  const auto until = std::chrono::steady_clock::now() + 250ms +
-                     std::chrono::milliseconds(costly ? msg::limit("worker-work") : 0);
+  const auto until =
+      runtime::clock::now() + 250ms + std::chrono::milliseconds(costly ? msg::limit("worker-work") : 0);
   const std::span relied(lost.preconditions);
   for (const auto& one : relied.first(std::min(relied.size(), most_contested)))
     contested_.contest(one.prefix, one.key, until);
@@ -87,8 +88,7 @@ bool fast_path::fits_further_loop(const msg::transaction& tx, const msg::object_
     return one.expect == msg::expectation::revision && one.key == put.key && one.prefix == put.prefix;
   };
   return put.json && std::ranges::any_of(tx.preconditions, replaces) &&
-         !contested_.contested(put.prefix, put.key, std::chrono::steady_clock::now()) &&
-         !changes_rights(put, before);
+         !contested_.contested(put.prefix, put.key, runtime::clock::now()) && !changes_rights(put, before);
 }
 
 fast_figures fast_path::figures() const {

@@ -1,5 +1,7 @@
 #include "actors/api/fast/fast_session.hpp"
 
+#include "actors/runtime/clock.hpp"
+
 #include <utility>
 
 namespace holdfast::api {
@@ -20,7 +22,7 @@ std::size_t fast_path::session::most_requests() const {
 
 // The connection has shown this credential itself, so the time of the comparison tells it nothing.
 bool fast_path::session::admits(const net::http_head& head) const {
-  return head.header("authorization") == credential_ && is_plain(head) &&
+  return head.header("authorization") == credential_ && is_plain(head) && !of_.first_.shared.held() &&
          of_.first_.shared.rights_changes == rights_changes_ && of_.endings_ == endings_ &&
          shared_.now().ms < admitted_.expires_ms &&
          (!shared_.gate || shared_.gate->bar() == msg::write_bar::none);
@@ -28,7 +30,7 @@ bool fast_path::session::admits(const net::http_head& head) const {
 
 boost::asio::awaitable<std::optional<net::http_response>>
 fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, std::string_view body) {
-  const auto arrived = std::chrono::steady_clock::now();
+  const auto arrived = runtime::clock::now();
   const auto& head = exchange->head();
   request_context ctx;
   ctx.exchange = exchange;
@@ -59,7 +61,7 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
 }
 
 void fast_path::session::note(const request_context& ctx, std::chrono::steady_clock::time_point arrived) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto& head = ctx.head();
   const bool reads = head.method == net::http_method::get;
   auto& times = of_.first_.requests;
@@ -81,6 +83,8 @@ void fast_path::session::note(const request_context& ctx, std::chrono::steady_cl
 
 void fast_path::session::report() {
   of_.states_[loop_].answered += answered_;
+  if (const auto& tasks = of_.first_.shared.tasks)
+    tasks->count(answered_);
   of_.first_.auth.count_hits(std::exchange(answered_, 0));
   if (auto* book = of_.first_.shared.writes) {
     book->count_read(std::exchange(reads_, 0));

@@ -14,18 +14,43 @@ namespace {
 
 using boost::asio::awaitable;
 
+/// Completes with a refusal if `transfer` exits before it starts the work.
+template <class Answer, class Handler>
+class pending_file_call {
+public:
+  explicit pending_file_call(Handler handler) : handler_(std::move(handler)) {}
+  ~pending_file_call() {
+    if (!handler_)
+      return;
+    Answer answer;
+    const msg::file_refusal why{503, "The file service of this node is restarting; try again"};
+    if constexpr (std::is_same_v<Answer, msg::file_refusal>)
+      answer = why;
+    else
+      answer.why = why;
+    complete(std::move(answer));
+  }
+
+  void complete(Answer answer) {
+    const auto executor = boost::asio::get_associated_executor(*handler_);
+    boost::asio::post(executor, [resume = std::move(*handler_), answer = std::move(answer)]() mutable {
+      resume(std::move(answer));
+    });
+    handler_.reset();
+  }
+
+private:
+  std::optional<Handler> handler_;
+};
+
 /// Waits for the one answer of a call that takes a callback.
 template <class Answer, class Begin>
 awaitable<Answer> answer_of(Begin begin) {
   co_return co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(Answer)>(
       [](auto handler, Begin call) {
-        const auto held = std::make_shared<decltype(handler)>(std::move(handler));
-        call([held](Answer answer) {
-          auto executor = boost::asio::get_associated_executor(*held);
-          boost::asio::post(executor, [held, answer = std::move(answer)]() mutable {
-            std::move (*held)(std::move(answer));
-          });
-        });
+        const auto pending =
+            std::make_shared<pending_file_call<Answer, decltype(handler)>>(std::move(handler));
+        call([pending](Answer answer) { pending->complete(std::move(answer)); });
       },
       boost::asio::use_awaitable, std::move(begin));
 }

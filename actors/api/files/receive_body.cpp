@@ -4,6 +4,7 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "store/file_path.hpp"
 
@@ -31,7 +32,7 @@ enum class body_end : std::uint8_t {
 /// is on its way to the other members while he sends more.
 awaitable<body_end> fill_piece(net::http_exchange& from, std::string& into, std::size_t most,
                                std::chrono::nanoseconds patience = std::chrono::nanoseconds::max()) {
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = runtime::clock::now();
   auto have = into.size();
   into.resize(most);
   auto end = body_end::more;
@@ -43,7 +44,7 @@ awaitable<body_end> fill_piece(net::http_exchange& from, std::string& into, std:
       end = body_end::ended;
     else
       have += *n;
-    if (have > 0 && std::chrono::steady_clock::now() - began > patience)
+    if (have > 0 && runtime::clock::now() - began > patience)
       break;
   }
   into.resize(have);

@@ -3,11 +3,11 @@
 // It asks nothing while it has nothing to pass on, or gets answers.
 #include "actors/api/forward/request_forwarder.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "net/peer/dial_map.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -32,7 +32,7 @@ boost::asio::awaitable<bool> port_is_shut(net::net_address meant, std::string ow
   if (failed) // that says nothing of the other member
     co_return false;
   socket->bind({ip::make_address(own_ip, failed), 0}, failed); // else the system chooses
-  boost::asio::steady_timer timer(loop, limit);
+  runtime::timer timer(loop, limit);
   timer.async_wait([socket](boost::system::error_code ignored) { socket->close(ignored); });
   co_await socket->async_connect(there, boost::asio::redirect_error(boost::asio::use_awaitable, failed));
   co_return failed.failed();

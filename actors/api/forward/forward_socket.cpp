@@ -2,11 +2,9 @@
 // to which user a connection through this node belongs.
 #include "actors/api/access/authorization.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "net/api_token.hpp"
 #include "net/http/http_status.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 
 namespace holdfast::api {
 
@@ -100,8 +98,7 @@ awaitable<request_forwarder::attempt> request_forwarder::join_sockets(kept_ptr e
     upstream->close_with(went_away, "another member is active");
   });
   const auto flying = take_off(view->active_id, cancel);
-  boost::asio::co_spawn(exchange->executor(), pump(client, upstream, went_away, "the client disconnected"),
-                        boost::asio::detached);
+  runtime::spawn(loop_, "forward_socket.pump", pump(client, upstream, went_away, "the client disconnected"));
   co_await pump(upstream, client, restarting, "the active node is gone: reconnect");
   co_return attempt{};
 }

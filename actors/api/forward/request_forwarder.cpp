@@ -1,12 +1,10 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
 #include "actors/api/http/etag.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "net/http/http_status.hpp"
 #include "util/log_line.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <charconv>
 
@@ -76,8 +74,8 @@ void request_forwarder::open(const boost::asio::any_io_executor& loop) {
   loop_ = loop;
   if (!config_.routing)
     return;
-  boost::asio::co_spawn(loop, watch_active(), boost::asio::detached);
-  boost::asio::co_spawn(loop, watch_role(), boost::asio::detached);
+  runtime::spawn(loop, "request_forwarder.watch_active", watch_active());
+  runtime::spawn(loop, "request_forwarder.watch_role", watch_role());
 }
 
 void request_forwarder::close() {
@@ -201,7 +199,7 @@ awaitable<void> request_forwarder::answer_here(std::shared_ptr<net::http_exchang
       vouched = co_await vouched_for(exchange, view);
     if (!vouched)
       break;
-    boost::asio::steady_timer timer(exchange->executor(), look_again / 2);
+    runtime::timer timer(exchange->executor(), look_again / 2);
     co_await timer.async_wait(boost::asio::use_awaitable);
   }
   if (refusal)
@@ -371,7 +369,7 @@ awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchan
   const auto began = clock::now();
   unanswered_since_ = unanswered_since_.value_or(began);
   if (config_.on_unreached && !std::exchange(watches_reach_, true))
-    boost::asio::co_spawn(loop_, watch_reach(shared_from_this()), boost::asio::detached);
+    runtime::spawn(loop_, "request_forwarder.watch_reach", watch_reach(shared_from_this()));
   const bool read = only_reads(exchange->head());
   net::client_stream_result result;
   const auto url = *where;

@@ -13,6 +13,7 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/repeatable_exchange.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "net/http/http_client.hpp"
 
@@ -67,7 +68,7 @@ public:
   boost::asio::awaitable<std::shared_ptr<net::websocket>> open_on_active(std::string target);
 
 private:
-  using clock = std::chrono::steady_clock;
+  using clock = runtime::clock;
   using kept_ptr = std::shared_ptr<repeatable_exchange>;
   /// A call that another member works on.
   struct flight {

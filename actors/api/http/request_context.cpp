@@ -3,6 +3,7 @@
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/http/write_book.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
 #include "store/transaction_codec.hpp"
@@ -230,7 +231,7 @@ std::string request_context::kind() const {
 
 bool request_context::lately_costly() {
   if (shared->costly.size() != 0)
-    costly_ = shared->costly.expects(kind(), std::chrono::steady_clock::now());
+    costly_ = shared->costly.expects(kind(), runtime::clock::now());
   return costly_;
 }
 
@@ -242,11 +243,11 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
     co_await shared->workers->run(user, exchange, spent_, std::move(work));
     // The next request of this kind starts where this one would have fitted.
     if (spent_ > std::chrono::microseconds(msg::limit("loop-work")))
-      shared->costly.note_costly(kind(), std::chrono::steady_clock::now());
+      shared->costly.note_costly(kind(), runtime::clock::now());
     else
       shared->costly.forget(kind());
   } catch (const msg::work_exceeded&) {
-    shared->costly.note_costly(kind(), std::chrono::steady_clock::now());
+    shared->costly.note_costly(kind(), runtime::clock::now());
     throw api_error(too_costly(head().method_name, msg::limit("worker-work")));
   } catch (const std::bad_alloc&) {
     throw api_error({"",

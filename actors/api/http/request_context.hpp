@@ -6,6 +6,7 @@
 #include "actors/api/http/deleted_files.hpp"
 #include "actors/api/http/error_body.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "messages/read.hpp"
 #include "messages/routing_view.hpp"
 #include "net/http/byte_budget.hpp"
@@ -171,6 +172,10 @@ struct services {
   /// Whether this loop may propose a transaction made over that view. Empty on the first loop, which proposes all.
   std::function<bool(const msg::transaction&, const msg::object_view&)> may_propose{};
   deleted_file_times deleted_files{};
+  std::shared_ptr<runtime::task_scope> tasks{}; ///< of the actor; null without one
+
+  /// The actor is suspended, or has yet to handle the changes that were applied meanwhile. Any thread.
+  [[nodiscard]] bool held() const { return tasks && tasks->held(); }
 };
 
 /// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the

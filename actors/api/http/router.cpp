@@ -1,6 +1,7 @@
 #include "actors/api/http/router.hpp"
 
 #include "actors/api/http/write_book.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 
 #include <spdlog/spdlog.h>
@@ -280,6 +281,7 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     if (asked_by_script(head))
       std::erase_if(answer.headers, [](const auto& header) { return header.first == "WWW-Authenticate"; });
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     answer = log_handler_failure(head, failure);
     if (answering)
       throw;

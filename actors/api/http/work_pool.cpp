@@ -1,11 +1,12 @@
 #include "actors/api/http/work_pool.hpp"
 
 #include "actors/api/http/error_body.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "util/json_memory.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -19,7 +20,7 @@ namespace holdfast::api {
 namespace {
 
 namespace asio = boost::asio;
-using std::chrono::steady_clock;
+using steady_clock = runtime::clock;
 
 std::atomic<std::uint64_t> process_memory{UINT64_MAX};
 
@@ -36,8 +37,8 @@ void step_back() {
 }
 
 /// On a worker.
-asio::awaitable<outcome> perform(std::function<void()> work, std::shared_ptr<const std::atomic<bool>> gone,
-                                 std::chrono::nanoseconds budget) {
+outcome perform(const std::function<void()>& work, const std::shared_ptr<const std::atomic<bool>>& gone,
+                std::chrono::nanoseconds budget) {
   step_back();
   outcome out;
   const auto began = msg::thread_cpu_time();
@@ -49,7 +50,7 @@ asio::awaitable<outcome> perform(std::function<void()> work, std::shared_ptr<con
     out.thrown = std::current_exception();
   }
   out.used = msg::thread_cpu_time() - began;
-  co_return out;
+  return out;
 }
 
 } // namespace
@@ -88,7 +89,7 @@ public:
 
 private:
   work_pool& pool_;
-  asio::steady_timer bell_;
+  runtime::timer bell_;
   fair_queue::ticket ticket_ = 0;
   bool called_ = false;
 };
@@ -121,8 +122,8 @@ asio::awaitable<void> work_pool::run(std::string_view user, std::shared_ptr<net:
   begin_next();
   co_await mine.turn();
   ++pieces_;
-  auto piece = perform(std::move(work), gone, budget - spent);
-  const auto done = co_await asio::co_spawn(threads_, std::move(piece), asio::use_awaitable);
+  const auto piece = [&] { return perform(work, gone, budget - spent); };
+  const auto done = co_await runtime::offload(threads_.get_executor(), piece);
   mine.used = done.used;
   spent += done.used;
   if (done.thrown)

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "actors/api/http/fair_queue.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_exchange.hpp"
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 
 #include <atomic>

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/mark_ring.hpp"
 #include "actors/runtime/recording.hpp"
 #include "actors/runtime/time_histogram.hpp"
@@ -20,7 +21,7 @@ namespace holdfast::api {
 inline constexpr std::string_view written_at_header = "x-holdfast-index";
 
 [[nodiscard]] inline std::int64_t steady_ns() {
-  return std::chrono::steady_clock::now().time_since_epoch().count();
+  return runtime::clock::now().time_since_epoch().count();
 }
 
 struct write_times {

@@ -4,10 +4,10 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/write_plans.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
@@ -22,7 +22,7 @@ struct bell {
     rung = true;
     timer.cancel();
   }
-  asio::steady_timer timer;
+  runtime::timer timer;
   bool rung = false;
 };
 
@@ -72,7 +72,7 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
     state.unchanged = state.object && !known.empty() && same_as_known(state, known);
     co_return state;
   }
-  const auto deadline = std::chrono::steady_clock::now() + *wait;
+  const auto deadline = runtime::clock::now() + *wait;
   const auto alarm = std::make_shared<bell>(ctx.exchange->executor());
   ctx.exchange->on_gone([alarm] { alarm->ring(); });
   const auto follow = [&](std::string_view prefix, std::string_view key) {
@@ -91,7 +91,7 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
     {
       const auto view = co_await ctx.view();
       auto state = look(view, desc, asked);
-      const bool over = ctx.exchange->gone() || std::chrono::steady_clock::now() >= deadline;
+      const bool over = ctx.exchange->gone() || runtime::clock::now() >= deadline;
       if (over || !same_as_known(state, known)) {
         state.unchanged = state.object && same_as_known(state, known);
         co_await ctx.still_admitted();

@@ -2,12 +2,12 @@
 
 #include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/objects/proposed/proposed_writes.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_status.hpp"
 #include "util/json_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <chrono>
@@ -265,7 +265,7 @@ bool write_run::fits_this_loop(const msg::transaction& tx) const {
 
 bool write_run::must_yield(const msg::transaction& tx) const {
   const auto& turns = proposed_->turns;
-  return !turns.empty() && std::chrono::steady_clock::now() < patient_until_ &&
+  return !turns.empty() && runtime::clock::now() < patient_until_ &&
          turns.taken(object_turns::places_of(tx), turn_ ? &*turn_ : nullptr) != nullptr;
 }
 
@@ -280,7 +280,7 @@ void write_run::note_loss(const msg::transaction& tx) {
 // Nobody waits for a turn while he has one, so no two wait for each other.
 boost::asio::awaitable<void> write_run::take_turn() {
   const auto places = std::exchange(lost_on_, {});
-  const auto now = [] { return std::chrono::steady_clock::now(); };
+  const auto now = [] { return runtime::clock::now(); };
   if (patient_until_ == time_point::max())
     patient_until_ = now() + (costly_ ? costly_patience : light_patience);
   auto& turns = proposed_->turns;
@@ -303,7 +303,7 @@ boost::asio::awaitable<void> write_run::take_turn() {
 boost::asio::awaitable<void> write_run::wait(completion_ptr what, time_point until) {
   if (what->done())
     co_return;
-  const auto bell = std::make_shared<boost::asio::steady_timer>(ctx_.exchange->executor(), until);
+  const auto bell = std::make_shared<runtime::timer>(ctx_.exchange->executor(), until);
   what->then([weak = std::weak_ptr(bell)] {
     if (const auto alive = weak.lock())
       alive->cancel();

@@ -7,6 +7,7 @@
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/time_span.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "store/enrolment_state.hpp"
@@ -15,7 +16,6 @@
 #include "util/limits.hpp"
 #include "util/log_line.hpp"
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
@@ -71,11 +71,11 @@ awaitable<bool> pair_is_safe(system_services& with) {
 
 awaitable<bool> wait_for_safe_pair(request_context& ctx, system_services& with,
                                    std::chrono::milliseconds limit) {
-  const auto until = std::chrono::steady_clock::now() + limit;
-  boost::asio::steady_timer pause(ctx.exchange->executor());
+  const auto until = runtime::clock::now() + limit;
+  runtime::timer pause(ctx.exchange->executor());
   for (;;) {
     const bool safe = co_await pair_is_safe(with);
-    if (safe || !msg::synchronous(*with.node.ha_state()) || std::chrono::steady_clock::now() >= until)
+    if (safe || !msg::synchronous(*with.node.ha_state()) || runtime::clock::now() >= until)
       co_return safe;
     pause.expires_after(std::chrono::milliseconds(50));
     co_await pause.async_wait(boost::asio::use_awaitable);

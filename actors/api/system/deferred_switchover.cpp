@@ -1,10 +1,9 @@
 #include "actors/api/system/deferred_switchover.hpp"
 
+#include "actors/runtime/tasks.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_value.hpp"
 #include "util/log_line.hpp"
-
-#include <boost/asio/co_spawn.hpp>
 
 namespace holdfast::api {
 
@@ -13,14 +12,14 @@ namespace {
 void run_after_response(request_context& ctx, boost::asio::awaitable<msg::cluster_answer> change,
                         net::http_response& response) {
   response.headers.emplace_back("X-Holdfast-Pending", "switchover");
-  boost::asio::co_spawn(ctx.exchange->executor(), std::move(change),
-                        [](const std::exception_ptr&, const msg::cluster_answer& outcome) {
-                          if (!outcome.messages.empty())
-                            msg::log_line("switchover_failed")
-                                .with("reason", outcome.messages.front())
-                                .journal("A switchover was accepted, but failed: " + outcome.messages.front())
-                                .error();
-                        });
+  runtime::spawn(ctx.exchange->executor(), std::move(change),
+                 [](const std::exception_ptr&, const msg::cluster_answer& outcome) {
+                   if (!outcome.messages.empty())
+                     msg::log_line("switchover_failed")
+                         .with("reason", outcome.messages.front())
+                         .journal("A switchover was accepted, but failed: " + outcome.messages.front())
+                         .error();
+                 });
 }
 
 } // namespace

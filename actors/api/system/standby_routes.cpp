@@ -3,6 +3,7 @@
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/events/object_stream.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/stream_socket.hpp"
 #include "net/tls/signature.hpp"
 #include "store/cluster_records.hpp"
@@ -11,7 +12,6 @@
 #include "util/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <atomic>
@@ -133,9 +133,9 @@ awaitable<void> watch_rights(request_context& ctx, system_services& with, net::w
 /// The log of a new pair or cluster begins with the secrets that its first node wrote while it stood alone, and they still sign
 /// tokens. So whoever is no standby waits until those files are cut off. Only the active node cuts: it is asked the same.
 awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
-  const auto until = std::chrono::steady_clock::now() + cleaning_limit;
-  boost::asio::steady_timer pause(ctx.exchange->executor());
-  for (bool first = true; std::chrono::steady_clock::now() < until; first = false) {
+  const auto until = runtime::clock::now() + cleaning_limit;
+  runtime::timer pause(ctx.exchange->executor());
+  for (bool first = true; runtime::clock::now() < until; first = false) {
     const bool clean = co_await with.node.clean_log();
     if (clean)
       co_return;
@@ -174,13 +174,13 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
   offer.public_key = head.peer_key.empty() ? std::string() : net::to_base64(head.peer_key);
   offer.ended = [ended, dropped = std::move(dropped)] { *ended = true; };
   with.node.offer_stream(std::move(offer));
-  boost::asio::steady_timer look(ctx.exchange->executor());
-  auto next_check = std::chrono::steady_clock::now() + admission_look;
+  runtime::timer look(ctx.exchange->executor());
+  auto next_check = runtime::clock::now() + admission_look;
   while (!*ended) {
     look.expires_after(stream_look);
     boost::system::error_code woken;
     co_await look.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = runtime::clock::now();
     const bool due = now >= next_check;
     if (due)
       next_check = now + admission_look;

@@ -3,6 +3,7 @@
 
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
@@ -142,7 +143,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   if (known_.newcomers_wait)
     co_return refused(409,
                       "The cluster is finishing an upgrade or changing its settings: try again in a moment");
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const bool taken = under_way_ && now < ends_ && consensus_id_ != who.record.consensus_id;
   if (taken)
     co_return refused(409,

@@ -5,6 +5,7 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/entitlement_check.hpp"
 #include "actors/cluster/upkeep/member_records.hpp"
+#include "actors/runtime/clock.hpp"
 
 namespace holdfast::cluster {
 
@@ -23,7 +24,7 @@ public:
   answer_t admit(msg::admit_node call);
   /// Tries the candidate's address for a fellow member. Empty, or why it cannot be reached.
   boost::asio::awaitable<std::string> reach(std::string candidate_id, std::string address);
-  [[nodiscard]] bool under_way() const { return under_way_ && std::chrono::steady_clock::now() < ends_; }
+  [[nodiscard]] bool under_way() const { return under_way_ && runtime::clock::now() < ends_; }
 
 private:
   answer_t check(const candidate& who);

@@ -4,6 +4,8 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/address.hpp"
@@ -161,6 +163,7 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
   try {
     out = co_await enrol_anew(std::move(posted));
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     out = refused(500, std::string("The enrolment failed: ") + failure.what());
   }
   if (mine == attempts_) // else this one waited for its vote, and another one has begun
@@ -250,10 +253,10 @@ awaitable<std::optional<msg::cluster_answer>> enrolment::renew(msg::ha_state pos
 
 /// Waits for the end of what was asked for in the same words before, and answers as that is.
 awaitable<msg::cluster_answer> enrolment::answer_again(std::string ticket) {
-  const auto deadline = std::chrono::steady_clock::now() + again_limit;
+  const auto deadline = runtime::clock::now() + again_limit;
   auto& progress = known_.enrolment;
   while ((progress.busy() || progress.join() != nullptr) && !known_.closed &&
-         std::chrono::steady_clock::now() < deadline)
+         runtime::clock::now() < deadline)
     co_await progress.changed(deadline);
   if (progress.busy())
     co_return refused(

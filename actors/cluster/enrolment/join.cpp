@@ -5,6 +5,7 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
@@ -260,8 +261,8 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
 awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
   auto& progress = known_.enrolment;
   progress.end_enrolment(); // the join that is under way keeps others out from here on
-  const auto deadline = std::chrono::steady_clock::now() + vote_limit;
-  while ((progress.join() != nullptr || progress.returns()) && std::chrono::steady_clock::now() < deadline &&
+  const auto deadline = runtime::clock::now() + vote_limit;
+  while ((progress.join() != nullptr || progress.returns()) && runtime::clock::now() < deadline &&
          !known_.closed)
     co_await progress.changed(deadline);
   if (progress.join() == nullptr && !known_.state->consensus_enabled)

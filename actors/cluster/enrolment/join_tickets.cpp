@@ -1,6 +1,7 @@
 #include "actors/cluster/enrolment/join_tickets.hpp"
 
 #include "actors/cluster/trust_view.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
@@ -35,11 +36,11 @@ std::string join_tickets::mark_of_trust() const {
 }
 
 awaitable<bool> join_tickets::trust_is_settled(bool for_ticket) {
-  const auto deadline = std::chrono::steady_clock::now() + longest_settling;
+  const auto deadline = runtime::clock::now() + longest_settling;
   // The token of the founding has no holder, and is replaced within a second.
   while (!opens_cluster(*known_.state, known_.records) ||
          (for_ticket && known_.records.token.holder.empty())) {
-    if (known_.closed || std::chrono::steady_clock::now() >= deadline)
+    if (known_.closed || runtime::clock::now() >= deadline)
       co_return false;
     co_await node_.rest(50ms);
   }

@@ -1,8 +1,8 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_client.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <optional>
@@ -32,7 +32,7 @@ public:
     settle(judged ? std::string() : message);
   }
 
-  boost::asio::steady_timer done;
+  runtime::timer done;
   std::optional<std::string> outcome;
 
 private:

@@ -1,6 +1,7 @@
 #include "actors/cluster/operation/departure.hpp"
 
 #include "actors/cluster/operation/dissolution.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 
@@ -96,8 +97,8 @@ awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
       .with("index", written.index)
       .journal("The cluster " + cluster_name + " was dissolved; " + name + " is standalone.")
       .info();
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (known_.state->consensus_enabled && !known_.closed && std::chrono::steady_clock::now() < deadline)
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(10);
+  while (known_.state->consensus_enabled && !known_.closed && runtime::clock::now() < deadline)
     co_await node_.rest(std::chrono::milliseconds(10));
   if (known_.state->consensus_enabled)
     co_return refused(504, "The cluster is dissolved, and ha-state.json of " + name +

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/operation/turn_rules.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -96,8 +97,7 @@ awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::stead
   const auto patience = std::chrono::seconds(1) + config_.limits.heartbeat_interval;
   std::uint64_t index = 0;
   for (;;) {
-    const auto since =
-        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - asked);
+    const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(runtime::clock::now() - asked);
     const auto raw = co_await node_.status();
     index = index == 0 ? raw.commit_index : index;
     if (known_.members() && majority_without(raft_id, *known_.members(), raw, index, since.count()))
@@ -109,7 +109,7 @@ awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::stead
 }
 
 awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_t starts) {
-  const auto asked = std::chrono::steady_clock::now();
+  const auto asked = runtime::clock::now();
   const auto view = co_await node_.view(msg::consistency::linear);
   const auto facts = view ? msg::read_cluster_facts(*view) : msg::cluster_facts{};
   const auto* asker = facts.by_raft_id(raft_id);

@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/backup_care.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "nodefiles/old_backups.hpp"
 #include "util/log_line.hpp"
 
@@ -10,7 +11,7 @@ namespace holdfast::cluster {
 /// An enrolment that begins meanwhile waits for the thread of the files before it makes a backup of its own.
 boost::asio::awaitable<void> backup_care::look() {
   using namespace std::chrono_literals;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const bool another_day = counted_ && now - *counted_ >= 24h;
   if (known_.enrolment.join() != nullptr || known_.enrolment.busy() || !known_.members() ||
       known_.members()->self.is_nil() || (seen_ && !another_day))

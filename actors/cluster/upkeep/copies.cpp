@@ -1,6 +1,7 @@
 #include "actors/cluster/upkeep/copies.hpp"
 
 #include "actors/cluster/upkeep/copied_members.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 
@@ -43,7 +44,7 @@ bool copies::calls_of_strangers() {
                                                     refused.count_of(net::refusal::own_unknown));
   if (strangers_ == before)
     return false;
-  if (const auto held = lines_.allow("strangers", std::chrono::steady_clock::now()))
+  if (const auto held = lines_.allow("strangers", runtime::clock::now()))
     msg::log_line("copy_waits")
         .with("for", "members with other roots")
         .with("advice", "this node runs on a copy of its data that is older than the cluster's roots: "
@@ -60,7 +61,7 @@ awaitable<void> copies::judge() {
   const auto members = known_.members();
   if (!members || (!has_vote(seen.role) && seen.role != "recovering"))
     co_return;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   if (has_vote(seen.role)) {
     known_.copied = false;
     msg::log_line("copy_votes_again").with("index", seen.commit_index).info();

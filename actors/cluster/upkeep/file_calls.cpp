@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/file_calls.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "util/ip_text.hpp"
 
@@ -84,7 +85,7 @@ void file_calls::watch(const msg::object_view* view, const msg::consensus_status
     if (member.votes)
       change += " " + to_string(member.id);
   }
-  floor_.look(change, seen.last_index, std::chrono::steady_clock::now());
+  floor_.look(change, seen.last_index, runtime::clock::now());
 }
 
 /// Where no content was ever named none can be lost, and nothing is waited for.

@@ -3,6 +3,7 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
 #include "store/standby_records.hpp"
@@ -189,7 +190,7 @@ awaitable<msg::cluster_answer> member_records::forget_standby(std::string node, 
 }
 
 void member_records::note_foreign_key() {
-  if (key_lines_.allow("", std::chrono::steady_clock::now()))
+  if (key_lines_.allow("", runtime::clock::now()))
     msg::log_line("member_key_unknown")
         .with(
             "text",
@@ -218,7 +219,7 @@ awaitable<void> member_records::refresh_own(const msg::consensus_status& status)
   }
   // An active of version 0.1.0 does not keep what it does not know: it is not told twice a second for ever.
   constexpr int told_often_enough = 5;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   if (told_in_vain_ >= told_often_enough && now - told_at_ < seldom && own == last_accepted_)
     co_return;
   told_at_ = now;

@@ -1,5 +1,7 @@
 #include "actors/cluster/upkeep/start_comparison.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "nodefiles/start_count.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -37,6 +39,7 @@ awaitable<void> start_comparison::compare() {
   try {
     co_await ask_the_others();
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     msg::log_line("starts_not_compared").with("reason", failure.what()).warn();
   }
 }
@@ -44,7 +47,7 @@ awaitable<void> start_comparison::compare() {
 /// Ends when the active, who has every record, found nothing wrong; until then this start is told to nobody,
 /// so that no answer speaks of it.
 awaitable<void> start_comparison::ask_the_others() {
-  using clock = std::chrono::steady_clock;
+  using clock = runtime::clock;
   const auto body = msg::json_object().text("Verb", "joined").text("RaftID", known_.own_raft_id()).take();
   std::map<std::string, clock::time_point> asked;
   const auto began = clock::now();

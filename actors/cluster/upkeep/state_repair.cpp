@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/state_repair.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "nodefiles/damaged_log.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -99,7 +100,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
   co_await take_equal_state();
   if (known_.closed || !known_.members())
     co_return false;
-  const auto doubted = std::chrono::steady_clock::now() >= doubt_again_ ? std::exchange(doubted_, 0) : 0;
+  const auto doubted = runtime::clock::now() >= doubt_again_ ? std::exchange(doubted_, 0) : 0;
   const auto differs = config_.verdict->differs.load();
   const auto at = differs != 0 ? differs : doubted;
   const auto gave_up = repairs_.gave_up_at();
@@ -108,7 +109,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
     caf::anon_send(config_.judged_replay, msg::judged_atom::value, gave_up, false);
   const bool mine = differs != 0; // else it is the other one's doubt
   const bool waits = mine && stays_out_at_ == at && !may_repair;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   if (at == 0 || (waits && now < compare_again_))
     co_return false;
   compare_again_ = now + compare_pause;
@@ -137,7 +138,7 @@ void state_repair::keep_doubt(std::uint64_t index) {
   if (!config_.verdict->own_at(index))
     return;
   doubted_ = std::max(doubted_, index);
-  doubt_again_ = std::chrono::steady_clock::now() + undecided_pause;
+  doubt_again_ = runtime::clock::now() + undecided_pause;
 }
 
 /// The majority's state at that index is this member's: that ends its doubt at `doubted`, if any, and proves
@@ -158,13 +159,13 @@ awaitable<void> state_repair::take_equal_state() {
   const auto differs = config_.verdict->differs.load();
   const bool ends_doubt = differs != 0 && same > differs;
   if (same <= equal_tried_ || same == differs || (!ends_doubt && !repairs_.awaits(same)) ||
-      std::chrono::steady_clock::now() < equal_again_)
+      runtime::clock::now() < equal_again_)
     co_return;
   const auto how = co_await compare(same);
   if (known_.closed || !known_.members() || config_.verdict->differs != differs)
     co_return;
   if (how.found == state_judgement::undecided) {
-    equal_again_ = std::chrono::steady_clock::now() + undecided_pause;
+    equal_again_ = runtime::clock::now() + undecided_pause;
   } else if (how.found == state_judgement::right) {
     equal_tried_ = same;
     co_await take_as_right(same, ends_doubt ? differs : 0);

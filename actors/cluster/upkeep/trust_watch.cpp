@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/trust_watch.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
@@ -47,7 +48,7 @@ std::string cause_of_refusal(const known_facts& known, const std::string& member
 } // namespace
 
 void trust_watch::look() {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   look_at_refusals(now);
   look_at_certificate(now);
 }
@@ -105,7 +106,7 @@ void trust_watch::tell(event what) {
 }
 
 bool trust_watch::has_news() const {
-  return !waiting_.empty() && !sending_ && !known_.closed && std::chrono::steady_clock::now() >= next_try_;
+  return !waiting_.empty() && !sending_ && !known_.closed && runtime::clock::now() >= next_try_;
 }
 
 awaitable<void> trust_watch::send() {
@@ -119,7 +120,7 @@ awaitable<void> trust_watch::send() {
       continue;
     }
     const auto* active = known_.records.by_raft_id(to_string(role.active));
-    next_try_ = std::chrono::steady_clock::now() + event_pause;
+    next_try_ = runtime::clock::now() + event_pause;
     if (active == nullptr)
       co_return;
     const auto where = *active;
@@ -189,7 +190,7 @@ void trust_watch::write_health(msg::json_object& out) const {
         .number("NewestRootEnds", epoch_seconds(newest.not_after))
         .number("RootRotation", static_cast<std::uint64_t>(config_.root_rotation.count()));
   }
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   std::vector<std::string> rows;
   for (const auto& [key, one] : refused_) {
     const auto ago = std::chrono::duration_cast<std::chrono::milliseconds>(now - one.last).count();

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/enrolment/join_tickets.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
+#include "actors/runtime/clock.hpp"
 #include "crypto/trust_roots.hpp"
 #include "nodefiles/damaged_log.hpp"
 #include "store/backup_record.hpp"
@@ -57,8 +58,8 @@ awaitable<bool> upkeep::look() {
   if (known_.closed)
     co_return false;
   const auto place = config_.place ? config_.place->get() : nullptr;
-  if (place && place->paired && std::chrono::steady_clock::now() >= next_hand_look_) {
-    next_hand_look_ = std::chrono::steady_clock::now() + between_hand_looks;
+  if (place && place->paired && runtime::clock::now() >= next_hand_look_) {
+    next_hand_look_ = runtime::clock::now() + between_hand_looks;
     co_await files_.put_passive_back();
     if (known_.closed)
       co_return false;
@@ -231,7 +232,7 @@ awaitable<bool> upkeep::lead(const msg::consensus_status& status) {
 
 /// A vote once it caught up; out again when nobody stands behind it (ENR-11, ENR-12).
 awaitable<bool> upkeep::settle_learner(const msg::member_info& learner, const msg::consensus_status& status) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto id = to_string(learner.id);
   std::erase_if(learners_,
                 [this](const auto& row) { return find_member(known_.members(), row.first) == nullptr; });

@@ -1,5 +1,7 @@
 #include "actors/standby/fork/fork_healer.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/standby/fork/diverged_folder.hpp"
 #include "actors/standby/roles/role_keeper.hpp"
 #include "store/comparable_view.hpp"
@@ -8,8 +10,6 @@
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -25,7 +25,7 @@ namespace holdfast::standby {
 namespace {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 constexpr std::chrono::seconds log_answer_limit{10};
 constexpr std::chrono::seconds between_tries{5};
@@ -152,6 +152,7 @@ awaitable<void> fork_healer::heal() {
   try {
     error = co_await next_step();
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     error = failure.what();
   }
   now.busy = false;
@@ -323,13 +324,11 @@ fork_healer::failure_t fork_healer::note(msg::role_record record, const char* st
 fork_healer::failure_t fork_healer::on_disk(std::function<std::string()> work) {
   if (!state_->thread)
     state_->thread.emplace(1);
-  auto there = [work = std::move(work)]() -> failure_t { co_return work(); };
-  co_return co_await boost::asio::co_spawn(state_->thread->get_executor(), std::move(there),
-                                           boost::asio::use_awaitable);
+  return runtime::offload(state_->thread->get_executor(), std::move(work));
 }
 
 awaitable<void> fork_healer::pause() const {
-  boost::asio::steady_timer timer(config_.executor, between_questions);
+  runtime::timer timer(config_.executor, between_questions);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 

@@ -1,10 +1,10 @@
 #include "actors/standby/gate/gate_keeper.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "messages/read.hpp"
 #include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -31,7 +31,7 @@ constexpr std::chrono::milliseconds learners_look{100}; ///< while there is none
 constexpr std::size_t most_timed = 1024;
 
 gate_instant gate_now() {
-  return std::chrono::steady_clock::now();
+  return runtime::clock::now();
 }
 
 std::set<std::string> registered_standbys(const msg::object_view& view) {
@@ -78,7 +78,7 @@ struct gate_keeper::state {
   /// Strict rules hold: a standby had a whole copy once. Before that a site would stop for as long as the first copy takes.
   bool copied_once = false;
   gate_verdict verdict;
-  boost::asio::steady_timer alarm;
+  runtime::timer alarm;
   gate_instant alarm_at = gate_instant::max();
   msg::write_bar wished; ///< by whoever looks after roles
 
@@ -307,7 +307,7 @@ bool gate_keeper::state::hear_learners(const std::vector<msg::member_progress>& 
 
 awaitable<void> gate_keeper::follow_learners() {
   const auto held = state_;
-  boost::asio::steady_timer pause(config_.executor);
+  runtime::timer pause(config_.executor);
   while (held->serves && !facts_.closed) {
     const auto asked =
         co_await config_.ask->ask(config_.head, std::chrono::seconds(1), msg::status_atom::value);
@@ -373,7 +373,7 @@ awaitable<bool> gate_keeper::all_have_all(std::chrono::milliseconds limit) {
   if (!asked)
     co_return false;
   const auto last = std::max(asked.value->last_index, facts_.synced);
-  boost::asio::steady_timer pause(config_.executor);
+  runtime::timer pause(config_.executor);
   while (!facts_.closed && gate_now() < end) {
     look();
     const auto& s = *state_;

@@ -1,10 +1,10 @@
 #include "actors/standby/roles/known_nodes.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "util/ip_text.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -50,7 +50,7 @@ void known_nodes::take(const epoch_claim& asker) {
   if (found == nodes_.end())
     return;
   auto& one = found->second;
-  const bool silent = std::chrono::steady_clock::now() - one.answered > answers_count_for;
+  const bool silent = runtime::clock::now() - one.answered > answers_count_for;
   const bool moved = silent && !net::same_address(asker.api_url, url_of(asker.node));
   if ((asker.now <= claimed_ && !moved) || !is_signed(asker, one.record.public_key))
     return;
@@ -67,7 +67,7 @@ msg::epoch known_nodes::newest() const {
 }
 
 void known_nodes::ask(std::chrono::milliseconds pause) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   for (const auto& [node, one] : nodes_) {
     if (now - one.asked >= pause)
       begin_question(node);
@@ -76,8 +76,8 @@ void known_nodes::ask(std::chrono::milliseconds pause) {
 
 awaitable<bool> known_nodes::ask_all(std::chrono::milliseconds limit) {
   const auto self = shared_from_this();
-  const auto begun = std::chrono::steady_clock::now();
-  boost::asio::steady_timer pause(executor_);
+  const auto begun = runtime::clock::now();
+  runtime::timer pause(executor_);
   while (!closed_) {
     for (const auto& [node, one] : nodes_) {
       if (one.asked < begun) // also after a question that was under way: its answer may be older than now
@@ -86,7 +86,7 @@ awaitable<bool> known_nodes::ask_all(std::chrono::milliseconds limit) {
     const bool all =
         std::ranges::all_of(nodes_, [&](const auto& one) { return one.second.answered >= begun; });
     const bool none_left = std::ranges::none_of(nodes_, [](const auto& one) { return one.second.asking; });
-    if (all || none_left || std::chrono::steady_clock::now() >= begun + limit)
+    if (all || none_left || runtime::clock::now() >= begun + limit)
       co_return all;
     pause.expires_after(5ms);
     co_await pause.async_wait(boost::asio::use_awaitable);
@@ -96,7 +96,7 @@ awaitable<bool> known_nodes::ask_all(std::chrono::milliseconds limit) {
 
 std::vector<heard_epoch> known_nodes::heard(instant since) const {
   std::vector<heard_epoch> out;
-  const auto oldest = std::max(since, std::chrono::steady_clock::now() - answers_count_for);
+  const auto oldest = std::max(since, runtime::clock::now() - answers_count_for);
   for (const auto& [node, one] : nodes_) {
     if (one.answered >= oldest && one.answered != instant{})
       out.push_back(one.said);
@@ -106,7 +106,7 @@ std::vector<heard_epoch> known_nodes::heard(instant since) const {
 
 std::string known_nodes::silent() const {
   std::string out;
-  const auto oldest = std::chrono::steady_clock::now() - answers_count_for;
+  const auto oldest = runtime::clock::now() - answers_count_for;
   for (const auto& [node, one] : nodes_) {
     const bool heard = one.answered != instant{} && one.answered >= oldest;
     if (!heard && one.record.purpose != msg::stream_purpose::observer)
@@ -151,21 +151,21 @@ void known_nodes::begin_question(const std::string& node) {
   auto& one = nodes_.at(node);
   if (closed_ || std::exchange(one.asking, true))
     return;
-  one.asked = std::chrono::steady_clock::now();
+  one.asked = runtime::clock::now();
   if (!client_)
     client_.emplace(executor_, question_options());
   auto where = one.record;
   where.api_url = url_of(node);
   auto work = question(node, std::move(where));
-  boost::asio::co_spawn(executor_, std::move(work),
-                        [self = shared_from_this(), node, url = url_of(node)](const std::exception_ptr&) {
-                          const auto found = self->nodes_.find(node);
-                          if (found == self->nodes_.end())
-                            return;
-                          found->second.asking = false;
-                          if (found->second.answered < found->second.asked && url == found->second.moved_to)
-                            found->second.moved_to.clear(); // an old claim, perhaps
-                        });
+  runtime::spawn(executor_, std::move(work),
+                 [self = shared_from_this(), node, url = url_of(node)](const std::exception_ptr&) {
+                   const auto found = self->nodes_.find(node);
+                   if (found == self->nodes_.end())
+                     return;
+                   found->second.asking = false;
+                   if (found->second.answered < found->second.asked && url == found->second.moved_to)
+                     found->second.moved_to.clear(); // an old claim, perhaps
+                 });
 }
 
 awaitable<void> known_nodes::question(std::string node, msg::standby_record record) {

@@ -1,3 +1,4 @@
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/roles/role_state.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -61,7 +62,7 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
   if (wish.active && !wish.force && facts_.role.role == standby_role::passive &&
       !config_.ha_state()->virt_interface.empty())
     co_await await_demotion();
-  const auto asked_at = std::chrono::steady_clock::now(); // whoever was killed a moment ago answers no more
+  const auto asked_at = runtime::clock::now(); // whoever was killed a moment ago answers no more
   co_await held->nodes->ask_all(answers_limit);
   auto sink = facts_.sink;
   sink.on_disk = facts_.synced;
@@ -96,9 +97,8 @@ awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish
 /// A demotion through the virtual IP responds before it is complete, and the promotion may follow at once.
 awaitable<void> role_keeper::await_demotion() {
   const auto held = state_;
-  const auto until = std::chrono::steady_clock::now() + release_limit;
-  for (auto now = until - release_limit; !facts_.closed && now < until;
-       now = std::chrono::steady_clock::now()) {
+  const auto until = runtime::clock::now() + release_limit;
+  for (auto now = until - release_limit; !facts_.closed && now < until; now = runtime::clock::now()) {
     co_await held->nodes->ask_all(short_question);
     if (std::ranges::count(heard_and_followed(now), standby_role::active, &heard_epoch::role) == 0)
       co_return;
@@ -123,8 +123,8 @@ bool role_keeper::may_have_missed_writes() const {
 
 awaitable<bool> role_keeper::await_store() {
   const auto held = state_;
-  const auto until = std::chrono::steady_clock::now() + copies_limit;
-  while (!facts_.closed && std::chrono::steady_clock::now() < until) {
+  const auto until = runtime::clock::now() + copies_limit;
+  while (!facts_.closed && runtime::clock::now() < until) {
     const auto head = co_await config_.ask->ask(config_.head, answers_limit, msg::status_atom::value);
     if (head && head.value->last_index != 0 && head.value->applied_index >= head.value->last_index)
       co_return true;
@@ -140,8 +140,8 @@ std::vector<heard_epoch> role_keeper::heard_and_followed(std::chrono::steady_clo
   const auto& sink = facts_.sink;
   const bool known =
       std::ranges::any_of(out, [&](const heard_epoch& one) { return one.node == sink.source; });
-  const bool speaks = sink.state != msg::sync_state::connecting &&
-                      std::chrono::steady_clock::now() - sink.heard < silent_source;
+  const bool speaks =
+      sink.state != msg::sync_state::connecting && runtime::clock::now() - sink.heard < silent_source;
   if (speaks && !sink.source.empty() && !known)
     out.push_back({sink.source, sink.now, sink.yielded ? standby_role::yielded : standby_role::active,
                    sink.source_last});
@@ -278,10 +278,10 @@ awaitable<std::string> role_keeper::have_it_step_down() {
   const auto held = state_;
   const auto frame =
       std::make_shared<const std::string>(msg::encode_stream(msg::stream::take{facts_.role.seen, false}));
-  const auto until = std::chrono::steady_clock::now() + step_down_limit;
-  auto next_wish = std::chrono::steady_clock::now();
-  while (!facts_.closed && std::chrono::steady_clock::now() < until) {
-    const auto now = std::chrono::steady_clock::now();
+  const auto until = runtime::clock::now() + step_down_limit;
+  auto next_wish = runtime::clock::now();
+  while (!facts_.closed && runtime::clock::now() < until) {
+    const auto now = runtime::clock::now();
     if (now >= next_wish && until - now > last_wish) {
       next_wish = now + between_wishes;
       caf::anon_send(config_.head, msg::frame_atom::value, msg::frame_ptr(frame));
@@ -305,7 +305,7 @@ awaitable<std::string> role_keeper::have_it_step_down() {
 }
 
 bool role_keeper::is_source_silent() const {
-  return std::ranges::none_of(heard_and_followed(std::chrono::steady_clock::now() - silent_source),
+  return std::ranges::none_of(heard_and_followed(runtime::clock::now() - silent_source),
                               [](const heard_epoch& one) {
                                 return one.role == standby_role::active || one.role == standby_role::yielded;
                               });
@@ -344,10 +344,10 @@ awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::str
 /// The node that yielded hands out its log and its files still. Its index says something of this log only on one line with it.
 awaitable<std::string> role_keeper::fetch_the_rest() {
   const auto held = state_;
-  const auto until = std::chrono::steady_clock::now() + fetch_limit;
+  const auto until = runtime::clock::now() + fetch_limit;
   heard_epoch gone;
   std::uint64_t files = 0;
-  while (!facts_.closed && std::chrono::steady_clock::now() < until) {
+  while (!facts_.closed && runtime::clock::now() < until) {
     for (const auto& one : heard_and_followed()) {
       if (one.role == standby_role::yielded && one.now >= facts_.role.own &&
           std::tie(one.now, one.index) > std::tie(gone.now, gone.index))
@@ -452,9 +452,9 @@ awaitable<std::string> role_keeper::lead() {
   msg::standby_life life;
   life.adopt = true;
   config_.begin_life(std::move(life));
-  const auto until = std::chrono::steady_clock::now() + lead_limit;
+  const auto until = runtime::clock::now() + lead_limit;
   bool leads = false;
-  while (!facts_.closed && !leads && std::chrono::steady_clock::now() < until) {
+  while (!facts_.closed && !leads && runtime::clock::now() < until) {
     co_await rest(between_role_looks);
     const auto head = co_await config_.ask->ask(config_.head, answers_limit, msg::status_atom::value);
     leads = head && head.value->role == "leader" && head.value->active_id == head.value->node_id;
@@ -466,8 +466,7 @@ awaitable<std::string> role_keeper::lead() {
   if (facts_.fence.now.which == facts_.role.own) // written before a crash
     co_return std::string();
   held->gate.bar(msg::write_bar::none); // for this entry; clients are refused until this node serves
-  while (!facts_.closed && facts_.fence.now.which != facts_.role.own &&
-         std::chrono::steady_clock::now() < until) {
+  while (!facts_.closed && facts_.fence.now.which != facts_.role.own && runtime::clock::now() < until) {
     const bool written = co_await write_records(true);
     if (written)
       continue;

@@ -1,3 +1,4 @@
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/roles/role_state.hpp"
 #include "util/ip_text.hpp"
 
@@ -66,7 +67,7 @@ void role_keeper::note_copy() {
   }
   for (const auto& one : s.nodes->heard(sink.heard + config_.options.sync_wait)) {
     if (one.role == standby_role::active && one.index > facts_.synced)
-      s.missed_until = std::chrono::steady_clock::now();
+      s.missed_until = runtime::clock::now();
   }
   const bool whole = sink.state == msg::sync_state::in_sync && sink.now.number != 0 && !sink.forked;
   const auto& own = facts_.role;

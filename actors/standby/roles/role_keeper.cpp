@@ -1,5 +1,7 @@
 #include "actors/standby/roles/role_keeper.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/standby/roles/epoch_answer.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/roles/role_state.hpp"
@@ -8,8 +10,6 @@
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -93,12 +93,10 @@ void role_keeper::open() {
 
 awaitable<void> role_keeper::start() {
   const auto held = state_;
-  const auto found = std::make_shared<loaded_role>();
-  auto read = [found, raft = config_.base_root + "/raft"]() -> work_t {
-    *found = load_role(wal::posix_file_system(), raft);
-    co_return;
+  auto read = [raft = config_.base_root + "/raft"] {
+    return std::make_shared<loaded_role>(load_role(wal::posix_file_system(), raft));
   };
-  co_await boost::asio::co_spawn(held->disk_executor(), std::move(read), boost::asio::use_awaitable);
+  const auto found = co_await runtime::offload(held->disk_executor(), std::move(read));
   if (!found->record) {
     set_trouble("the role of this node cannot be read: " + found->error);
     msg::log_line("standby_role_unknown").with("reason", found->error).error();
@@ -134,7 +132,7 @@ void role_keeper::look() {
   const bool in_cluster = own->consensus_enabled;
   if (in_cluster && !s.only_vote)
     return leave_pair();
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto wall = std::chrono::system_clock::now(); // goes on while a virtual machine is paused
   const bool slept = s.looked != state::instant{} &&
                      (now - s.looked > longest_look_gap || wall - s.looked_at > longest_look_gap);
@@ -169,7 +167,7 @@ awaitable<void> role_keeper::ask_before_serving(std::chrono::milliseconds limit)
   stop_serving(msg::write_bar::asking);
   if (!config_.former_url.empty())
     co_await probe(config_.former_url);
-  const auto until = std::chrono::steady_clock::now() + limit;
+  const auto until = runtime::clock::now() + limit;
   bool all = false;
   while (!facts_.closed) {
     co_await read_records();
@@ -181,7 +179,7 @@ awaitable<void> role_keeper::ask_before_serving(std::chrono::milliseconds limit)
     }
     if (held->records_whole && facts_.synced == 0)
       co_await look_at_log_end();
-    const bool over = std::chrono::steady_clock::now() >= until;
+    const bool over = runtime::clock::now() >= until;
     // Strict rules want a word of somebody who can have been promoted, not of each node that is switched off.
     const bool late = over && (!config_.options.strict || !heard.empty() || held->nodes->silent().empty());
     const auto better = std::ranges::find_if(
@@ -394,7 +392,7 @@ void role_keeper::set_trouble(std::string text) {
 }
 
 awaitable<void> role_keeper::rest(std::chrono::milliseconds span) const {
-  boost::asio::steady_timer timer(config_.executor, span);
+  runtime::timer timer(config_.executor, span);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 
@@ -408,7 +406,7 @@ awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question
   if (facts_.paired && follows_another(facts_.role.role) && asked->asker.now > facts_.role.own)
     state_->nodes->ask(between_counter_questions);
   const auto node = config_.ha_state();
-  if (!facts_.paired && node->consensus_enabled && std::chrono::steady_clock::now() >= state_->next_reading)
+  if (!facts_.paired && node->consensus_enabled && runtime::clock::now() >= state_->next_reading)
     co_await read_records();
   const bool was_pair = node->consensus_enabled && facts_.fence.now.which.number != 0;
   if (!was_pair && (!facts_.paired || !state_->known))

@@ -1,6 +1,7 @@
 // Asks other nodes whether this one may serve (presence.hpp), and whether its log is current.
 #include "actors/standby/roles/role_state.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/roles/presence.hpp"
 #include "actors/standby/streams/stream_list.hpp"
 #include "util/log_line.hpp"
@@ -16,7 +17,7 @@ using boost::asio::awaitable;
 void role_keeper::probe_if_due() {
   auto& s = *state_;
   if (s.probing || s.asking || !facts_.conflict.empty() ||
-      (std::chrono::steady_clock::now() < s.next_probe && facts_.caller_url.empty()))
+      (runtime::clock::now() < s.next_probe && facts_.caller_url.empty()))
     return;
   std::set<std::string> urls{config_.former_url, std::exchange(facts_.caller_url, {})};
   if (s.serves && (s.nodes->empty() || !s.nodes->silent().empty())) {
@@ -28,7 +29,7 @@ void role_keeper::probe_if_due() {
   if (urls.empty())
     return;
   s.probing = true;
-  s.next_probe = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  s.next_probe = runtime::clock::now() + std::chrono::seconds(1);
   const std::shared_ptr<void> last(nullptr, [held = state_](void*) { held->probing = false; });
   for (const auto& url : urls) {
     begin("probe", [this, url, last]() -> work_t {
@@ -77,7 +78,7 @@ awaitable<void> role_keeper::probe(std::string url) {
 awaitable<msg::cluster_answer> role_keeper::confirm_position() {
   using namespace std::chrono_literals;
   const auto held = state_;
-  const auto asked_at = std::chrono::steady_clock::now();
+  const auto asked_at = runtime::clock::now();
   co_await held->nodes->ask_all(2s);
   const auto peers = held->nodes->list(asked_at);
   std::optional<std::uint64_t> index;

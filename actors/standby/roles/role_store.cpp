@@ -1,10 +1,11 @@
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/roles/role_state.hpp"
 #include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <map>
@@ -35,11 +36,10 @@ awaitable<bool> role_keeper::keep(msg::role_record record, const char* step) {
   const auto held = state_;
   if (record.seen < record.own)
     record.seen = record.own;
-  auto write = [record, raft = config_.base_root + "/raft"]() -> failure_t {
-    co_return store_role(wal::posix_file_system(), raft, record);
+  auto write = [record, raft = config_.base_root + "/raft"] {
+    return store_role(wal::posix_file_system(), raft, record);
   };
-  const auto error =
-      co_await boost::asio::co_spawn(held->disk_executor(), std::move(write), boost::asio::use_awaitable);
+  const auto error = co_await runtime::offload(held->disk_executor(), std::move(write));
   if (!error.empty()) {
     msg::log_line("standby_role_not_kept").with("reason", error).error();
     co_return false;
@@ -71,7 +71,7 @@ awaitable<void> role_keeper::read_records() {
   const auto held = state_;
   held->reading = true;
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->reading = false; });
-  held->next_reading = std::chrono::steady_clock::now() + between_record_readings;
+  held->next_reading = runtime::clock::now() + between_record_readings;
   const auto read = co_await config_.ask->ask(config_.replay, record_answer_limit, msg::read_atom::value,
                                               msg::consistency::local);
   const auto head = co_await config_.ask->ask(config_.head, record_answer_limit, msg::status_atom::value);

@@ -1,5 +1,6 @@
 #include "actors/standby/sink/contact_host.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/sink/contact_call.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
@@ -32,7 +33,7 @@ constexpr auto registration_limit = 10s;
 constexpr std::int64_t ms_in_s = 1000;
 
 std::int64_t greeting_minute() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  const auto now = runtime::clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::minutes>(now).count();
 }
 

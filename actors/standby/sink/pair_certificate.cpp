@@ -1,5 +1,6 @@
 #include "actors/standby/sink/pair_certificate.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
 #include "util/ip_text.hpp"
@@ -32,7 +33,7 @@ net::peer_credentials pair_credentials(const msg::ha_state& state, const net::pr
 }
 
 void pair_certificate::renew(const msg::ha_state& state, const net::private_key& key, net::tls_slot& slot) {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   if (state.consensus_enabled || state.roots.empty() ||
       (roots_ == state.roots && now - made_ < net::node_lifetime / 2))
     return;

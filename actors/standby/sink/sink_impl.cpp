@@ -1,5 +1,6 @@
 #include "actors/standby/sink/sink_impl.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "messages/links.hpp"
 #include "util/log_line.hpp"
@@ -41,7 +42,7 @@ sink_plan::own_log found_log(const msg::recovered_log& found, const msg::log_dig
 } // namespace
 
 sink_impl::sink_impl(caf::actor_config& cfg, runtime::card_ptr card, sink_config config)
-    : counting_actor(cfg, std::move(card)), config_(std::move(config)) {}
+    : task_actor(cfg, card, config.executor), config_(std::move(config)) {}
 
 sink_impl::behavior_type sink_impl::make_behavior() {
   using namespace msg;
@@ -105,7 +106,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](ceiling_atom) {},
       [this](orders_atom, const sink_orders_ptr& orders) { follow(orders); },
       [this](heard_atom, const heard_frame& frame) {
-        heard_ = std::chrono::steady_clock::now();
+        heard_ = runtime::clock::now();
         if (plan_)
           perform_and_go_on(plan_->on_frame(*frame));
       },
@@ -221,7 +222,7 @@ void sink_impl::hand_over(const raft::ev::log_entries& read) {
 void sink_impl::open_link() {
   const auto self = address();
   source_link::wiring with;
-  with.executor = config_.executor;
+  with.executor = tasks()->executor();
   with.token = config_.token;
   with.member_key = config_.member_key;
   with.hostname = config_.hostname;
@@ -364,7 +365,7 @@ void sink_impl::follow_files() {
 
 /// What the source is shown ends after a while, and with the root that signed it.
 void sink_impl::renew_holder() {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto& source = plan_->news().source;
   const auto own = config_.ha_state ? config_.ha_state() : nullptr;
   if (!own || own->roots.empty())

@@ -4,7 +4,7 @@
 // Requirements: SYN-05, SYN-06, SYN-19.
 #pragma once
 
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 #include "actors/standby/sink/sink_plan.hpp"
 #include "actors/standby/sink/source_link.hpp"
 #include "messages/standby.hpp"
@@ -51,7 +51,7 @@ struct sink_config {
 using sink_self =
     msg::sink_actor::extend<caf::reacts_to<heard_atom, heard_frame>, caf::reacts_to<lost_atom, std::string>>;
 
-class sink_impl final : public runtime::counting_actor<sink_self::base> {
+class sink_impl final : public runtime::task_actor<sink_self::base> {
 public:
   sink_impl(caf::actor_config& cfg, runtime::card_ptr card, sink_config config);
   behavior_type make_behavior() override;

@@ -1,15 +1,14 @@
 #include "actors/standby/sink/source_link.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/stream_socket.hpp"
 #include "util/base64.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -45,14 +44,14 @@ struct source_link::state : std::enable_shared_from_this<state> {
   awaitable<std::string> meet(msg::sink_orders_ptr target, msg::ha_state_ptr own);
   awaitable<std::string> read(std::shared_ptr<net::stream_socket> from);
   awaitable<void> write(std::shared_ptr<net::stream_socket> to);
-  static awaitable<void> rest(boost::asio::steady_timer& timer, std::chrono::milliseconds time);
+  static awaitable<void> rest(runtime::timer& timer, std::chrono::milliseconds time);
   void lost(const std::string& why, bool lasted);
 
   wiring with;
   msg::sink_orders_ptr orders;
-  boost::asio::steady_timer between; ///< two connections
-  boost::asio::steady_timer wake;    ///< of read()
-  boost::asio::steady_timer writer;  ///< of write()
+  runtime::timer between; ///< two connections
+  runtime::timer wake;    ///< of read()
+  runtime::timer writer;  ///< of write()
   std::shared_ptr<net::stream_socket> socket;
   std::deque<msg::stream_frame> outgoing;
   std::string ending; ///< why this side ends the connection
@@ -83,7 +82,7 @@ void source_link::follow(msg::sink_orders_ptr orders) {
   }
   if (!now || now->active_url.empty() || state_->closed || std::exchange(state_->running, true))
     return;
-  boost::asio::co_spawn(state_->with.executor, state_->run(), boost::asio::detached);
+  runtime::spawn(state_->with.executor, "source_link.run", state_->run());
 }
 
 void source_link::next() {
@@ -116,7 +115,7 @@ void source_link::close() {
   state_->writer.cancel();
 }
 
-awaitable<void> source_link::state::rest(boost::asio::steady_timer& timer, std::chrono::milliseconds time) {
+awaitable<void> source_link::state::rest(runtime::timer& timer, std::chrono::milliseconds time) {
   timer.expires_after(time);
   boost::system::error_code woken;
   co_await timer.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
@@ -129,7 +128,7 @@ awaitable<void> source_link::state::run() {
     const auto target = orders;
     std::string why;
     moved = false;
-    const auto began = std::chrono::steady_clock::now();
+    const auto began = runtime::clock::now();
     try {
       why = co_await connect_once(target);
     } catch (const std::exception& failed) {
@@ -139,7 +138,7 @@ awaitable<void> source_link::state::run() {
     }
     if (closed)
       break;
-    const bool lasted = std::chrono::steady_clock::now() - began > lasting_connection;
+    const bool lasted = runtime::clock::now() - began > lasting_connection;
     lost(why, lasted);
     pause = lasted || why.empty() ? shortest_rest : std::min(pause * 2, longest_rest);
     if (!moved)
@@ -209,7 +208,7 @@ awaitable<std::string> source_link::state::connect_once(msg::sink_orders_ptr tar
   outgoing.clear();
   outgoing.emplace_back(std::move(*greeting));
   const auto over = socket;
-  boost::asio::co_spawn(with.executor, write(over), boost::asio::detached);
+  runtime::spawn(with.executor, "source_link.write", write(over));
   auto ended = co_await read(over);
   over->close(ended);
   socket = nullptr;

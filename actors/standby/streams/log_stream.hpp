@@ -2,11 +2,10 @@
 // hears the acks. While the consumer takes nothing, nothing is read for it. Event loop only. Requirements: PRE-03, SYN-15.
 #pragma once
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/standby_part.hpp"
 #include "actors/standby/streams/stream_plan.hpp"
 #include "actors/standby/streams/stream_window.hpp"
-
-#include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
 #include <deque>
@@ -49,7 +48,7 @@ public:
   [[nodiscard]] bool in_sync() const;
 
 private:
-  using clock = std::chrono::steady_clock;
+  using clock = runtime::clock;
 
   // Who it is, and where it begins.
   boost::asio::awaitable<bool> greet();
@@ -106,9 +105,9 @@ private:
   std::deque<msg::stream_frame> pushed_;
   std::optional<msg::stream::bye> farewell_;
 
-  boost::asio::steady_timer news_;
-  boost::asio::steady_timer turn_;  ///< of bulk work
-  boost::asio::steady_timer force_; ///< cuts a connection that does not end by itself
+  runtime::timer news_;
+  runtime::timer turn_;  ///< of bulk work
+  runtime::timer force_; ///< cuts a connection that does not end by itself
   clock::time_point spoke_at_ = clock::now();
   clock::time_point heard_at_ = clock::now();
   clock::time_point resumed_at_{}; ///< when the consumer was heard again after a pause

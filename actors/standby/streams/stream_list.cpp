@@ -1,5 +1,6 @@
 #include "actors/standby/streams/stream_list.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/standby/streams/log_stream.hpp"
 #include "net/http/stream_socket.hpp"
 #include "store/cluster_records.hpp"
@@ -17,7 +18,7 @@ using boost::asio::awaitable;
 
 namespace {
 
-using stream_clock = std::chrono::steady_clock;
+using stream_clock = runtime::clock;
 
 /// How often the store is asked who is registered and what was applied.
 constexpr auto streams_look_interval = std::chrono::milliseconds(200);

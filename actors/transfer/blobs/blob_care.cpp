@@ -1,5 +1,6 @@
 #include "actors/transfer/blobs/blob_care.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/blobs/body_rules.hpp"
 #include "actors/transfer/member_events.hpp"
@@ -16,7 +17,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 

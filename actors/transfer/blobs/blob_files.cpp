@@ -1,5 +1,6 @@
 #include "actors/transfer/blobs/blob_files.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/sweep_rules.hpp"
 #include "util/hex.hpp"
 
@@ -381,10 +382,10 @@ wal::status blob_files::admit(std::uint64_t bytes, std::uint64_t announced) {
 void blob_files::pace(std::size_t bytes) {
   if (!options_.pace)
     return;
-  const auto wait = options_.pace->wait(std::chrono::steady_clock::now());
+  const auto wait = options_.pace->wait(runtime::clock::now());
   if (wait > wait.zero())
     std::this_thread::sleep_for(wait);
-  options_.pace->moved(std::chrono::steady_clock::now(), bytes);
+  options_.pace->moved(runtime::clock::now(), bytes);
 }
 
 } // namespace holdfast::transfer

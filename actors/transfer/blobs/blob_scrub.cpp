@@ -1,10 +1,10 @@
 // How blob_care hashes content: in pieces, so that nobody waits behind it.
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_care.hpp"
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -107,7 +107,7 @@ awaitable<blob_health> blob_care::hash(msg::blob_id id, bool slowly) {
     if (!slowly)
       continue;
     const auto share = std::chrono::microseconds(bytes * 1'000'000 / runtime::bulk_bounds{}.slowest);
-    boost::asio::steady_timer rest(config_.executor, share);
+    runtime::timer rest(config_.executor, share);
     co_await rest.async_wait(boost::asio::use_awaitable);
   }
   co_return blob_health::gone;

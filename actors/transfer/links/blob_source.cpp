@@ -1,5 +1,6 @@
 #include "actors/transfer/links/blob_source.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/transfer_names.hpp"
 
@@ -165,10 +166,10 @@ void sources::begin_check(open_blob& of) {
 }
 
 awaitable<msg::file_refusal> sources::verdict(std::shared_ptr<open_blob> on) {
-  const auto until = std::chrono::steady_clock::now() + check_patience;
+  const auto until = runtime::clock::now() + check_patience;
   auto& health = on->check->health;
-  while (!health.get() && std::chrono::steady_clock::now() < until && !facts_.closed)
-    co_await health.changed(health.version(), std::chrono::steady_clock::now() + std::chrono::seconds(1));
+  while (!health.get() && runtime::clock::now() < until && !facts_.closed)
+    co_await health.changed(health.version(), runtime::clock::now() + std::chrono::seconds(1));
   // The copy that was opened may since have been found corrupt by another check, and even been replaced.
   auto reopen = [blobs = &blobs_, id = on->what.id] {
     auto found = blobs->open(id);

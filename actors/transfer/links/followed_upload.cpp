@@ -1,13 +1,15 @@
 // How an upload that another member receives is copied while it arrives, and how the next member copies it from here.
 #include "actors/transfer/links/puller.hpp"
 
+#include "actors/runtime/clock.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 

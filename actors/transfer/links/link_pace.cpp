@@ -1,7 +1,8 @@
 #include "actors/transfer/links/link_pace.hpp"
 
+#include "actors/runtime/clock.hpp"
+
 #include <boost/asio/ip/address.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +10,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -74,7 +75,7 @@ void link_pace::look() {
 
 /// Runs while anything is copied.
 awaitable<void> link_pace::watch() {
-  boost::asio::steady_timer timer(config_.executor);
+  runtime::timer timer(config_.executor);
   for (bool used = true; used && !facts_.closed;) {
     timer.expires_after(network_window::interval);
     co_await timer.async_wait(boost::asio::use_awaitable);

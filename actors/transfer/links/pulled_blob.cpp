@@ -1,6 +1,7 @@
 // How one copy is fetched from a member: opened, streamed, checked.
 #include "actors/transfer/links/puller.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 #include "net/peer/peer_link.hpp"
 #include "util/wall_clock.hpp"
@@ -13,7 +14,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -58,12 +59,14 @@ awaitable<pull_end> puller::run(copy_ptr one) {
   } catch (const std::exception& failed) {
     facts_.status.trouble = failed.what();
   }
+  co_await boost::asio::this_coro::throw_if_cancelled(false); // the partial copy must be closed on a worker
   try {
     co_await put_away(one);
   } catch (const std::exception& failed) {
     facts_.status.trouble = failed.what();
   }
   one->over.set(true);
+  co_await boost::asio::this_coro::throw_if_cancelled(true);
   one->to->news.wake();
   co_return how;
 }

@@ -1,5 +1,6 @@
 #include "actors/transfer/links/puller.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/member_events.hpp"
 #include "actors/transfer/transfer_names.hpp"
 #include "util/json_text.hpp"
@@ -11,7 +12,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 

@@ -1,6 +1,8 @@
 // Content that is not here yet, for somebody who reads it now.
 #include "actors/transfer/links/puller.hpp"
 
+#include "actors/runtime/clock.hpp"
+
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -8,7 +10,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 

@@ -1,5 +1,6 @@
 #include "actors/transfer/links/transfer_links.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/links/upload_rules.hpp"
 #include "actors/transfer/member_events.hpp"
 
@@ -11,7 +12,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 

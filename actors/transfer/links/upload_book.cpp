@@ -1,5 +1,6 @@
 #include "actors/transfer/links/upload_book.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_area.hpp"
 #include "util/wall_clock.hpp"
 
@@ -9,7 +10,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -61,7 +62,7 @@ awaitable<msg::landing_result> upload_book::receive(msg::upload_wish_ptr wish) {
   msg::landing_result out;
   // A member that was just started, or where the members are changing, knows more in a moment.
   const auto until = steady::now() + links_patience;
-  boost::asio::steady_timer pause(config_.executor);
+  runtime::timer pause(config_.executor);
   out.why = links_.why_not();
   while (out.why.status == 503 && steady::now() < until && !facts_.closed) {
     pause.expires_after(links_interval);
@@ -383,7 +384,7 @@ void upload_book::close() {
   const auto all = uploads_; // each is taken out at its end
   for (const auto& [id, one] : all) {
     auto work = [this, ending = one]() -> awaitable<void> { co_await end(ending); };
-    begin("end of an upload", std::move(work));
+    clean_up("end of an upload", std::move(work));
   }
 }
 

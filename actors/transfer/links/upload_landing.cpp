@@ -1,13 +1,15 @@
 // How the bytes of an upload come in, and how members that copy it get them.
 #include "actors/transfer/links/upload_book.hpp"
 
+#include "actors/runtime/clock.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -48,7 +50,7 @@ public:
     if (!life)
       return;
     auto work = [book = &book_, one = one_]() -> awaitable<void> { co_await book->end(one); };
-    book_.begin("end of an upload", std::move(work));
+    book_.clean_up("end of an upload", std::move(work));
   }
 
   void write(std::string piece, refusal_handler done) override {

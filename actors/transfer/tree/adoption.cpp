@@ -1,10 +1,10 @@
 #include "actors/transfer/tree/adoption.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/tree/tree_drawer.hpp"
 #include "store/file_path.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
@@ -142,7 +142,7 @@ awaitable<tree_adopter::stranger_list> tree_adopter::find(msg::view_ptr view, st
   });
   auto look = [&disk = disk_, &blobs = blobs_, finder = finder_, view = std::move(view),
                path = std::move(path), edited] {
-    auto out = finder->find(disk, blobs, *view, path, std::chrono::steady_clock::now());
+    auto out = finder->find(disk, blobs, *view, path, runtime::clock::now());
     for (const auto& one : edited) {
       if (const auto entry = disk.look(one); entry && is_edited(*view, {one, *entry, false}))
         out.push_back({one, *entry, false});
@@ -176,7 +176,7 @@ awaitable<tree_adopter::stranger_list> tree_adopter::leave_out_changing(msg::vie
   const auto young = [now](const present_path& one) { return changed_lately(one.entry, now); };
   if (std::ranges::none_of(found, young))
     co_return found;
-  boost::asio::steady_timer timer(config_.executor, adopted_unchanged);
+  runtime::timer timer(config_.executor, adopted_unchanged);
   co_await timer.async_wait(boost::asio::use_awaitable);
   const auto before = std::move(found);
   found = co_await find(std::move(view), std::move(path));

@@ -1,5 +1,6 @@
 #include "actors/transfer/tree/edited_files.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/tree/strangers.hpp"
 #include "actors/transfer/tree/tree_copies.hpp"
@@ -75,8 +76,8 @@ void replaced_originals::watch(file_disk& disk, const std::string& path, const m
   if (!file)
     return;
   const std::lock_guard lock(mutex_);
-  watched_.push_back({path, std::move(*file), adopted.size, adopted.size,
-                      std::chrono::steady_clock::now() + longest_writer_pause});
+  watched_.push_back(
+      {path, std::move(*file), adopted.size, adopted.size, runtime::clock::now() + longest_writer_pause});
   if (watched_.size() > most_watched_originals)
     watched_.pop_front();
   count_ = watched_.size();
@@ -84,7 +85,7 @@ void replaced_originals::watch(file_disk& disk, const std::string& path, const m
 
 std::set<std::string> replaced_originals::put_back_grown(file_disk& disk, const msg::object_view& view) {
   const std::lock_guard lock(mutex_);
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   std::set<std::string> out;
   for (auto& one : watched_) {
     const auto size = one.file->size();

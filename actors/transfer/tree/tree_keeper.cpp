@@ -1,5 +1,6 @@
 #include "actors/transfer/tree/tree_keeper.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/member_events.hpp"
 #include "actors/transfer/tree/aside_folder.hpp"
 #include "actors/transfer/tree/plugin_folder.hpp"
@@ -331,7 +332,7 @@ awaitable<void> tree_keeper::copy_plugins(msg::view_ptr view) {
 
 awaitable<bool> tree_keeper::look() {
   co_await adopter_.check_originals();
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = runtime::clock::now();
   const auto setup = facts_.setup;
   if ((now >= touch_again_ || setup->self != marked_as_) && !setup->self.empty()) {
     touch_again_ = now + owner_mark_interval;
@@ -378,7 +379,7 @@ awaitable<bool> tree_keeper::look() {
 
 awaitable<bool> tree_keeper::drawn(std::uint64_t index, std::chrono::steady_clock::time_point until) {
   while (drawn_.get() < index) {
-    if (facts_.closed || std::chrono::steady_clock::now() >= until)
+    if (facts_.closed || runtime::clock::now() >= until)
       co_return false;
     co_await drawn_.changed(drawn_.version(), until);
   }
@@ -401,7 +402,7 @@ void tree_keeper::tell(const std::string& trouble) {
   if (trouble.empty() || std::exchange(undrawn_, true))
     return;
   draw_retry_ = std::clamp(2 * draw_retry_, std::chrono::seconds(1), longest_draw_retry);
-  draw_again_ = std::chrono::steady_clock::now() + draw_retry_;
+  draw_again_ = runtime::clock::now() + draw_retry_;
   msg::log_line("files_not_shown").with("reason", trouble).raise();
 }
 

@@ -1,5 +1,6 @@
 #include "actors/transfer/unpack/archive_intake.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 
@@ -147,7 +148,7 @@ void archive_intake::end_file() {
   made_.push_back(content.id);
   names_.add_file(std::exchange(key_, {}), content);
   if (young_ >= young_bytes_a_sync || young_files_ >= young_files_a_sync ||
-      std::chrono::steady_clock::now() - settled_ > pinned_again_after)
+      runtime::clock::now() - settled_ > pinned_again_after)
     settle();
 }
 
@@ -162,7 +163,7 @@ void archive_intake::settle() {
     if (const auto own = added_.find(id); own != added_.end())
       ++own->second;
   }
-  settled_ = std::chrono::steady_clock::now();
+  settled_ = runtime::clock::now();
 }
 
 void archive_intake::finish() {

@@ -2,6 +2,7 @@
 // between. Blocking: file workers alone; one thread at a time.
 #pragma once
 
+#include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_store.hpp"
 #include "actors/transfer/unpack/archive_names.hpp"
 #include "actors/transfer/unpack/archive_rules.hpp"
@@ -67,7 +68,7 @@ private:
   std::string part_id_;     ///< of long_
   std::uint64_t young_ = 0; ///< bytes of small bodies since the last sync
   std::size_t young_files_ = 0;
-  std::chrono::steady_clock::time_point settled_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point settled_ = runtime::clock::now();
 };
 
 } // namespace holdfast::transfer

@@ -1,12 +1,13 @@
 #include "actors/transfer/unpack/unpacker.hpp"
 
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/transfer/unpack/archive_intake.hpp"
 #include "actors/transfer/unpack/archive_reader.hpp"
 #include "actors/transfer/unpack/explode_child.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <fcntl.h>
@@ -18,7 +19,7 @@
 namespace holdfast::transfer {
 
 using boost::asio::awaitable;
-using steady = std::chrono::steady_clock;
+using steady = runtime::clock;
 
 namespace {
 
@@ -70,7 +71,7 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
 } // namespace
 
 awaitable<void> unpacker::rest(std::chrono::milliseconds span) const {
-  boost::asio::steady_timer timer(config_.executor);
+  runtime::timer timer(config_.executor);
   timer.expires_after(span);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
@@ -139,6 +140,7 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
     if (out.why && begun.work && facts_.status.shares_tree_with.empty())
       co_await withdraw(begun.work->added());
   } catch (const std::exception& failure) {
+    runtime::rethrow_cancellation(failure);
     out.why = {500, std::string("The archive cannot be unpacked: ") + failure.what()};
   }
   if (!out.why)

@@ -4,6 +4,8 @@
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "util/log_line.hpp"
 
@@ -37,16 +39,16 @@ boost::asio::awaitable<void> api_instance::move_job_logs() {
     co_await log_alarm_->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     if (!active_ || closed_ || turn != log_turn_)
       co_return;
-    const auto began = std::chrono::steady_clock::now();
+    const auto began = runtime::clock::now();
     auto step = log_step::refused;
     try {
       step = co_await move_next_log(round);
     } catch (const api_error&) { // too many wait for the worker
     } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
       msg::log_line("job_log_moving").with("reason", failure.what()).error();
     }
-    const auto took =
-        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+    const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(runtime::clock::now() - began);
     pause = step == log_step::moved     ? std::chrono::milliseconds(0)
             : step == log_step::refused ? after_refusal
                                         : std::max(calm, took * share);

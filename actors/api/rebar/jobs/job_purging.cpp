@@ -3,6 +3,7 @@
 #include "actors/api/api_instance.hpp"
 
 #include "actors/api/rebar/jobs/job_rules.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -44,6 +45,7 @@ awaitable<void> api_instance::purge_jobs() {
         last = now;
     } catch (const api_error&) { // too many wait for the worker: after the next look
     } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
       msg::log_line("job_purge").with("reason", failure.what()).raise();
       last = now;
     }

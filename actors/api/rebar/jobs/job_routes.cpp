@@ -9,9 +9,9 @@
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/jobs/log_reader.hpp"
+#include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
@@ -68,7 +68,7 @@ awaitable<void> get_log(request_context& ctx) {
 awaitable<void> wait_for_log_room(request_context& ctx, const std::string& key, std::size_t bytes) {
   constexpr int most_looks = 50;
   constexpr std::chrono::milliseconds pause{100};
-  boost::asio::steady_timer alarm(ctx.exchange->executor());
+  runtime::timer alarm(ctx.exchange->executor());
   for (int look = 0; ctx.shared->files != nullptr && look < most_looks; ++look) {
     const auto view = co_await ctx.view(msg::consistency::local);
     if (!is_log_full(*view, key, bytes))

@@ -5,8 +5,8 @@
 #include "actors/api/rebar/machines/machine_match.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/text/time_span.hpp"
+#include "actors/runtime/clock.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
@@ -53,9 +53,9 @@ std::chrono::nanoseconds wished_wait(const json::value& wishes) {
 /// that happens meanwhile is an error.
 awaitable<void> await_workflows(request_context& ctx, http_response& answer, std::chrono::nanoseconds span) {
   constexpr std::chrono::milliseconds pause{250};
-  const auto end = std::chrono::steady_clock::now() + span;
-  boost::asio::steady_timer alarm(ctx.exchange->executor());
-  while (std::chrono::steady_clock::now() < end && !ctx.exchange->gone() && !ctx.shared->changes.ended() &&
+  const auto end = runtime::clock::now() + span;
+  runtime::timer alarm(ctx.exchange->executor());
+  while (runtime::clock::now() < end && !ctx.exchange->gone() && !ctx.shared->changes.ended() &&
          !ctx.rights_changed()) {
     pool_progress progress;
     try {

@@ -1,0 +1,115 @@
+// Tasks: coroutines that run as part of an actor (architecture §2).
+//
+// A task runs on the executor of its actor's task_scope. Each step between two waits counts as a message of the actor, and no
+// step runs while the actor is suspended. When the actor exits, the wait is interrupted and every further co_await throws.
+// A task outlives its actor while it unwinds, so it must own what it refers to. Loop thread only, unless noted.
+#pragma once
+
+#include "actors/runtime/clock.hpp"
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/cancellation_signal.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <unordered_set>
+
+namespace holdfast::runtime {
+
+class actor_card;
+using task = boost::asio::awaitable<void>;
+/// Gets what the task threw, or null. A task that is cancelled before it starts does not run at all.
+using task_handler = std::function<void(const std::exception_ptr&)>;
+
+/// The tasks of one run of an actor.
+class task_scope : public std::enable_shared_from_this<task_scope> {
+public:
+  /// `loop` is the executor of an io_context.
+  task_scope(const boost::asio::any_io_executor& loop, std::shared_ptr<actor_card> card);
+
+  /// Timers, sockets and posted functions that use it are counted and held too. It may be posted to from any thread.
+  [[nodiscard]] boost::asio::any_io_executor executor();
+  /// From a suspension until the actor has handled the messages that arrived during it. Any thread.
+  [[nodiscard]] bool held() const;
+  /// Counts work that was done for the actor outside its tasks.
+  void count(std::uint64_t steps);
+  /// Runs the steps that were held.
+  void release();
+  /// No task starts from now on. Running ones are cancelled after `grace`.
+  void close(clock::duration grace = {});
+
+  /// Set while the actor handles a message or step, so that nested steps are not counted again.
+  bool busy = false;
+
+private:
+  friend class task_executor;
+  friend void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done);
+  using step = boost::asio::detail::executor_function;
+  using signal_ptr = std::shared_ptr<boost::asio::cancellation_signal>;
+
+  static task supervise(std::shared_ptr<task_scope> scope, signal_ptr signal, task work);
+  void run(step next);
+  void run_now(step next);
+  void cancel();
+
+  boost::asio::io_context& loop_;
+  const std::shared_ptr<actor_card> card_;
+  std::deque<step> held_;
+  std::unordered_set<signal_ptr> running_;
+  std::atomic<bool> closed_ = false;
+};
+
+/// Starts a task of the actor that `executor` belongs to. On any other executor it is a plain coroutine.
+void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done);
+/// The same, with a failure logged under `name`, a literal.
+void spawn(const boost::asio::any_io_executor& executor, const char* name, task work);
+/// The closure lives until the task ends.
+[[nodiscard]] task make_task(std::function<task()> work);
+void spawn(const boost::asio::any_io_executor& executor, const char* name, std::function<task()> work);
+/// A task that releases resources. It runs to its end even after the actor has exited.
+void spawn_cleanup(const boost::asio::any_io_executor& executor, const char* name,
+                   std::function<task()> work);
+/// Spawns `work` and waits for it. Throws what it throws.
+task run_on(const boost::asio::any_io_executor& executor, task work);
+
+task sleep_for(clock::duration span);
+/// Throws if the calling task has been cancelled.
+task cancellation_point();
+[[nodiscard]] bool is_cancellation(const std::exception& error);
+/// For handlers that catch std::exception.
+void rethrow_cancellation(const std::exception& error);
+
+/// Runs blocking `work` on `threads` and returns or throws what it does. Cancellation takes effect after `work` has ended,
+/// so `work` may refer to the caller's variables.
+template <class Work>
+boost::asio::awaitable<std::invoke_result_t<Work&>> offload(boost::asio::thread_pool::executor_type threads,
+                                                            Work work) {
+  std::optional<std::invoke_result_t<Work&>> result;
+  auto start = [&](auto handler) {
+    boost::asio::post(
+        threads, [&result, handler = std::move(handler), job = std::optional(std::move(work))]() mutable {
+          std::exception_ptr thrown;
+          try {
+            result.emplace((*job)());
+          } catch (...) {
+            thrown = std::current_exception();
+          }
+          job.reset(); // closing a file may block too
+          const auto caller = boost::asio::get_associated_executor(handler);
+          boost::asio::post(
+              caller, [resume = std::move(handler), error = std::move(thrown)]() mutable { resume(error); });
+        });
+  };
+  co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(std::exception_ptr)>(
+      start, boost::asio::use_awaitable);
+  co_await cancellation_point();
+  co_return std::move(*result);
+}
+
+} // namespace holdfast::runtime
