@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/health/journal.hpp"
-#include "actors/health/sample.hpp"
 #include "actors/health/trends.hpp"
+#include "actors/protocol/sample.hpp"
 #include "actors/runtime/actor_directory.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"

@@ -1,7 +1,7 @@
 #include "actors/standby/standby.hpp"
 
+#include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
-#include "actors/standby/standby_json.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 

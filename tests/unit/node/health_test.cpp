@@ -1,8 +1,8 @@
 // What a member keeps of its own health over time: hold times of findings, trends, history, and the journal.
 // Requirements: LOG-05, C-23.
 #include "actors/health/journal.hpp"
-#include "actors/health/sample.hpp"
 #include "actors/health/trends.hpp"
+#include "actors/protocol/sample.hpp"
 #include "findings/finding_book.hpp"
 #include "util/json_text.hpp"
 

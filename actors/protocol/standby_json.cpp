@@ -1,4 +1,4 @@
-#include "actors/standby/standby_json.hpp"
+#include "actors/protocol/standby_json.hpp"
 
 #include "util/json_text.hpp"
 

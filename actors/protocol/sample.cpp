@@ -1,4 +1,4 @@
-#include "actors/health/sample.hpp"
+#include "actors/protocol/sample.hpp"
 
 #include "findings/health_fields.hpp"
 #include "util/json_text.hpp"
