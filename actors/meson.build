@@ -2,8 +2,8 @@
 #   NAME_sources
 #   NAME_faulty_sources  optional: files that holdfastd-unsafe compiles again with planted faults
 #   NAME_needs           optional: further dependencies
-foreach name : ['runtime', 'node', 'consensus', 'replay', 'peer', 'vip', 'checkup', 'health', 'cluster', 'rotation', 'transfer',
-                'standby']
+foreach name : ['runtime', 'protocol', 'node', 'consensus', 'replay', 'peer', 'vip', 'checkup', 'health', 'cluster',
+                'rotation', 'transfer', 'standby']
   subdir(name)
   needs = [get_variable(name + '_needs', []), get_variable('runtime_dep', []), messages_dep, net_dep, caf_dep]
   faulty = get_variable(name + '_faulty_sources', [])

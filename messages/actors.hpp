@@ -24,6 +24,20 @@ using changes_atom = caf::atom_constant<caf::atom("changes")>;
 using status_atom = caf::atom_constant<caf::atom("status")>;
 using actors_atom = caf::atom_constant<caf::atom("actors")>;
 using control_atom = caf::atom_constant<caf::atom("control")>;
+using renew_atom = caf::atom_constant<caf::atom("renew")>;
+
+enum class actor_command : std::uint8_t {
+  kill,
+  suspend,
+  resume,
+  revive, ///< starts a group that had failed permanently
+  renew,  ///< restarts the actor's group at once, which counts as no failure
+};
+inline constexpr std::array<std::string_view, 5> actor_command_names{"kill", "suspend", "resume", "revive",
+                                                                     "renew"};
+
+struct restart_plan; // messages/restart_plan.hpp
+using restart_plan_ptr = std::shared_ptr<const restart_plan>;
 
 /// How far a member is, as the leader knows it.
 struct member_progress {
@@ -112,6 +126,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::changes_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::write_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::read_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::consistency)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::actor_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::restart_plan_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::consensus_status)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<holdfast::msg::actor_row>)
 
@@ -125,11 +141,11 @@ using replay_actor = caf::typed_actor<caf::replies_to<write_atom, transaction_pt
                                       caf::reacts_to<changes_atom, caf::actor>,
                                       caf::replies_to<status_atom>::with<consensus_status>>;
 
-/// node: the root supervisor. `control` takes a verb (kill, suspend, resume, revive, renew) and an actor's name and
-/// answers with an empty string or the reason for refusing. `renew` ends the actor's group and starts it anew
-/// at once, which counts as no failure. `revive` starts a group that had failed for good.
+/// node: the root supervisor. `control` takes an actor's name. `renew` restarts the consensus group with a plan.
+/// Both answer with an empty string or the reason for refusing.
 using node_actor =
     caf::typed_actor<caf::replies_to<actors_atom>::with<std::vector<actor_row>>,
-                     caf::replies_to<control_atom, std::string, std::string>::with<std::string>>;
+                     caf::replies_to<renew_atom, restart_plan_ptr>::with<std::string>,
+                     caf::replies_to<control_atom, actor_command, std::string>::with<std::string>>;
 
 } // namespace holdfast::msg

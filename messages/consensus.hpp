@@ -112,6 +112,11 @@ struct admin_result {
   bool unknown = false; ///< when not done: it may have been, or still be, done all the same
 };
 
+struct group_wiring;
+using group_wiring_ptr = std::shared_ptr<const group_wiring>;
+struct members_info;
+using members_ptr = std::shared_ptr<const members_info>;
+
 enum class link_state : std::uint8_t { up, down, refused };
 
 /// Bytes of a base file on their way to a member, over the bulk connection.
@@ -133,6 +138,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::outcomes_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::reads_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::apply_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::role_info)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::group_wiring_ptr)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::members_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::admin_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::log_digest)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::link_state)
@@ -158,9 +165,8 @@ using peer_actor =
 
 /// consensus: owns the raft core.
 using consensus_actor = caf::typed_actor<
-    /// The group's wiring, the first message: log_writer, replay, observer. The observer (may be null) gets
-    /// role_info and members_ptr on start and at every change.
-    caf::reacts_to<attach_atom, caf::strong_actor_ptr, caf::strong_actor_ptr, caf::strong_actor_ptr>,
+    /// The first message.
+    caf::reacts_to<attach_atom, group_wiring_ptr>,
     // From log_writer.
     caf::reacts_to<recovered_atom, recovered_ptr>, caf::reacts_to<persisted_atom, std::uint64_t>,
     /// Whether the disk is full now, with the reason. A reason alone: space is low, and only deletions fit.
@@ -178,7 +184,7 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<applied_atom, std::uint64_t, activation>,
     // From links and peers: the peer actor of a member (null: it is gone), with the newest version of raft
     // messages that the member reads; the state of the member's link; a raft message; snapshot bytes.
-    caf::reacts_to<peer_atom, raft::node_id, caf::strong_actor_ptr, std::uint8_t>,
+    caf::reacts_to<peer_atom, raft::node_id, peer_actor, std::uint8_t>,
     caf::reacts_to<link_atom, raft::node_id, link_state>, caf::reacts_to<frame_atom, frame_ptr>,
     caf::reacts_to<chunk_atom, snapshot_bytes_ptr>,
     /// From replay: why its state cannot be trusted; empty: it can (again).
@@ -192,23 +198,23 @@ using consensus_actor = caf::typed_actor<
 
 /// log_writer: the one thread that touches `wal/` and `raft/`.
 using log_writer_actor = caf::typed_actor<
-    /// The group's wiring: consensus, replay. Opens the log, then tells both what was found. First message.
-    caf::reacts_to<attach_atom, caf::strong_actor_ptr, caf::strong_actor_ptr>,
-    caf::reacts_to<persist_atom, persist_ptr>, caf::reacts_to<readlog_atom, raft::log_read>,
+    /// Opens the log, then tells consensus and replay what was found. First message.
+    caf::reacts_to<attach_atom, group_wiring_ptr>, caf::reacts_to<persist_atom, persist_ptr>,
+    caf::reacts_to<readlog_atom, raft::log_read>,
     /// What is committed: index and term. The writer keeps it for the next start, and may wait a moment to
     /// write it.
     caf::reacts_to<commit_atom, std::uint64_t, std::uint64_t>,
     /// From replay: the state at a cut, for base.<n>: index, encoded configuration, view.
     caf::reacts_to<snapshot_atom, std::uint64_t, frame_ptr, view_ptr>,
     /// Sending a base to a member, receiving one from a member, putting a received one in place.
-    caf::reacts_to<chunk_atom, raft::snapshot_meta, std::uint64_t, std::uint64_t, caf::strong_actor_ptr>,
+    caf::reacts_to<chunk_atom, raft::snapshot_meta, std::uint64_t, std::uint64_t, peer_actor>,
     caf::reacts_to<chunk_atom, snapshot_bytes_ptr>, caf::reacts_to<install_atom, raft::snapshot_meta, bool>,
     caf::replies_to<digests_atom, std::uint64_t>::with<log_digest>>;
 
 /// replay as the group sees it; everybody else holds it as replay_actor.
 using replay_group_actor = replay_actor::extend<
-    /// The group's wiring: consensus, log_writer. First message.
-    caf::reacts_to<attach_atom, caf::strong_actor_ptr, caf::strong_actor_ptr>,
+    /// The first message.
+    caf::reacts_to<attach_atom, group_wiring_ptr>,
     /// The state of the newest snapshot on disk (null: empty), at start and after an install; the snapshot's
     /// size in bytes and the last index on disk.
     caf::reacts_to<snapshot_atom, state_image_ptr, std::uint64_t, std::uint64_t>,
@@ -224,5 +230,16 @@ using replay_group_actor = replay_actor::extend<
     /// True when no file of the log has secrets in the clear that are sealed by now. Otherwise the active cuts them off at
     /// once: somebody wants a copy.
     caf::replies_to<clean_atom>::with<bool>>;
+
+/// Gets the role and the members at the start and at every change.
+using role_observer_actor =
+    caf::typed_actor<caf::reacts_to<role_atom, role_info>, caf::reacts_to<members_atom, members_ptr>>;
+
+struct group_wiring {
+  consensus_actor consensus;
+  replay_group_actor replay;
+  log_writer_actor log_writer;
+  role_observer_actor observer{}; ///< may be null
+};
 
 } // namespace holdfast::msg

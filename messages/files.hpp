@@ -6,6 +6,7 @@
 #pragma once
 
 #include "messages/links.hpp"
+#include "messages/outcome.hpp"
 #include "store/file_records.hpp"
 
 #include <caf/all.hpp>
@@ -23,13 +24,11 @@ struct peer_credentials;
 
 namespace holdfast::msg {
 
-/// Why something about files was not done, as the client is told it. `status` is that of HTTP:
-/// 404 unknown · 409 wrong offset · 422 wrong digest or path · 501 a member is too old · 503 surely not done, try again ·
-/// 507 no room.
+/// Why something about files was not done, as the client is told it.
 struct file_refusal {
-  unsigned status = 0; ///< 0: it was done
+  outcome status = outcome::done;
   std::string text;
-  explicit operator bool() const { return status != 0; }
+  explicit operator bool() const { return status != outcome::done; }
 };
 
 /// Content that arrived whole: its digest is right, and it is synced on `holders`, a majority of the voters.
@@ -64,7 +63,7 @@ struct upload_wish {
   std::string prefix; ///< of the store
   std::string key;
   std::optional<std::uint64_t> length;
-  std::optional<blob_id> expected; ///< by what the client sent along; another digest is refused with 422
+  std::optional<blob_id> expected; ///< by what the client sent along; another digest is refused as invalid
   bool resumable = false;          ///< kept for 24 h after its last byte; otherwise it ends with its client
   std::uint64_t offset = 0;        ///< where this request goes on; must be what arrived so far
 };
@@ -73,7 +72,7 @@ using upload_wish_ptr = std::shared_ptr<const upload_wish>;
 struct landing_result {
   file_refusal why;
   landing_ptr to;           ///< null when refused
-  std::uint64_t offset = 0; ///< what is here, also with the refusal 409
+  std::uint64_t offset = 0; ///< what is here, also with a conflict
 };
 
 /// How far an upload is, by what this member has of it.
@@ -174,6 +173,14 @@ struct files_state {
   bool operator==(const files_state&) const = default;
 };
 
+enum class file_operation : std::uint8_t {
+  verify, ///< hashes the content now
+  adopt,  ///< gives names to files that somebody put into the tree; on the active member
+  look,   ///< the same, but only on a standalone node; elsewhere it does nothing
+  reload, ///< adopts an edited file again after its content was found changed
+  held,   ///< checks that a majority of the voters has content, whose digest is in place of the path
+};
+
 struct member_files {
   std::string consensus_id;
   bool heard = false; ///< within 5 s
@@ -214,6 +221,7 @@ using files_status_ptr = std::shared_ptr<const files_status>;
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::file_refusal)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::blob)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::file_operation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::upload_wish_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::landing_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::upload_state)
@@ -249,7 +257,7 @@ using files_actor = caf::typed_actor<
     caf::replies_to<upload_atom, std::string>::with<upload_state>,
     caf::replies_to<open_atom, std::string>::with<source_result>,
     caf::replies_to<abandon_atom, std::string>::with<file_refusal>,
-    /// Content, from here or through from a holder. With `here` only from this disk: 404 when it is not whole here.
+    /// Content, from here or through from a holder. With `here` only from this disk: not_found when it is not whole here.
     caf::replies_to<open_atom, blob, bool /*here*/>::with<source_result>,
     caf::replies_to<unpack_atom, unpack_wish_ptr>::with<unpacked_ptr>,
     /// True once the tree shows what the log holds up to this index; false after 1 s.
@@ -257,13 +265,8 @@ using files_actor = caf::typed_actor<
     /// Up to where this member holds everything, of what is applied up to that index. 0 while it does not know.
     caf::replies_to<handled_atom, std::uint64_t>::with<std::uint64_t>,
     caf::replies_to<status_atom>::with<files_status_ptr>,
-    /// A verb and a path such as "files/a/b" ("": everything). Answers with an empty string, or why not:
-    ///   verify  hashes the content now
-    ///   adopt   gives names to files that somebody put into the tree; on the active
-    ///   look    the same, but only on a node that is alone; elsewhere it does nothing
-    ///   reload  adopts an edited file again after its content was found changed
-    ///   held    answers whether a majority of the voters holds content, whose digest is in place of the path
-    caf::replies_to<control_atom, std::string, std::string>::with<std::string>>;
+    /// On a path such as "files/a/b" ("": everything). Answers with an empty string, or why not.
+    caf::replies_to<control_atom, file_operation, std::string>::with<std::string>>;
 
 /// links as transfer sees it: an encoded frame for one member, or for every one ("").
 using files_links_actor = links_actor::extend<caf::reacts_to<files_atom, std::string, frame_ptr>>;

@@ -45,7 +45,6 @@ struct members_info {
     return raft::was_removed(gone, id) && std::none_of(members.begin(), members.end(), is_it);
   }
 };
-using members_ptr = std::shared_ptr<const members_info>;
 
 /// What a node needs to speak to members. Holds a private key: never logged.
 struct links_setup {
@@ -70,7 +69,6 @@ struct link_row {
 
 } // namespace holdfast::msg
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::members_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::links_setup_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<holdfast::msg::link_row>)
 

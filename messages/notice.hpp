@@ -7,15 +7,21 @@
 
 #include <memory>
 #include <string>
+#include <variant>
+#include <vector>
 
 namespace holdfast::msg {
+
+/// In order. Without any, the event has no object.
+using notice_fields = std::vector<
+    std::pair<std::string, std::variant<std::string, std::uint64_t, bool, std::vector<std::string>>>>;
 
 struct notice {
   log_time time; ///< by the clock of the member where it happened
   std::string type;
   std::string action;
   std::string key;
-  std::string object; ///< JSON text
+  notice_fields object;
   bool local = false; ///< for this member's watchers only, also while it is passive
 };
 using notice_ptr = std::shared_ptr<const notice>;

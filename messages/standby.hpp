@@ -5,6 +5,8 @@
 #include "messages/cluster.hpp"
 #include "messages/consensus.hpp"
 #include "messages/files.hpp"
+#include "messages/pair_calls.hpp"
+#include "messages/restart_plan.hpp"
 #include "messages/supervision.hpp"
 #include "messages/vip.hpp"
 #include "messages/write_bar.hpp"
@@ -30,39 +32,8 @@ class stream_socket;
 
 namespace holdfast::msg {
 
-// ---- Calls of system/standby and of system/active|passive in a pair. The API has judged the right that the route asks for.
-
-/// GET system/standby: roles, epochs, streams.
-struct show_standby {
-  static constexpr std::string_view name = "standby";
-};
-/// Open to everybody: {"Nonce"} → {"Epoch","Node","Role","Index","Signature"}, signed with the member's key.
-struct ask_epoch {
-  static constexpr std::string_view name = "fence";
-  std::string body;
-  std::string fingerprint{}; ///< of this node's API certificate
-};
-/// Open to everybody: a node that follows for the first time and this one prove to each other that they have the same token.
-struct meet_standby {
-  static constexpr std::string_view name = "contact";
-  std::string body;
-  std::string fingerprint; ///< SHA-256 of the TLS certificate that the asker saw, hex
-};
-/// Makes this node the active one, or a passive one.
-struct change_standby_role {
-  static constexpr std::string_view name = "role";
-  bool active = false;
-  bool force = false;
-  std::string principal;
-  bool dry_run = false; ///< of a demotion: only answers as it would
-};
-/// Asks the other nodes now: {"Index","Alone"}, the end of the active node's log. 503 if this node may be outdated.
-struct confirm_position {
-  static constexpr std::string_view name = "position";
-};
-using standby_call =
-    std::variant<show_standby, ask_epoch, meet_standby, change_standby_role, confirm_position>;
 using standby_call_ptr = std::shared_ptr<const standby_call>;
+using standby_answer_ptr = std::shared_ptr<const standby_answer>;
 
 /// Somebody wants the log. The API has authenticated him and upgraded the connection.
 struct stream_offer {
@@ -125,20 +96,6 @@ struct standby_status {
   std::string trouble;              ///< for people; empty: nothing is in the way
 };
 using standby_status_ptr = std::shared_ptr<const standby_status>;
-
-// ---- The next life of the replicated state.
-
-/// What happens between two lives of the group log_writer, replay, consensus, and how the next one begins. Each step may be
-/// repeated after a crash.
-struct standby_life {
-  bool follows = false; ///< a sink stands in the place of consensus
-  /// The log becomes that of a cluster with this node as the only voter, in a new term.
-  bool adopt = false;
-  /// The log is copied to `aside`, then cut after this index.
-  std::optional<std::uint64_t> cut_after;
-  std::string aside;
-  std::string file_root{}; ///< if set, its files and ISOs move next to `aside`
-};
 
 // ---- Between the room and the sink.
 
@@ -219,6 +176,7 @@ using base_piece_ptr = std::shared_ptr<const base_piece>;
 } // namespace holdfast::msg
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::standby_call_ptr)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::standby_answer_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::stream_offer_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::standby_status_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::sink_orders_ptr)
@@ -244,7 +202,7 @@ using standby_actor = caf::typed_actor<
     /// From replay's feed. Null: changes were missed.
     caf::reacts_to<changes_atom, changes_ptr>, caf::reacts_to<caf::tick_atom>,
     /// From the API. A change of role may take 40 s.
-    caf::replies_to<call_atom, standby_call_ptr>::with<cluster_answer_ptr>,
+    caf::replies_to<call_atom, standby_call_ptr>::with<standby_answer_ptr>,
     caf::reacts_to<stream_atom, stream_offer_ptr>, caf::replies_to<status_atom>::with<standby_status_ptr>,
     /// Has every standby that is in sync hold this content, before a name is committed for it. One that does not is
     /// in sync no more.

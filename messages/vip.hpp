@@ -110,7 +110,7 @@ using script_atom = caf::atom_constant<caf::atom("script")>;
 using owner_atom = caf::atom_constant<caf::atom("owner")>;
 using fitness_atom = caf::atom_constant<caf::atom("fitness")>;
 
-/// vip: has the guard hold the address while, and only while, this node may.
+/// vip: has the guard hold the address while, and only while, this node may. A null setup keeps the current one, unmanaged.
 using vip_actor =
     caf::typed_actor<caf::reacts_to<setup_atom, vip_setup_ptr>, caf::reacts_to<lease_atom, lease_state>,
                      /// Takes the address off; true once it is surely off and stays off until consensus says

@@ -24,6 +24,36 @@ constexpr auto status_limit = 800ms; ///< STA-10: within 1 s
 constexpr auto rotation_limit = 20s; ///< the actor answers after 15 s at most
 constexpr auto part_limit = 150ms;   ///< of a status call that asks others as well
 
+/// Replaces raft ids by ConsensusIDs, and adds a row for each member.
+msg::consensus_status with_members(msg::consensus_status status, const msg::cluster_snapshot& cluster,
+                                   const std::string& own_id) {
+  for (auto [raft_id, row] : cluster.rows) {
+    if (!raft_id.empty())
+      row.passive = raft_id != status.active_id;
+    if (const auto progress = std::ranges::find(status.progress, raft_id, &msg::member_progress::id);
+        progress != status.progress.end()) {
+      row.logged = progress->match;
+      row.handled = std::min(row.handled, progress->match);
+      row.offline = row.offline || progress->silent_ms > 2000;
+    }
+    status.rows.push_back(std::move(row));
+  }
+  const auto translate = [&](std::string& id) {
+    if (!id.empty() && id == status.node_id)
+      id = own_id;
+    else if (const auto found = cluster.consensus_ids.find(id); found != cluster.consensus_ids.end())
+      id = found->second;
+  };
+  translate(status.leader_id);
+  translate(status.active_id);
+  std::ranges::for_each(status.members, translate);
+  status.node_id = own_id;
+  if (cluster.removed)
+    status.role = "removed";
+  status.backup_bytes = cluster.backup_bytes;
+  return status;
+}
+
 } // namespace
 
 msg::view_ptr replay_client::at_once(msg::consistency how) {
@@ -57,33 +87,46 @@ actor_node_client::actor_node_client(runtime::asker& ask, api_listener& listener
 
 awaitable<std::optional<msg::consensus_status>> actor_node_client::status() {
   auto asked = co_await ask_.ask(parts_.replay, status_limit, msg::status_atom::value);
-  if (asked && parts_.present)
-    co_return parts_.present(std::move(*asked.value));
+  if (asked)
+    co_return with_members(std::move(*asked.value), *parts_.snapshot->get(), ha_state()->consensus_id);
   co_return std::move(asked.value);
 }
 
 awaitable<msg::cluster_answer> actor_node_client::cluster(msg::cluster_call call) {
   const msg::cluster_call_ptr sent = std::make_shared<const msg::cluster_call>(std::move(call));
-  const auto limit = std::holds_alternative<msg::get_health>(*sent) ? health_limit : enrol_limit;
-  auto asked = co_await ask_.ask(parts_.cluster, limit, msg::call_atom::value, sent);
+  auto asked = co_await ask_.ask(parts_.cluster, enrol_limit, msg::call_atom::value, sent);
   if (asked && *asked.value)
     co_return **asked.value;
   msg::cluster_answer out;
-  out.status = asked.status == runtime::ask_status::dead ? http_status::service_unavailable
-                                                         : http_status::gateway_timeout;
+  out.status = asked.status == runtime::ask_status::dead ? msg::outcome::unavailable : msg::outcome::unknown;
   out.messages.push_back("the cluster actor of this node does not respond: " + asked.error);
   co_return out;
 }
 
-awaitable<msg::cluster_answer> actor_node_client::standby(msg::standby_call call) {
+awaitable<runtime::asked<msg::member_health_ptr>> actor_node_client::member_health() {
+  return ask_.ask(parts_.cluster, health_limit, msg::health_atom::value);
+}
+
+awaitable<runtime::asked<msg::vip_report>> actor_node_client::vip_report() {
+  return ask_.ask(parts_.cluster, health_limit, msg::vip_atom::value);
+}
+
+awaitable<std::optional<msg::license_facts>> actor_node_client::license(msg::view_ptr view) {
+  if (!view || !parts_.needs_license)
+    co_return std::nullopt;
+  const auto asked = co_await ask_.ask(parts_.cluster, status_limit, msg::license_atom::value, view);
+  msg::license_facts unknown;
+  unknown.reason = "the cluster actor does not respond: " + asked.error;
+  co_return asked.value.value_or(unknown);
+}
+
+awaitable<msg::standby_answer> actor_node_client::standby(msg::standby_call call) {
   const msg::standby_call_ptr sent = std::make_shared<const msg::standby_call>(std::move(call));
-  const auto limit = std::holds_alternative<msg::show_standby>(*sent) ? health_limit : standby_limit;
-  auto asked = co_await ask_.ask(parts_.standby, limit, msg::call_atom::value, sent);
+  auto asked = co_await ask_.ask(parts_.standby, standby_limit, msg::call_atom::value, sent);
   if (asked && *asked.value)
     co_return **asked.value;
-  msg::cluster_answer out;
-  out.status = asked.status == runtime::ask_status::dead ? http_status::service_unavailable
-                                                         : http_status::gateway_timeout;
+  msg::standby_answer out;
+  out.status = asked.status == runtime::ask_status::dead ? msg::outcome::unavailable : msg::outcome::unknown;
   const bool changes = std::holds_alternative<msg::change_standby_role>(*sent);
   if (changes && asked.status == runtime::ask_status::timed_out)
     out.messages.emplace_back("The role change is taking longer than " +
@@ -108,9 +151,7 @@ awaitable<msg::content_copies> actor_node_client::spread(msg::blob what) {
 }
 
 awaitable<bool> actor_node_client::clean_log() {
-  const auto group =
-      caf::actor_cast<msg::replay_group_actor>(caf::actor_cast<caf::strong_actor_ptr>(parts_.replay));
-  const auto asked = co_await ask_.ask(group, std::chrono::seconds(1), msg::clean_atom::value);
+  const auto asked = co_await ask_.ask(parts_.replay, std::chrono::seconds(1), msg::clean_atom::value);
   const bool clean = asked && *asked.value;
   co_return clean;
 }
@@ -171,9 +212,8 @@ awaitable<msg::trust_status> actor_node_client::rotate(msg::rotation_order order
   co_return trust_answer(co_await ask_.ask(parts_.rotation, rotation_limit, msg::rotate_atom::value, sent));
 }
 
-awaitable<std::string> actor_node_client::control(std::string verb, std::string name) {
-  auto asked =
-      co_await ask_.ask(parts_.node, read_limit, msg::control_atom::value, std::move(verb), std::move(name));
+awaitable<std::string> actor_node_client::control(msg::actor_command verb, std::string name) {
+  auto asked = co_await ask_.ask(parts_.node, read_limit, msg::control_atom::value, verb, std::move(name));
   if (asked)
     co_return std::move(*asked.value);
   co_return "the supervisor does not respond: " + asked.error;
@@ -191,7 +231,7 @@ net::http_server_stats actor_node_client::http() const {
 }
 
 net::tls_context_ptr actor_node_client::check_certificate(const net::pem_pair& pem) const {
-  return net::make_api_context(pem, parts_.cluster_tls, {}, parts_.tls13_only);
+  return parts_.certificates->make_context(pem);
 }
 
 void actor_node_client::store_certificate(const net::pem_pair& pem) const {
@@ -199,38 +239,7 @@ void actor_node_client::store_certificate(const net::pem_pair& pem) const {
 }
 
 void actor_node_client::swap_certificate(const net::pem_pair& pem, net::tls_context_ptr context) {
-  parts_.certificate = pem;
-  listener_.tls()->set(std::move(context));
-}
-
-void actor_node_client::show_cluster(const net::pem_pair& pem, const net::cluster_front& front) {
-  if (pem.cert == of_cluster_.cert && pem.key == of_cluster_.key && front == front_)
-    return;
-  of_cluster_ = pem;
-  front_ = front;
-  msg::resolve_error("cluster_certificate_unusable");
-  net::tls_context_ptr context;
-  try {
-    if (!pem.cert.empty())
-      context = net::make_api_context(pem, parts_.cluster_tls, listener_.tls(), parts_.tls13_only);
-  } catch (const net::tls_error& error) {
-    msg::log_line("cluster_certificate_unusable")
-        .with("reason", error.what())
-        .with("advice", "this node presents its own certificate instead; install another cluster certificate")
-        .raise();
-  }
-  shows_cluster_ = context != nullptr;
-  listener_.tls()->set_cluster(front, std::move(context));
-}
-
-std::string actor_node_client::own_fingerprint() const {
-  return net::pem_fingerprint(parts_.certificate.cert);
-}
-
-std::string actor_node_client::fingerprint_at(std::string_view local_ip) const {
-  const bool cluster =
-      shows_cluster_ && net::choose_identity(local_ip, {}, front_) == net::api_identity::of_cluster;
-  return net::pem_fingerprint(cluster ? of_cluster_.cert : parts_.certificate.cert);
+  parts_.certificates->replace_own(pem, std::move(context));
 }
 
 } // namespace holdfast::api

@@ -4,10 +4,13 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/runtime/asker.hpp"
+#include "actors/runtime/published.hpp"
 #include "messages/actors.hpp"
+#include "messages/cluster_snapshot.hpp"
 #include "messages/consensus.hpp"
 #include "messages/console_actor.hpp"
 #include "messages/supervision.hpp"
+#include "net/tls/served_certificates.hpp"
 #include "store/view_slot.hpp"
 
 #include <filesystem>
@@ -44,7 +47,7 @@ class actor_node_client final : public node_client {
 public:
   struct parts {
     node_facts facts;
-    msg::replay_actor replay;
+    msg::replay_group_actor replay;
     msg::node_actor node;
     msg::supervised_actor consensus; ///< a relay
     msg::cluster_actor cluster;      ///< a relay
@@ -54,20 +57,16 @@ public:
     msg::health_actor health;        ///< a relay
     /// Gives actors the names that people know; may be empty.
     std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
-    /// Turns the consensus room's names into the operator's; may be empty.
-    std::function<msg::consensus_status(msg::consensus_status)> present;
-    std::shared_ptr<net::tls_slot> cluster_tls; ///< what fellow members meet on the API port; may be null
     msg::log_source_actor log_writer;
-    std::function<msg::ha_state_ptr()> ha_state; ///< never answers null
-    /// See node_client::license; may be empty.
-    std::function<std::optional<msg::license_facts>(const msg::object_view&)> license;
-    std::function<msg::member_trust_status()> member_trust; ///< may be empty
-    std::function<node_figures()> figures;                  ///< may be empty
-    bool tls13_only = false;
+    // Published by `cluster`; neither holds null.
+    std::shared_ptr<const runtime::published<msg::ha_state_ptr>> ha_state;
+    std::shared_ptr<const runtime::published<msg::cluster_snapshot_ptr>> snapshot;
+    bool needs_license = false;
+    std::function<node_figures()> figures; ///< may be empty
     certificate_files files;
-    net::pem_pair certificate;
+    std::shared_ptr<net::served_certificates> certificates;
   };
-  /// `listener` is borrowed for its counters and its TLS slot.
+  /// `listener` is borrowed for its counters .
   actor_node_client(runtime::asker& ask, api_listener& listener, parts from);
 
   const node_facts& facts() const override { return parts_.facts; }
@@ -78,45 +77,31 @@ public:
   boost::asio::awaitable<std::optional<msg::vip_status>> vip() override;
   boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call call) override;
   boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query query) override;
-  boost::asio::awaitable<std::string> control(std::string verb, std::string name) override;
+  boost::asio::awaitable<std::string> control(msg::actor_command verb, std::string name) override;
   boost::asio::awaitable<std::string> drain(std::uint32_t seconds) override;
   boost::asio::awaitable<msg::trust_status> trust() override;
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order) override;
-  boost::asio::awaitable<msg::cluster_answer> standby(msg::standby_call call) override;
+  boost::asio::awaitable<msg::standby_answer> standby(msg::standby_call call) override;
   boost::asio::awaitable<msg::standby_status_ptr> standby_status() override;
   boost::asio::awaitable<msg::content_copies> spread(msg::blob what) override;
   boost::asio::awaitable<bool> clean_log() override;
   void offer_stream(msg::stream_offer offer) override;
-  msg::member_trust_status member_trust() const override {
-    return parts_.member_trust ? parts_.member_trust() : msg::member_trust_status{};
-  }
+  msg::member_trust_status member_trust() const override { return parts_.snapshot->get()->trust; }
   node_figures figures() const override { return parts_.figures ? parts_.figures() : node_figures{}; }
-  msg::ha_state_ptr ha_state() const override { return parts_.ha_state(); }
-  std::optional<msg::license_facts> license(const msg::object_view& view) const override {
-    return parts_.license ? parts_.license(view) : std::nullopt;
-  }
+  msg::ha_state_ptr ha_state() const override { return parts_.ha_state->get(); }
+  boost::asio::awaitable<std::optional<msg::license_facts>> license(msg::view_ptr view) override;
+  boost::asio::awaitable<runtime::asked<msg::member_health_ptr>> member_health() override;
+  boost::asio::awaitable<runtime::asked<msg::vip_report>> vip_report() override;
   net::http_server_stats http() const override;
-  net::pem_pair certificate() const override { return shows_cluster_ ? of_cluster_ : parts_.certificate; }
+  net::pem_pair certificate() const override { return parts_.certificates->current(); }
   net::tls_context_ptr check_certificate(const net::pem_pair& pem) const override;
   void store_certificate(const net::pem_pair& pem) const override;
   void swap_certificate(const net::pem_pair& pem, net::tls_context_ptr context) override;
-
-  /// New connections at the front get the cluster's certificate from now on. With an empty pair, or one that
-  /// cannot be used here, they get this node's.
-  void show_cluster(const net::pem_pair& pem, const net::cluster_front& front);
-  /// SHA-256 of the certificate that connections to this address of the host get, hex. Throws
-  /// net::identity_error.
-  [[nodiscard]] std::string fingerprint_at(std::string_view local_ip) const;
-  /// Of this node's own certificate, wherever the cluster's is shown.
-  [[nodiscard]] std::string own_fingerprint() const;
 
 private:
   runtime::asker& ask_;
   api_listener& listener_;
   parts parts_;
-  net::pem_pair of_cluster_;
-  net::cluster_front front_;
-  bool shows_cluster_ = false; ///< of_cluster_ can be used
 };
 
 } // namespace holdfast::api

@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds file_look_limit = 4s;
 constexpr std::chrono::milliseconds file_order_limit = std::chrono::minutes(10);
 
 msg::file_refusal no_room_of_files(const std::string& error) {
-  return {503, "the file service of this node is unavailable: " + error};
+  return {msg::outcome::unavailable, "the file service of this node is unavailable: " + error};
 }
 
 template <class T>
@@ -72,11 +72,12 @@ awaitable<msg::files_status_ptr> actor_file_client::status() {
   co_return answer ? *answer.value : nullptr;
 }
 
-awaitable<std::string> actor_file_client::control(std::string verb, std::string path) {
+awaitable<std::string> actor_file_client::control(msg::file_operation verb, std::string path) {
   // Somebody waits for a list meanwhile. What is found later is in the next one.
-  const std::chrono::milliseconds limit = verb == "look" ? file_look_limit : file_order_limit;
+  const std::chrono::milliseconds limit =
+      verb == msg::file_operation::look ? file_look_limit : file_order_limit;
   const auto answer = co_await ask_.ask(files_, limit, msg::control_atom::value, verb, path);
-  if (verb != "look" && answer.status == runtime::ask_status::timed_out)
+  if (verb != msg::file_operation::look && answer.status == runtime::ask_status::timed_out)
     co_return std::string(still_at_work);
   co_return answer ? *answer.value : answer.error;
 }

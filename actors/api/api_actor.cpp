@@ -30,6 +30,7 @@ api_impl::behavior_type api_impl::make_behavior() {
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
           [this](msg::listen_atom, const std::string& ip) { config_.listener->set_virtual_ip(ip); },
+          [this](msg::health_atom) { return respond(instance_, instance_->report()); },
           [this](msg::vacate_atom) { return respond(config_.listener, vacate_address(*config_.listener)); }};
 }
 

@@ -6,6 +6,7 @@
 #include "actors/api/api_listener.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "messages/actors.hpp"
+#include "messages/console_actor.hpp"
 #include "messages/notice.hpp"
 #include "messages/vip.hpp"
 
@@ -14,8 +15,9 @@
 
 namespace holdfast::api {
 
-using api_handle = msg::notice_sink_actor::extend<
-    caf::reacts_to<msg::changes_atom, msg::changes_ptr>>::extend_with<msg::vip_clients_actor>;
+using api_handle =
+    msg::notice_sink_actor::extend<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>::extend_with<
+        msg::vip_clients_actor, msg::api_reporter_actor>;
 
 /// What every life of the actor starts with. Borrowed and shared things outlive the actor.
 struct api_config {

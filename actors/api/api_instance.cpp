@@ -12,6 +12,7 @@
 #include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
+#include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
@@ -191,16 +192,7 @@ std::optional<error_body> api_instance::refused_by_passive(const net::http_head&
 awaitable<msg::api_report> api_instance::report() {
   const auto self = shared_from_this();
   msg::api_report out;
-  msg::cluster_call health = msg::get_health{};
-  auto told = co_await system_.node.cluster(std::move(health));
-  if (http_status::is_error(told.status))
-    co_return out;
-  out.health = co_await with_health_of_api(std::move(told.json), system_);
-  if (const auto place = shared_.place ? shared_.place() : nullptr; place && place->paired) {
-    msg::standby_call pair = msg::show_standby{};
-    told = co_await system_.node.standby(std::move(pair));
-    out.standby = std::move(told.json);
-  }
+  out.health = co_await health_of_api(system_);
   out.reads = writes_.reads();
   out.write_times = writes_.times().take();
   out.connections = system_.node.http().open;
@@ -233,7 +225,7 @@ void api_instance::on_notice(const msg::notice& notice) {
   out.action = notice.action;
   out.key = notice.key;
   out.principal = "system";
-  out.object = notice.object;
+  out.object = protocol::to_json(notice.object);
   if (notice.local)
     return events_.publish_local(out);
   events_.publish(out);

@@ -9,8 +9,7 @@
 //   CON-08) state_repair, …      what upkeep looks after (upkeep/) removal, hand_over   changes of a running
 //   cluster
 //
-// What they share is in known_facts. An object on the event loop, not an actor: it outlives restarts of the
-// cluster actor, through which messages come. Long work is written as coroutines. Loop thread only.
+// What they share is in known_facts. Each run of the actor makes its own. Loop thread only.
 #pragma once
 
 #include "actors/cluster/enrolment/enrolment.hpp"
@@ -36,30 +35,18 @@ class cluster : public std::enable_shared_from_this<cluster> {
 public:
   explicit cluster(cluster_config config);
 
-  void set_node(const msg::node_actor& node) { config_.node = node; }
-  /// Begins nothing more and waits for what is under way: it holds actors and files, and must not outlive the
-  /// loop. False when some of it was still under way after `limit`.
-  boost::asio::awaitable<bool> finish(std::chrono::milliseconds limit);
+  /// Takes the role and members that consensus last published.
+  void start();
   /// Runs on with the roots and the token of a synchronous pair. An empty string, or why they could not be written.
   boost::asio::awaitable<std::string> keep_trust(std::vector<msg::trust_root> roots, std::string token);
-  /// Cuts what holds on to other actors; nothing is done afterwards.
+  /// The actor exits. Leaves what the next run starts from.
   void close();
 
-  /// Never null. What the node runs with now.
-  [[nodiscard]] msg::ha_state_ptr state() const { return known_.state; }
-  /// The consensus room's status in the operator's terms: ConsensusIDs for raft ids, a row a member.
-  [[nodiscard]] msg::consensus_status present(msg::consensus_status raw) const;
+  boost::asio::awaitable<msg::member_health_ptr> report_health() { return health_.report(); }
+  boost::asio::awaitable<msg::vip_report> report_vip() { return vip_.status(); }
   [[nodiscard]] std::optional<msg::license_facts> license(const msg::object_view& view) {
     return entitlement_.license(view);
   }
-
-  /// For metrics.
-  [[nodiscard]] msg::member_trust_status trust() const { return trust_watch_.status(); }
-  /// Terms in which this node came to know a leader, since it started.
-  [[nodiscard]] std::uint64_t elections() const { return elections_; }
-  [[nodiscard]] std::uint64_t format() const { return known_.records.format(); }
-  /// Of the members, by raft id.
-  [[nodiscard]] std::map<std::string, std::string> consensus_ids() const;
 
   // From the cluster actor.
   void on_members(const msg::members_ptr& members);
@@ -68,15 +55,10 @@ public:
   [[nodiscard]] std::vector<std::string> newcomers() const;
   /// The actor `replay` of one of them ended badly. Its vote waits until the next one has lasted a while.
   void on_newcomer_down(const std::string& raft_id, const std::string& reason);
-  void on_links_started();
-  void on_vip_started();
-  void on_files_started();
-  /// This node's place in its synchronous pair changed: the virtual address goes or comes at once.
-  void on_place();
+  void on_neighbor(msg::neighbor_event event);
   /// Looks at everything again soon; calls while it looks are taken together.
   void poke();
-  /// Never throws.
-  boost::asio::awaitable<msg::cluster_answer> answer(msg::cluster_call call);
+  boost::asio::awaitable<msg::cluster_answer_ptr> answer(msg::cluster_call call);
 
 private:
   using answer_t = boost::asio::awaitable<msg::cluster_answer>;
@@ -85,8 +67,6 @@ private:
   void compare_starts();
   void renew_trust();
   void note_upgrade();
-  [[nodiscard]] msg::member_row row_of(const msg::member_info& member,
-                                       const msg::consensus_status& raw) const;
 
   answer_t hand_on(msg::enrol_node call) { return enrol(std::move(call)); }
   answer_t enrol(msg::enrol_node call);
@@ -107,23 +87,21 @@ private:
   answer_t hand_on(msg::leave_cluster call) { return departure_.leave(std::move(call)); }
   answer_t hand_on(msg::dissolve_cluster call) { return departure_.dissolve(std::move(call)); }
   answer_t hand_on(msg::take_backup_turn call) { return backup_turn_.ask(call); }
-  answer_t hand_on(msg::get_vip_status) { return vip_.status(); }
-  answer_t hand_on(msg::get_health) { return health_.report(); }
+
   answer_t hand_on(msg::member_call call) { return from_member(std::move(call)); }
   answer_t from_member(msg::member_call call);
-  answer_t relayed(std::string verb, std::string argument, std::string caller);
+  answer_t serve_member(const msg::member_request& request, const std::string& caller,
+                        const msg::consensus_status& raw);
   void watch_trust();
-  [[nodiscard]] std::string joined_json(const std::string& raft_id, const msg::consensus_status& raw) const;
 
   cluster_config config_;
-  known_facts known_{config_.loaded};
+  known_facts known_{*config_.loaded};
   own_node node_{config_, known_};
   own_files files_{config_, known_};
   member_client others_{config_, known_, node_};
   cluster_tools tools_{config_, known_, node_, files_, others_};
 
   member_links links_{tools_};
-  routing routing_{tools_, links_};
   vip_calls vip_{tools_};
   file_calls held_{tools_, links_};
   entitlement_check entitlement_{tools_};
@@ -134,6 +112,7 @@ private:
   copies copies_{tools_};
   backup_care backups_{tools_};
   trust_watch trust_watch_{tools_};
+  routing routing_{tools_, links_, trust_watch_, backups_};
   health health_{tools_, vip_, backups_, trust_watch_};
   trust_exchange trust_{tools_};
   removal removal_{tools_, records_, held_};
@@ -155,11 +134,8 @@ private:
                     note_upgrade();
                   }}};
 
-  std::uint64_t elections_ = 0;
-  raft::term_t led_term_; ///< the last one that elections_ counts
   bool following_ = false;
   bool again_ = false;
-  std::shared_ptr<void> errands_ = std::make_shared<int>(); ///< also held by each coroutine that is under way
 };
 
 } // namespace holdfast::cluster

@@ -19,13 +19,15 @@ bool concerns_cluster(const std::vector<msg::change>& batch) {
 
 } // namespace
 
-cluster_impl::cluster_impl(caf::actor_config& cfg, runtime::card_ptr card,
-                           boost::asio::any_io_executor executor, std::shared_ptr<cluster> owner,
+cluster_impl::cluster_impl(caf::actor_config& cfg, runtime::card_ptr card, cluster_config config,
                            msg::supervising_links_actor links)
-    : counting_actor(cfg, std::move(card)), executor_(std::move(executor)), cluster_(std::move(owner)),
-      links_(std::move(links)) {}
+    : task_actor(cfg, card, config.executor), links_(std::move(links)) {
+  config.executor = tasks()->executor();
+  cluster_ = std::make_shared<cluster>(std::move(config));
+}
 
 cluster_impl::behavior_type cluster_impl::make_behavior() {
+  cluster_->start();
   delayed_send(this, look_interval, caf::tick_atom::value);
   return {
       [this](msg::role_atom, const msg::role_info& role) { cluster_->on_role(role); },
@@ -44,16 +46,14 @@ cluster_impl::behavior_type cluster_impl::make_behavior() {
         delayed_send(this, look_interval, caf::tick_atom::value);
       },
       [this](msg::call_atom, const msg::cluster_call_ptr& call) {
-        auto promise = make_response_promise<caf::typed_response_promise<msg::cluster_answer_ptr>>();
-        auto work = [owner = cluster_, call]() -> boost::asio::awaitable<msg::cluster_answer> {
-          co_return co_await owner->answer(*call);
-        };
-        runtime::spawn(executor_, std::move(work),
-                       [promise](const std::exception_ptr&, msg::cluster_answer answer) mutable {
-                         promise.deliver(msg::cluster_answer_ptr(
-                             std::make_shared<const msg::cluster_answer>(std::move(answer))));
-                       });
-        return promise;
+        return respond(cluster_, cluster_->answer(*call));
+      },
+      [this](msg::neighbor_atom, msg::neighbor_event event) { cluster_->on_neighbor(event); },
+      [this](msg::health_atom) { return respond(cluster_, cluster_->report_health()); },
+      [this](msg::vip_atom) { return respond(cluster_, cluster_->report_vip()); },
+      [this](msg::license_atom, const msg::view_ptr& view) { return cluster_->license(*view); },
+      [this](msg::trust_atom, const msg::pair_trust& trust) {
+        return respond(cluster_, cluster_->keep_trust(trust.roots, trust.token));
       },
   };
 }
@@ -91,13 +91,12 @@ void cluster_impl::abandon() {
   for (const auto& [id, one] : newcomers_)
     caf::anon_send(links_, msg::unwatch_atom::value, watch_on(id, {}));
   links_ = nullptr;
-  cluster_.reset();
+  std::exchange(cluster_, nullptr)->close();
 }
 
-msg::cluster_actor start_cluster(caf::actor_system& system, runtime::card_ptr card,
-                                 boost::asio::any_io_executor executor, std::shared_ptr<cluster> owner,
+msg::cluster_actor start_cluster(caf::actor_system& system, runtime::card_ptr card, cluster_config config,
                                  msg::supervising_links_actor links) {
-  return system.spawn<cluster_impl>(std::move(card), std::move(executor), std::move(owner), std::move(links));
+  return system.spawn<cluster_impl>(std::move(card), std::move(config), std::move(links));
 }
 
 } // namespace holdfast::cluster

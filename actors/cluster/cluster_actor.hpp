@@ -1,9 +1,9 @@
-// The actor `cluster`: brings the messages of other actors to the object cluster, which outlives it. On the leader it watches
+// The actor `cluster`: brings the messages of other actors to the object cluster, which it owns. On the leader it watches
 // the actor `replay` of each newcomer, until that one has its vote.
 #pragma once
 
 #include "actors/cluster/cluster.hpp"
-#include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/task_actor.hpp"
 #include "messages/supervision.hpp"
 
 #include <map>
@@ -14,10 +14,10 @@ namespace holdfast::cluster {
 
 using cluster_self = msg::cluster_actor::extend<caf::reacts_to<msg::remote_down_atom, msg::remote_down>>;
 
-class cluster_impl final : public runtime::counting_actor<cluster_self::base> {
+class cluster_impl final : public runtime::task_actor<cluster_self::base> {
 public:
-  cluster_impl(caf::actor_config& cfg, runtime::card_ptr card, boost::asio::any_io_executor executor,
-               std::shared_ptr<cluster> owner, msg::supervising_links_actor links);
+  cluster_impl(caf::actor_config& cfg, runtime::card_ptr card, cluster_config config,
+               msg::supervising_links_actor links);
   behavior_type make_behavior() override;
 
 protected:
@@ -33,7 +33,6 @@ private:
   void take_down(const msg::remote_down& down);
   [[nodiscard]] msg::watch_order watch_on(const std::string& member, msg::actor_life life) const;
 
-  boost::asio::any_io_executor executor_;
   std::shared_ptr<cluster> cluster_;
   msg::supervising_links_actor links_;        ///< a relay
   std::map<std::string, newcomer> newcomers_; ///< by raft id
@@ -41,8 +40,6 @@ private:
 
 /// Starts it on the event loop. Any thread.
 [[nodiscard]] msg::cluster_actor start_cluster(caf::actor_system& system, runtime::card_ptr card,
-                                               boost::asio::any_io_executor executor,
-                                               std::shared_ptr<cluster> owner,
-                                               msg::supervising_links_actor links);
+                                               cluster_config config, msg::supervising_links_actor links);
 
 } // namespace holdfast::cluster

@@ -3,12 +3,15 @@
 
 #include "actors/runtime/asker.hpp"
 #include "actors/runtime/published.hpp"
+#include "actors/runtime/shared/group_snapshot.hpp"
 #include "actors/runtime/shared/state_verdict.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "messages/cluster.hpp"
+#include "messages/cluster_snapshot.hpp"
 #include "messages/files.hpp"
 #include "messages/installed_program.hpp"
 #include "messages/notice.hpp"
+#include "messages/restart_plan.hpp"
 #include "messages/routing_view.hpp"
 #include "messages/vip.hpp"
 #include "net/peer/peer_link.hpp"
@@ -30,19 +33,9 @@
 
 namespace holdfast::cluster {
 
-/// How the next life of the consensus group begins. `move_files` runs while none of its actors lives.
-struct group_plan {
-  std::function<io_error()> move_files;
-  raft::node_id self;
-  raft::cluster_id cluster; ///< used when the disk knows none
-  bool founder = false;
-  bool copied = false;      ///< the disk is an older copy: no vote before a leader found its log equal
-  bool votes_again = false; ///< the copied disk is as good as any other one (copied_members.hpp)
-  std::optional<bool>
-      follows{}; ///< an active node, as a standby of a pair does; nothing: as in the life before
-};
+using msg::group_plan;
 
-/// What the disk knew when the process began. From then on known_facts and the parts have it.
+/// What a run of the actor starts from: the state files as the daemon loaded them, or as the previous run left them.
 struct loaded_facts {
   msg::ha_state state;
   std::optional<join_intent> join; ///< a join that was under way when the process ended
@@ -51,22 +44,26 @@ struct loaded_facts {
   bool copied = false;            ///< this member runs on a copy of its disk and has no vote for it
   std::vector<join_member> seeds; ///< whom to dial while no configuration is known
   state_repairs repairs;          ///< of this node's state so far
+
+  // After a restart of the actor, so that it does not weaken trust or drop links before it has read the store again.
+  bool restarted = false;
+  bool starts_settled = false; ///< otherwise this process would mistake its own start for a rollback
+  bool told_out = false;
+  std::string removed_id;
+  msg::cluster_facts records;
+  msg::links_setup_ptr links;
 };
 
 struct cluster_config {
   boost::asio::any_io_executor executor;
   runtime::asker* ask = nullptr;
   msg::node_actor node;
-  msg::replay_actor replay;              ///< relays, all of them
-  msg::replay_group_actor judged_replay; ///< the same relay, told what became of a doubt, and of a new format
+  msg::replay_group_actor replay; ///< relays, all of them
   msg::consensus_actor consensus;
   msg::links_actor links;
   msg::log_writer_actor log_writer;
   msg::vip_actor vip;
-  msg::files_actor files;                         ///< may be null
-  std::function<void(group_plan)> plan_next_life; ///< of the consensus group
-  /// Gives this node's log to another raft id, in the cluster with that id. Blocking, while nobody uses the log.
-  std::function<std::string(const std::string& raft_id, const std::string& cluster_id)> rename_log;
+  msg::files_actor files; ///< may be null
   /// What this node runs with, for other threads.
   std::shared_ptr<runtime::published<msg::ha_state_ptr>> shown_state =
       std::make_shared<runtime::published<msg::ha_state_ptr>>();
@@ -103,7 +100,14 @@ struct cluster_config {
   std::chrono::seconds root_rotation =
       std::chrono::hours(24 * 30); ///< age at which a root is due to be replaced
   msg::notice_sink_actor watchers; ///< a relay
-  loaded_facts loaded;
+  /// Read at the start, and replaced at the exit.
+  std::shared_ptr<loaded_facts> loaded = std::make_shared<loaded_facts>();
+  std::shared_ptr<const runtime::group_snapshot> group;
+  std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> snapshot; ///< never holds null
+  /// One thread for all runs, so that their writes keep their order.
+  std::shared_ptr<boost::asio::thread_pool> disk = std::make_shared<boost::asio::thread_pool>(1);
+  std::function<void()> end_daemon; ///< see known_facts::changing_identity
+  std::shared_ptr<void> life;       ///< the daemon waits for its release before it exits
 };
 
 } // namespace holdfast::cluster

@@ -58,10 +58,10 @@ awaitable<msg::cluster_answer> entitlement_check::allowed(std::string ha_id,
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
   if (!read || !read.value->view)
-    co_return refused(503, "The entitlement cannot be looked up now: try again in a moment");
+    co_return refused(outcome::unavailable, "The entitlement cannot be looked up now: try again in a moment");
   const auto wanted = grown(std::move(ha_id), newcomer ? &*newcomer : nullptr);
   const auto reasons = refuse_growth(installed(*read.value->view), wanted, this_second());
-  co_return reasons.empty() ? msg::cluster_answer{} : refused(422, reasons);
+  co_return reasons.empty() ? msg::cluster_answer{} : refused(outcome::invalid, reasons);
 }
 
 } // namespace holdfast::cluster

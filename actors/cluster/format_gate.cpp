@@ -17,14 +17,12 @@ constexpr auto finish_limit = 30s; ///< what the active may take
 constexpr auto second_look = 2s;
 
 msg::cluster_answer say_format() {
-  msg::cluster_answer out;
-  out.json = msg::json_object().number("Format", msg::newest_format).take();
-  return out;
+  return msg::cluster_answer::of(msg::finished_upgrade{msg::newest_format});
 }
 
 msg::cluster_answer not_finished(const msg::write_result& written) {
   const bool unknown = written.status == msg::write_status::unknown;
-  return refused(unknown ? 504 : 503,
+  return refused(unknown ? outcome::unknown : outcome::unavailable,
                  "The upgrade is not finished yet (" + written.reason + "): repeat the command to resume");
 }
 
@@ -48,24 +46,25 @@ std::shared_ptr<void> format_gate::keep_newcomers_out() {
 awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   if (!known_.records.global || !known_.members())
     co_return refused(
-        409, "This node is not in a cluster: a new cluster starts with the newest format automatically");
+        outcome::conflict,
+        "This node is not in a cluster: a new cluster starts with the newest format automatically");
   if (known_.records.format() >= msg::newest_format)
     co_return say_format();
   auto reasons = reasons_against();
   if (!reasons.empty())
-    co_return refused(409, std::move(reasons));
+    co_return refused(outcome::conflict, std::move(reasons));
   const auto raw = co_await node_.status();
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay_to_active("finish", call.principal, finish_limit);
+    co_return co_await others_.relay(call, finish_limit);
   const auto closed = keep_newcomers_out();
   if (!closed)
-    co_return refused(409, std::string(busy_text));
-  co_await node_.rest(second_look);
+    co_return refused(outcome::conflict, std::string(busy_text));
+  co_await runtime::sleep_for(second_look);
   if (known_.closed || !known_.members())
-    co_return refused(503, "the node is shutting down");
+    co_return refused(outcome::unavailable, "the node is shutting down");
   reasons = reasons_against();
   if (!reasons.empty())
-    co_return refused(409, std::move(reasons));
+    co_return refused(outcome::conflict, std::move(reasons));
   const auto opened = co_await node_.open_gate();
   if (opened.status != msg::write_status::applied)
     co_return not_finished(opened);

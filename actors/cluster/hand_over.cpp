@@ -30,42 +30,41 @@ awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target)
     for (const auto& id : status.successors) {
       if (!target.is_nil() && id != to_string(target))
         continue;
-      msg::cluster_answer out;
-      out.json = msg::json_string(known_.to_consensus_id(id));
-      co_return out;
+      co_return msg::cluster_answer::of(known_.to_consensus_id(id));
     }
-    co_await node_.rest(20ms);
+    co_await runtime::sleep_for(20ms);
   }
-  co_return refused(409, std::string("Leadership was not transferred: ") +
-                             (target.is_nil() ? "every other" : "that") +
-                             " member is unreachable, behind, drained or unhealthy; see holdfast status");
+  co_return refused(outcome::conflict,
+                    std::string("Leadership was not transferred: ") +
+                        (target.is_nil() ? "every other" : "that") +
+                        " member is unreachable, behind, drained or unhealthy; see holdfast status");
 }
 
 awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled)
-    co_return refused(409, "This node is not in a cluster: there is no member to transfer the role to");
+    co_return refused(outcome::conflict,
+                      "This node is not in a cluster: there is no member to transfer the role to");
   if (dry_run && raw.active_id != raw.node_id)
-    co_return refused(409, "The active role is moving already: see holdfast ha active");
+    co_return refused(outcome::conflict, "The active role is moving already: see holdfast ha active");
+  const msg::hand_over_role call{to};
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay_to_active("transfer", to, transfer_relay_wait);
+    co_return co_await others_.relay(call, transfer_relay_wait);
   const auto could_follow = [&raw](const auto& one) {
     return !one.second.observer && one.second.raft_id != raw.node_id;
   };
   if (to.empty() && std::ranges::none_of(known_.records.members, could_follow)) // API-32
-    co_return refused(409,
+    co_return refused(outcome::conflict,
                       "Leadership was not transferred: there is no other member that could become active");
   raft::node_id target;
   if (!to.empty()) {
     const auto found = known_.records.members.find(to);
     if (found == known_.records.members.end())
-      co_return refused(404, "No such member: " + to + "; ha peers lists them by ConsensusID");
+      co_return refused(outcome::not_found, "No such member: " + to + "; ha peers lists them by ConsensusID");
     if (found->second.observer)
-      co_return refused(409, to + " is an observer and can never be active");
+      co_return refused(outcome::conflict, to + " is an observer and can never be active");
     if (found->second.raft_id == raw.node_id) {
-      msg::cluster_answer same;
-      same.json = msg::json_string(known_.state->consensus_id);
-      co_return same;
+      co_return msg::cluster_answer::of(known_.state->consensus_id);
     }
     target = raft::parse_node_id(found->second.raft_id).value_or(raft::node_id{});
   }
@@ -76,25 +75,25 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   const auto why = done ? done.value->reason : done.error;
   const bool surely_not = done ? !done.value->unknown : done.status == runtime::ask_status::dead;
   if (!done && surely_not)
-    co_return refused(503, "Leadership was not transferred: " + why + ": try again in a moment");
+    co_return refused(outcome::unavailable,
+                      "Leadership was not transferred: " + why + ": try again in a moment");
   if (!surely_not && !(done && done.value->done))
-    co_return refused(504, "It is not known whether leadership was transferred: " + why +
-                               ": see which node is active (ha active) before you repeat it");
+    co_return refused(outcome::unknown, "It is not known whether leadership was transferred: " + why +
+                                            ": see which node is active (ha active) before you repeat it");
   if (!done.value->done)
-    co_return refused(409, "Leadership was not transferred: " + why);
+    co_return refused(outcome::conflict, "Leadership was not transferred: " + why);
   const auto deadline = runtime::clock::now() + 3s;
   auto after = co_await node_.status();
   while (runtime::clock::now() < deadline && !known_.closed &&
          (after.active_id.empty() || after.active_id == raw.node_id)) {
-    co_await node_.rest(5ms);
+    co_await runtime::sleep_for(5ms);
     after = co_await node_.status();
   }
   if (after.active_id.empty())
     co_return refused(
-        504, "Leadership was transferred, but no node became active within 3 s: see ha active and ha doctor");
-  msg::cluster_answer out;
-  out.json = msg::json_string(known_.to_consensus_id(after.active_id));
-  co_return out;
+        outcome::unknown,
+        "Leadership was transferred, but no node became active within 3 s: see ha active and ha doctor");
+  co_return msg::cluster_answer::of(known_.to_consensus_id(after.active_id));
 }
 
 awaitable<msg::cluster_answer> hand_over::take_role() {
@@ -103,29 +102,25 @@ awaitable<msg::cluster_answer> hand_over::take_role() {
 
 awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::milliseconds wait) {
   const auto deadline = runtime::clock::now() + wait;
-  msg::cluster_answer out;
-  out.json = "false";
+  bool safe = false;
   auto raw = co_await node_.status();
   if (raw.active_id != raw.node_id && !raw.active_id.empty()) {
     // STA-10: an active that does not answer is no reason to keep anybody waiting.
-    const auto argument = std::to_string(wait.count());
-    const auto told = co_await others_.relay_to_active("safe", argument, wait + safe_margin);
-    if (told.status < 400)
-      out.json = told.json;
-    co_return out;
+    const msg::is_fail_over_safe call{wait};
+    const auto told = co_await others_.relay(call, wait + safe_margin);
+    co_return told.ok() ? told : msg::cluster_answer::of(false);
   }
   std::uint64_t named = 0;
   if (!raw.active_id.empty())
     named = co_await held_.last_name();
   while (!raw.active_id.empty() && !known_.closed) {
-    if (held_.fail_over_safe(raw, named))
-      out.json = "true";
-    if (out.json == "true" || runtime::clock::now() >= deadline)
+    safe = held_.fail_over_safe(raw, named);
+    if (safe || runtime::clock::now() >= deadline)
       break;
-    co_await node_.rest(20ms);
+    co_await runtime::sleep_for(20ms);
     raw = co_await node_.status();
   }
-  co_return out;
+  co_return msg::cluster_answer::of(safe);
 }
 
 } // namespace holdfast::cluster

@@ -15,14 +15,11 @@ public:
          const trust_watch& trust)
       : cluster_part(with), vip_(vip), backups_(backups), trust_(trust) {}
 
-  answer_t report();
+  boost::asio::awaitable<msg::member_health_ptr> report();
 
 private:
-  void write_upkeep(msg::json_object& out) const;
-  [[nodiscard]] std::string links_json(const std::vector<msg::link_row>& rows) const;
-  [[nodiscard]] std::string progress_json(const msg::consensus_status& status) const;
-  [[nodiscard]] std::string members_json(const msg::consensus_status& status) const;
-  void write_vitals(const msg::consensus_status& status, msg::json_object& out) const;
+  [[nodiscard]] msg::member_health own_facts() const;
+  [[nodiscard]] std::vector<msg::peer_health> members(const msg::consensus_status& status) const;
 
   const vip_calls& vip_;
   const backup_care& backups_;

@@ -5,8 +5,9 @@
 namespace holdfast::cluster {
 
 known_facts::known_facts(const loaded_facts& from)
-    : state(std::make_shared<const msg::ha_state>(from.state)), seeds(from.seeds),
-      incarnation(from.incarnation), starts(from.starts), copied(from.copied), enrolment(from.join) {}
+    : state(std::make_shared<const msg::ha_state>(from.state)), records(from.records),
+      told_out(from.told_out), removed_id(from.removed_id), seeds(from.seeds), incarnation(from.incarnation),
+      starts(from.starts), starts_settled(from.starts_settled), copied(from.copied), enrolment(from.join) {}
 
 void known_facts::close() {
   closed = true;

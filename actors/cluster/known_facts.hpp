@@ -50,6 +50,10 @@ struct known_facts {
   std::uint64_t backup_made_ms = 0; ///< see backup_record (upkeep)
   bool closed = false;            ///< nothing more begins (cluster)
 
+  /// Copied by a task while the files, the log and these facts disagree about who this node is. If the actor exits then,
+  /// the daemon restarts, because only its start-up can complete or undo such a change.
+  const std::shared_ptr<void> changing_identity = std::make_shared<int>();
+
   /// The configuration in effect; null while consensus has not spoken in its present life.
   [[nodiscard]] const msg::members_ptr& members() const { return members_.get(); }
   void set_members(msg::members_ptr next) { members_.set(std::move(next)); }

@@ -1,5 +1,6 @@
 #include "actors/cluster/member_client.hpp"
 
+#include "actors/protocol/member_protocol.hpp"
 #include "net/http/http_client.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
@@ -12,14 +13,14 @@ using boost::asio::awaitable;
 
 } // namespace
 
-msg::cluster_answer refused(unsigned status, std::string message) {
+msg::cluster_answer refused(outcome status, std::string message) {
   msg::cluster_answer out;
   out.status = status;
   out.messages.push_back(std::move(message));
   return out;
 }
 
-msg::cluster_answer refused(unsigned status, std::vector<std::string> messages) {
+msg::cluster_answer refused(outcome status, std::vector<std::string> messages) {
   msg::cluster_answer out;
   out.status = status;
   out.messages = std::move(messages);
@@ -47,50 +48,38 @@ net::http_client& member_client::client() {
   return *client_;
 }
 
-awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who, const std::string& body,
+awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who,
+                                                  const msg::member_request& call,
                                                   std::chrono::milliseconds time) {
   std::string why;
   auto url = net::parse_url(who.api_url, 8092, why);
   if (!url || !known_.credentials)
-    co_return refused(503, "member " + who.consensus_id + " cannot be reached: " + why);
+    co_return refused(outcome::unavailable, "member " + who.consensus_id + " cannot be reached: " + why);
   url->node = who.raft_id;
   net::client_request request;
   request.method = "POST";
   request.target = "/api/v3/system/consensus/member";
   request.headers.emplace_back("Content-Type", "application/json");
-  request.body = body;
+  request.body = protocol::encode_request(call);
   const auto where = *url;
   const auto response = co_await client().send(where, request, time, std::size_t{1} << 20);
-  msg::cluster_answer out;
   if (response.failure.sent)
-    co_return refused(504, response.failure.message +
-                               ": the outcome is not known; check the state before you repeat the command");
+    co_return refused(outcome::unknown,
+                      response.failure.message +
+                          ": the outcome is not known; check the state before you repeat the command");
   if (response.failure)
-    co_return refused(503, response.failure.message);
-  out.status = response.status;
-  out.json = response.body;
-  if (response.status >= 400) {
-    rapidjson::Document doc;
-    if (msg::parse_object(response.body, doc) && doc.HasMember("Messages") && doc["Messages"].IsArray()) {
-      for (const auto& text : doc["Messages"].GetArray()) {
-        if (text.IsString())
-          out.messages.emplace_back(text.GetString(), text.GetStringLength());
-      }
-    }
-  }
-  co_return out;
+    co_return refused(outcome::unavailable, response.failure.message);
+  co_return protocol::decode_response(call, response.status, response.body);
 }
 
-awaitable<msg::cluster_answer> member_client::relay_to_active(const std::string& verb,
-                                                              const std::string& argument,
+awaitable<msg::cluster_answer> member_client::relay_to_active(const msg::member_request& call,
                                                               std::chrono::milliseconds limit) {
   const auto raw = co_await node_.status();
   const auto* active = known_.records.by_raft_id(raw.active_id);
   if (active == nullptr || raw.active_id == raw.node_id)
-    co_return refused(503, "The cluster has no active node now: try again in a moment");
+    co_return refused(outcome::unavailable, "The cluster has no active node now: try again in a moment");
   const auto where = *active;
-  const auto body = msg::json_object().text("Verb", verb).text("Argument", argument).take();
-  co_return co_await ask(where, body, limit);
+  co_return co_await ask(where, call, limit);
 }
 
 } // namespace holdfast::cluster

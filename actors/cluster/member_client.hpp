@@ -9,8 +9,10 @@
 
 namespace holdfast::cluster {
 
-[[nodiscard]] msg::cluster_answer refused(unsigned status, std::string message);
-[[nodiscard]] msg::cluster_answer refused(unsigned status, std::vector<std::string> messages);
+using msg::outcome;
+
+[[nodiscard]] msg::cluster_answer refused(outcome status, std::string message);
+[[nodiscard]] msg::cluster_answer refused(outcome status, std::vector<std::string> messages);
 
 class member_client {
 public:
@@ -18,13 +20,20 @@ public:
   member_client(const cluster_config& config, const known_facts& known, own_node& node)
       : config_(config), known_(known), node_(node) {}
 
-  /// `body`: a call as cluster::from_member() reads it. 503: it was not done, 504: not known whether it was.
-  boost::asio::awaitable<msg::cluster_answer> ask(const msg::member_record& who, const std::string& body,
-                                                  std::chrono::milliseconds time);
+  /// A successful answer holds the call's `reply`.
+  boost::asio::awaitable<msg::cluster_answer>
+  ask(const msg::member_record& who, const msg::member_request& call, std::chrono::milliseconds time);
   /// A call that only the active member can do.
   boost::asio::awaitable<msg::cluster_answer>
-  relay_to_active(const std::string& verb, const std::string& argument,
+  relay_to_active(const msg::member_request& call,
                   std::chrono::milliseconds limit = std::chrono::seconds(10));
+
+  template <class Call>
+  boost::asio::awaitable<msg::cluster_answer>
+  relay(Call call, std::chrono::milliseconds limit = std::chrono::seconds(10)) {
+    const msg::member_request request = std::move(call);
+    co_return co_await relay_to_active(request, limit);
+  }
 
 private:
   /// With the present credentials, which must be there.

@@ -12,7 +12,9 @@ namespace holdfast::cluster {
 
 class member_links : cluster_part {
 public:
-  explicit member_links(const cluster_tools& with) : cluster_part(with) {}
+  explicit member_links(const cluster_tools& with) : cluster_part(with), setup_(with.config.loaded->links) {}
+
+  [[nodiscard]] const msg::links_setup_ptr& setup() const { return setup_; }
 
   /// Brings the links in step with the state this node runs with. Empty, or what failed.
   boost::asio::awaitable<std::string> set_up();

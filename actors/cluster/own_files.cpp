@@ -16,12 +16,9 @@ constexpr std::size_t largest_own_state = std::size_t{1} << 20;
 } // namespace
 
 own_files::own_files(const cluster_config& config, known_facts& known)
-    : known_(known), store_(real_files(), config.base_root), shown_(config.shown_state) {
+    : known_(known), store_(real_files(), config.base_root), shown_(config.shown_state),
+      thread_(*config.disk), unsaved_(config.loaded->restarted) {
   shown_->set(known_.state);
-}
-
-own_files::~own_files() {
-  thread_.join();
 }
 
 awaitable<io_error> own_files::run(std::function<io_error()> work) {

@@ -14,8 +14,6 @@ class own_files {
 public:
   /// Both are borrowed.
   own_files(const cluster_config& config, known_facts& known);
-  /// Waits for what is being written.
-  ~own_files();
   own_files(const own_files&) = delete;
   own_files& operator=(const own_files&) = delete;
 
@@ -33,7 +31,7 @@ private:
   known_facts& known_;
   ha_state_store store_;
   std::shared_ptr<runtime::published<msg::ha_state_ptr>> shown_;
-  boost::asio::thread_pool thread_{1};
+  boost::asio::thread_pool& thread_;
   bool unsaved_ = false;
 };
 

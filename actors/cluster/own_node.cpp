@@ -58,8 +58,8 @@ awaitable<msg::write_result> own_node::write(msg::transaction tx) {
 }
 
 awaitable<msg::write_result> own_node::open_gate() {
-  auto asked = co_await config_.ask->ask(config_.judged_replay, change_limit, msg::gate_atom::value,
-                                         msg::newest_format);
+  auto asked =
+      co_await config_.ask->ask(config_.replay, change_limit, msg::gate_atom::value, msg::newest_format);
   if (asked)
     co_return std::move(*asked.value);
   msg::write_result out;
@@ -89,7 +89,7 @@ awaitable<msg::admin_result> own_node::change_members_surely(raft::membership_ch
     const auto seen = co_await status();
     const auto fate = fate_of(change, seen, read && read.value->view);
     if (fate == change_fate::open) {
-      co_await rest(50ms);
+      co_await runtime::sleep_for(50ms);
       continue;
     }
     out.unknown = false;
@@ -105,12 +105,15 @@ awaitable<msg::admin_result> own_node::change_members_surely(raft::membership_ch
 
 awaitable<std::string> own_node::begin_life(group_plan plan) {
   const auto expected = plan.self;
-  config_.plan_next_life(std::move(plan));
+  const auto guard = known_.changing_identity;
+  const auto sent = std::make_shared<const msg::restart_plan>(msg::restart_plan{std::move(plan)});
   known_.set_members(nullptr);
   known_.records = {};
   for (const std::string name : {"consensus", "api"}) {
-    const auto killed =
-        co_await config_.ask->ask(config_.node, 2s, msg::control_atom::value, std::string("renew"), name);
+    auto renewal = name == "api" ? config_.ask->ask(config_.node, 2s, msg::control_atom::value,
+                                                    msg::actor_command::renew, name)
+                                 : config_.ask->ask(config_.node, 2s, msg::renew_atom::value, sent);
+    const auto killed = co_await std::move(renewal);
     if (!killed || !killed.value->empty())
       msg::log_line("restart_for_join")
           .with("name", name)
@@ -124,11 +127,6 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
     co_await known_.members_changed(deadline);
   }
   co_return "the consensus group did not restart; see the log";
-}
-
-awaitable<void> own_node::rest(std::chrono::milliseconds span) {
-  runtime::timer timer(config_.executor, span);
-  co_await timer.async_wait(boost::asio::use_awaitable);
 }
 
 } // namespace holdfast::cluster

@@ -30,7 +30,6 @@ public:
   boost::asio::awaitable<msg::admin_result> change_members_surely(raft::membership_change change);
   /// Ends the consensus group and waits until its next life has spoken. Empty, or what failed.
   boost::asio::awaitable<std::string> begin_life(group_plan plan);
-  boost::asio::awaitable<void> rest(std::chrono::milliseconds span);
 
 private:
   const cluster_config& config_;

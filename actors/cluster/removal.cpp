@@ -78,7 +78,7 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
     auto why = held_.vote_defect(seen);
     if (why.empty() || known_.closed || runtime::clock::now() >= deadline)
       co_return why;
-    co_await node_.rest(100ms);
+    co_await runtime::sleep_for(100ms);
   }
 }
 
@@ -86,7 +86,7 @@ awaitable<std::string> removal::endangers_files(std::string leaving, std::chrono
 awaitable<void> removal::until_seen(std::function<bool()> shown) {
   const auto deadline = runtime::clock::now() + next_look_limit;
   while (!known_.closed && !shown() && runtime::clock::now() < deadline)
-    co_await node_.rest(5ms);
+    co_await runtime::sleep_for(5ms);
   if (!known_.closed && !shown())
     msg::log_line("removal_seen_late")
         .with("advice", "this node has not reloaded its records yet, and accepts the old token until it does")
@@ -97,13 +97,14 @@ awaitable<void> removal::until_seen(std::function<bool()> shown) {
 awaitable<msg::cluster_answer> removal::remove_standby(msg::remove_member call, bool active) {
   const bool elsewhere = !active && known_.records.has_standbys;
   if (elsewhere && !known_.state->consensus_enabled)
-    co_return refused(409, "This node is a standby: run the command on the active node of the pair");
+    co_return refused(outcome::conflict,
+                      "This node is a standby: run the command on the active node of the pair");
   if (elsewhere)
-    co_return co_await others_.relay_to_active("remove", to_argument(call), remove_limit);
+    co_return co_await others_.relay(call, remove_limit);
   const auto token = known_.records.token.current;
   auto answer = co_await records_.forget_standby(std::move(call.who), std::move(call.principal));
   const std::function<bool()> ended = [&] { return token.empty() || known_.records.token.current != token; };
-  if (answer.status < 400 && !known_.records.roots.empty()) // without roots no token ends
+  if (answer.ok() && !known_.records.roots.empty()) // without roots no token ends
     co_await until_seen(ended);
   co_return answer;
 }
@@ -117,35 +118,37 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
     if (id == wanted || net::same_address(record.consensus_addr, wanted))
       found = &record;
     else if (!wanted.empty() && (record.drp_id == wanted || record.name == wanted)) // REM-02
-      co_return refused(404, wanted + " is the id of the server whose ConsensusID is " + id +
-                                 ": remove takes the ConsensusID");
+      co_return refused(outcome::not_found, wanted + " is the id of the server whose ConsensusID is " + id +
+                                                ": remove takes the ConsensusID");
   }
   const bool alone = found == nullptr && wanted == known_.state->consensus_id;
   if (found == nullptr && !alone) // REM-08, unless it is a standby
     co_return co_await remove_standby(std::move(call), raw.active_id == raw.node_id);
   if (alone || found->raft_id == raw.active_id) // REM-04
-    co_return refused(409, "This is the active node and cannot be removed; fail over to another member first "
-                           "(ha transfer)");
+    co_return refused(outcome::conflict,
+                      "This is the active node and cannot be removed; fail over to another member first "
+                      "(ha transfer)");
   if (raw.active_id != raw.node_id || raw.active_id.empty())
-    co_return co_await others_.relay_to_active("remove", to_argument(call), remove_limit);
+    co_return co_await others_.relay(call, remove_limit);
   const auto record = *found;
   std::string stranded;
   if (!call.force)
     stranded = co_await strands(record.raft_id, raw);
   if (!stranded.empty())
-    co_return refused(409, stranded);
+    co_return refused(outcome::conflict, stranded);
   const auto endangered = co_await endangers_files(record.raft_id, call.force ? 0s : files_limit);
   if (!endangered.empty() && !call.force)
-    co_return refused(409, "Files could be lost with this member: " + endangered +
-                               ". Wait until they are copied (holdfast files status), or repeat with "
-                               "?force=true and lose the files stored only there");
+    co_return refused(outcome::conflict,
+                      "Files could be lost with this member: " + endangered +
+                          ". Wait until they are copied (holdfast files status), or repeat with "
+                          "?force=true and lose the files stored only there");
   raft::membership_change change;
   change.kind = raft::change_kind::remove;
   change.id = raft::parse_node_id(record.raft_id).value_or(raft::node_id{});
   change.force = call.force;
   const auto done = co_await node_.change_members_surely(change);
   if (done.unknown)
-    co_return refused(504,
+    co_return refused(outcome::unknown,
                       "It is not yet known whether the member was removed: " + done.reason +
                           ": check the peers once the cluster has an active node, then repeat the command");
   if (!done.done) {
@@ -153,13 +156,15 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
     const bool gone = !seen.node_id.empty() && std::find(seen.members.begin(), seen.members.end(),
                                                          record.raft_id) == seen.members.end();
     if (!gone)
-      co_return refused(409, "The member was not removed: " + done.reason +
-                                 " (repeat with ?force=true only if the others are permanently lost)");
+      co_return refused(outcome::conflict,
+                        "The member was not removed: " + done.reason +
+                            " (repeat with ?force=true only if the others are permanently lost)");
   }
   const bool forgotten = co_await records_.forget(record, call.principal);
   if (!forgotten) // the leader's own look completes it
-    co_return refused(503, "The member was removed, but its credentials (roots, token) are not revoked yet: "
-                           "repeat the command until it succeeds");
+    co_return refused(outcome::unavailable,
+                      "The member was removed, but its credentials (roots, token) are not revoked yet: "
+                      "repeat the command until it succeeds");
   const std::function<bool()> unknown = [&] { return known_.records.by_raft_id(record.raft_id) == nullptr; };
   co_await until_seen(unknown);
   const auto left = known_.members() ? known_.members()->members.size() : 0;
@@ -169,26 +174,7 @@ awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
       .with("address", record.consensus_addr)
       .with("warning", warning)
       .info();
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("ConsensusID", record.consensus_id)
-                 .text("ConsensusAddr", record.consensus_addr)
-                 .text("Warning", warning)
-                 .take();
-  co_return out;
-}
-
-std::string to_argument(const msg::remove_member& call) {
-  return call.who + (call.force ? "!" : "");
-}
-
-msg::remove_member from_argument(std::string argument) {
-  msg::remove_member out;
-  out.force = argument.ends_with('!');
-  if (out.force)
-    argument.pop_back();
-  out.who = std::move(argument);
-  return out;
+  co_return msg::cluster_answer::of(msg::removed_member{record.consensus_id, record.consensus_addr, warning});
 }
 
 } // namespace holdfast::cluster

@@ -8,10 +8,6 @@
 
 namespace holdfast::cluster {
 
-/// Between members `force` travels as a "!" behind the id or address, as release 0.1.0 reads it.
-[[nodiscard]] std::string to_argument(const msg::remove_member& call);
-[[nodiscard]] msg::remove_member from_argument(std::string argument);
-
 class removal : cluster_part {
 public:
   removal(const cluster_tools& with, member_records& records, file_calls& held)

@@ -13,6 +13,7 @@ namespace holdfast::cluster {
 void routing::show() {
   if (!config_.routing || known_.closed)
     return;
+  publish();
   auto now = std::make_shared<msg::routing_view>();
   now->clustered = known_.state->consensus_enabled;
   now->self_id = known_.state->consensus_id;

@@ -2,22 +2,32 @@
 #pragma once
 
 #include "actors/cluster/member_links.hpp"
+#include "actors/cluster/upkeep/backup_care.hpp"
+#include "actors/cluster/upkeep/trust_watch.hpp"
 #include "net/log_limiter.hpp"
 
 namespace holdfast::cluster {
 
 class routing : cluster_part {
 public:
-  routing(const cluster_tools& with, const member_links& links) : cluster_part(with), links_(links) {}
+  routing(const cluster_tools& with, const member_links& links, const trust_watch& trust,
+          const backup_care& backups)
+      : cluster_part(with), links_(links), trust_(trust), backups_(backups) {}
+
+  /// The cluster_snapshot. show() does this too.
+  void publish() const;
 
   void show();
 
 private:
+  [[nodiscard]] msg::member_row row_of(const msg::member_info& member) const;
   void note_active(const msg::routing_view& before, const msg::routing_view& now);
   void journal_members(const std::vector<msg::routed_member>& now);
   void journal_active(const std::string& active_id);
 
   const member_links& links_;
+  const trust_watch& trust_;
+  const backup_care& backups_;
   net::log_limiter replication_lines_{std::chrono::seconds(1)};
   std::vector<msg::routed_member> journalled_;
   std::string active_; ///< ConsensusID of the last one that was active

@@ -7,6 +7,7 @@
 #include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
 #include "util/base64.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 
@@ -132,37 +133,27 @@ awaitable<msg::cluster_answer> trust_exchange::tell_removed(const std::string& r
                              .answerer = known_.own_raft_id(),
                              .nonce = nonce,
                              .fingerprint = config_.own_fingerprint()};
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .flag("Removed", true)
-                 .text("Signature", signed_by(config_.member_key, removal_text(terms)))
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(
+      msg::trust_reply{.removed = true, .signature = signed_by(config_.member_key, removal_text(terms))});
 }
 
 awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(call.body, doc))
-    co_return refused(400, "The request cannot be read");
-  const auto asker = msg::text_at(doc, "RaftID");
-  const auto ticket = msg::text_at(doc, "Challenge");
+  const auto& asker = call.raft_id;
+  const auto& ticket = call.challenge;
   if ((!ticket.empty() || was_removed(asker)) && asks_too_often(call.from))
-    co_return refused(429, "Too many requests for the cluster's roots: try again in a moment");
-  const auto nonce = msg::text_at(doc, "Nonce");
+    co_return refused(outcome::throttled, "Too many requests for the cluster's roots: try again in a moment");
+  const auto& nonce = call.nonce;
   if (known_.state->consensus_enabled && was_removed(asker) && nonce.size() >= shortest_nonce)
     co_return co_await tell_removed(asker, nonce);
   const auto key = key_of(asker);
   if (!known_.state->consensus_enabled || !key)
-    co_return refused(403, "You are not a member of this cluster, or your key is not known here: re-enroll "
-                           "this node (holdfast system ha enroll)");
+    co_return refused(outcome::forbidden,
+                      "You are not a member of this cluster, or your key is not known here: re-enroll "
+                      "this node (holdfast system ha enroll)");
   const auto ends = runtime::clock::now() + challenge_life;
   if (ticket.empty()) {
-    msg::cluster_answer out;
-    out.json = msg::json_object()
-                   .text("Challenge", make_challenge(asker, steady_ms(ends)))
-                   .text("RaftID", known_.own_raft_id())
-                   .take();
-    co_return out;
+    co_return msg::cluster_answer::of(
+        msg::trust_reply{make_challenge(asker, steady_ms(ends)), known_.own_raft_id()});
   }
   const bool good = is_open(ticket, asker);
   const exchange_terms terms{.cluster = to_string(known_.members()->cluster),
@@ -171,18 +162,15 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
                              .nonce = nonce,
                              .fingerprint = config_.own_fingerprint()};
   if (!good || terms.nonce.size() < shortest_nonce ||
-      !holds(*key, question_text(terms, ticket), msg::text_at(doc, "Signature")))
-    co_return refused(403, "The signature is not that of member " + asker +
-                               ": if its host was reinstalled or restored from an old backup, re-enroll it");
+      !holds(*key, question_text(terms, ticket), call.signature))
+    co_return refused(outcome::forbidden,
+                      "The signature is not that of member " + asker +
+                          ": if its host was reinstalled or restored from an old backup, re-enroll it");
   answered_.emplace(ticket, ends);
   const auto roots = msg::to_json(known_.state->roots);
   msg::log_line("trust_given").with("member", known_.to_consensus_id(asker)).info();
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .raw("Roots", roots)
-                 .text("Signature", signed_by(config_.member_key, answer_text(terms, roots)))
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(msg::trust_reply{
+      .roots = known_.state->roots, .signature = signed_by(config_.member_key, answer_text(terms, roots))});
 }
 
 std::vector<std::string> trust_exchange::whom_to_ask() const {
@@ -262,13 +250,8 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
     co_return "this node was removed from the cluster";
   }
   const auto ticket = msg::text_at(doc, "Challenge");
-  const auto second =
-      to_request(msg::json_object()
-                     .text("RaftID", self)
-                     .text("Challenge", ticket)
-                     .text("Nonce", terms.nonce)
-                     .text("Signature", signed_by(config_.member_key, question_text(terms, ticket)))
-                     .take());
+  const auto second = to_request(json::encode(
+      msg::exchange_trust{self, ticket, nonce, signed_by(config_.member_key, question_text(terms, ticket))}));
   const auto answered = co_await client.send(*url, second, exchange_limit, longest_exchange);
   rapidjson::Document body;
   if (answered.failure)

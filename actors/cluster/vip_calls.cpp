@@ -51,65 +51,29 @@ void vip_calls::repeat() {
 }
 
 /// GET system/vip: how the virtual address stands, as this node sees it.
-boost::asio::awaitable<msg::cluster_answer> vip_calls::status() {
+boost::asio::awaitable<msg::vip_report> vip_calls::status() {
   const auto asked =
       co_await config_.ask->ask(config_.vip, std::chrono::milliseconds(800), msg::status_atom::value);
   if (!asked)
-    co_return refused(503, "the vip actor does not respond: " + asked.error);
-  msg::cluster_answer out;
+    throw std::runtime_error("the vip actor does not respond: " + asked.error);
   const auto raw = co_await node_.status();
-  out.json = json(*asked.value, raw);
-  co_return out;
+  co_return report(*asked.value, raw);
 }
 
-std::string vip_calls::json(const msg::vip_status& vip, const msg::consensus_status& raw) const {
-  const auto number = [](std::int64_t n) { return std::to_string(n); };
-  auto guard = msg::json_object()
-                   .flag("Ready", vip.guard_ready)
-                   .text("Missing", vip.guard_missing)
-                   .raw("Pid", number(vip.guard_pid))
-                   .raw("KeeperPid", number(vip.keeper_pid))
-                   .raw("Restarts", std::to_string(vip.guard_restarts))
-                   .take();
-  auto counts = msg::json_object()
-                    .raw("Taken", std::to_string(vip.taken))
-                    .raw("Released", std::to_string(vip.released))
-                    .raw("Lapsed", std::to_string(vip.lapsed))
-                    .raw("Restored", std::to_string(vip.restored))
-                    .raw("Strays", std::to_string(vip.strays))
-                    .raw("Announcements", std::to_string(vip.announcements))
-                    .raw("TicketsTaken", std::to_string(vip.tickets_taken))
-                    .raw("TicketsRepeated", std::to_string(vip.tickets_repeated))
-                    .raw("TicketsRelayed", std::to_string(vip.tickets_relayed))
-                    .raw("TicketsRefused", std::to_string(vip.tickets_refused))
-                    .take();
-  auto conflicts = msg::json_object()
-                       .raw("Count", std::to_string(vip.conflicts))
-                       .text("Mac", vip.conflict_mac)
-                       .raw("AgoMs", number(vip.conflict_ms))
-                       .take();
-  const auto state = known_.state;
-  return msg::json_object()
-      .text("ConsensusID", state->consensus_id)
-      .text("Mode", !state->consensus_enabled && !place_in_pair() ? "none"
-                    : state->load_balanced                        ? "load-balanced"
-                    : state->virt_interface_script.empty()        ? "address"
-                                                                  : "script")
-      .text("VirtAddr", state->virt_addr)
-      .text("VirtInterface", state->virt_interface)
-      .text("VirtInterfaceScript", state->virt_interface_script)
-      .text("Holder", state->load_balanced ? std::string() : known_.to_consensus_id(raw.active_id))
-      .flag("Holding", vip.holding)
-      .raw("Epoch", std::to_string(raw.term))
-      .raw("LeaseLeftMs", number(vip.lease_left_ms))
-      .flag("LinkUp", vip.link_up)
-      .text("Trouble", vip.trouble)
-      .text("LastError", vip.last_error)
-      .raw("LastAnnouncementAgoMs", number(vip.announced_ms))
-      .raw("Conflicts", conflicts)
-      .raw("Guard", guard)
-      .raw("Counters", counts)
-      .take();
+msg::vip_report vip_calls::report(const msg::vip_status& vip, const msg::consensus_status& raw) const {
+  const auto& state = *known_.state;
+  const auto* mode = !state.consensus_enabled && !place_in_pair() ? "none"
+                     : state.load_balanced                        ? "load-balanced"
+                     : state.virt_interface_script.empty()        ? "address"
+                                                                  : "script";
+  return {vip,
+          state.consensus_id,
+          mode,
+          state.virt_addr,
+          state.virt_interface,
+          state.virt_interface_script,
+          state.load_balanced ? std::string() : known_.to_consensus_id(raw.active_id),
+          raw.term};
 }
 
 } // namespace holdfast::cluster

@@ -13,8 +13,8 @@ public:
   void tell();
   /// The actor has begun a new life: what it was told last, at once.
   void repeat();
-  answer_t status();
-  [[nodiscard]] std::string json(const msg::vip_status& vip, const msg::consensus_status& raw) const;
+  boost::asio::awaitable<msg::vip_report> status();
+  [[nodiscard]] msg::vip_report report(const msg::vip_status& vip, const msg::consensus_status& raw) const;
 
 private:
   /// The room `standby` says whether this node of a synchronous pair may carry the address.

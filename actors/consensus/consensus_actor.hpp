@@ -18,6 +18,7 @@
 #include "actors/consensus/write_marker.hpp"
 #include "actors/runtime/counting_actor.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/shared/group_snapshot.hpp"
 #include "messages/consensus.hpp"
 #include "messages/files.hpp"
 #include "messages/links.hpp"
@@ -64,6 +65,7 @@ struct consensus_config {
   std::shared_ptr<std::atomic<std::uint64_t>> request_turns = std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
   msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
+  std::shared_ptr<runtime::group_snapshot> snapshot = std::make_shared<runtime::group_snapshot>();
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -92,7 +94,7 @@ private:
   void propose_command(std::uint64_t context, const msg::transaction_ptr& wanted);
   void refuse_proposal(std::uint64_t context, const char* why);
   void receive_frame(const std::string& bytes);
-  void take_peer(raft::node_id id, const caf::strong_actor_ptr& peer, std::uint8_t version);
+  void take_peer(raft::node_id id, const msg::peer_actor& peer, std::uint8_t version);
   void take_link(raft::node_id id, msg::link_state state);
   admin_promise expect_outcome(std::uint64_t context);
   void take_applied(std::uint64_t index, const msg::activation& active);
@@ -177,9 +179,9 @@ private:
 
   msg::log_writer_actor log_writer_;
   msg::replay_group_actor replay_;
-  caf::actor observer_of_role_;
+  msg::role_observer_actor observer_of_role_;
   struct peer_face {
-    caf::strong_actor_ptr actor;
+    msg::peer_actor actor;
     std::uint8_t version = raft::protocol_version; ///< of raft messages, that the member reads
   };
   std::unordered_map<raft::node_id, peer_face> peers_;

@@ -111,6 +111,7 @@ void consensus_impl::tell_role() {
     role.slowest_match = std::min(role.slowest_match, peer.match.value);
   }
   send(replay_, msg::role_atom::value, role);
+  config_.snapshot->role.set(role);
   if (observer_of_role_)
     caf::anon_send(observer_of_role_, msg::role_atom::value, role);
 }

@@ -8,10 +8,8 @@
 
 namespace holdfast::node {
 
-/// Starts it on the event loop, whose executor that is. `life` is held while work of the monitor is under way. Any thread.
+/// Starts it on the event loop, whose executor that is.
 [[nodiscard]] msg::health_actor start_health(caf::actor_system& system, runtime::card_ptr card,
-                                             boost::asio::any_io_executor executor,
-                                             std::shared_ptr<health_monitor> monitor,
-                                             std::shared_ptr<void> life);
+                                             monitor_config config);
 
 } // namespace holdfast::node

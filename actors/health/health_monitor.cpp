@@ -1,5 +1,7 @@
 #include "actors/health/health_monitor.hpp"
 
+#include "actors/protocol/health_json.hpp"
+#include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "findings/health_fields.hpp"
 #include "util/json_text.hpp"
@@ -27,17 +29,9 @@ std::chrono::nanoseconds cpu_of_process() {
   return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
 }
 
-std::string finding_json(const findings::told_finding& told) {
-  return msg::json_object()
-      .text("Rule", told.found.rule->id)
-      .text("Severity", to_string(told.found.how))
-      .text("Member", told.found.member)
-      .text("MemberName", told.member_name)
-      .text("What", told.found.what)
-      .text("Remedy", told.found.remedy)
-      .raw("Since", std::to_string(told.since_ms))
-      .raw("Ended", std::to_string(told.ended_ms))
-      .take();
+msg::finding_change change_of(const findings::told_finding& told) {
+  return {told.found.rule->id, to_string(told.found.how), told.found.member, told.member_name,
+          told.found.what,     told.found.remedy,         told.since_ms,     told.ended_ms};
 }
 
 void note_in_journal(const findings::told_finding& told) {
@@ -56,31 +50,9 @@ void note_in_journal(const findings::told_finding& told) {
       .info();
 }
 
-/// An earlier health, with the actors as they are now.
-rapidjson::Document with_present_actors(const rapidjson::Value& earlier,
-                                        const std::vector<actor_counters>& actors) {
-  rapidjson::Document out;
-  auto& memory = out.GetAllocator();
-  out.CopyFrom(earlier, memory);
-  rapidjson::Value rows{rapidjson::kArrayType};
-  for (const auto& one : actors) {
-    rapidjson::Value row{rapidjson::kObjectType};
-    row.AddMember("Name", rapidjson::Value{one.row.name.c_str(), memory}, memory);
-    row.AddMember("State", rapidjson::Value{one.row.state.c_str(), memory}, memory);
-    row.AddMember("Restarts", std::uint64_t{one.row.restarts}, memory);
-    row.AddMember("LastError", rapidjson::Value{msg::as_utf8(one.row.last_error).c_str(), memory}, memory);
-    rows.PushBack(row, memory);
-  }
-  out.RemoveMember("Trends");
-  out.RemoveMember("Actors");
-  out.AddMember("Actors", rows, memory);
-  return out;
-}
-
 } // namespace
 
-health_monitor::health_monitor(monitor_config config)
-    : config_(std::move(config)), announced_(config_.entries->newest()) {}
+health_monitor::health_monitor(monitor_config config) : config_(std::move(config)) {}
 
 boost::asio::awaitable<void> health_monitor::tick() {
   const auto self = shared_from_this();
@@ -91,67 +63,57 @@ boost::asio::awaitable<void> health_monitor::tick() {
 
 /// Those who come while a look is under way share it.
 boost::asio::awaitable<void> health_monitor::look_unless_younger(std::chrono::milliseconds age) {
-  if (!members_.empty() && steady::now() - looked_ < age)
+  if (health_ && steady::now() - looked_ < age)
     co_return;
   if (looking_.get())
     co_return co_await looking_.changed(looking_.version(), steady::time_point::max());
   looking_.set(true);
   const std::shared_ptr<void> done(nullptr, [this](void*) { looking_.set(false); });
-  const auto report = co_await config_.report();
-  take(report);
+  constexpr std::chrono::milliseconds part_limit{400};
+  const auto api = co_await config_.ask->ask(config_.api, part_limit, msg::health_atom::value);
+  api_ = api.value.value_or(api_);
+  const auto pair = co_await config_.ask->ask(config_.standby, part_limit, msg::status_atom::value);
+  pair_ = pair.value.value_or(pair_);
+  const auto report =
+      co_await config_.ask->ask(config_.cluster, std::chrono::seconds(3), msg::health_atom::value);
+  take(report.value.value_or(nullptr));
 }
 
-void health_monitor::take(const msg::api_report& report) {
-  const auto keep = [this](member_counters newest) {
-    counters_.push_back(std::move(newest));
-    while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
-      counters_.pop_front();
-  };
-  rapidjson::Document health;
-  const bool reported = msg::parse_object(report.health, health);
-  if (!reported && members_.empty())
+/// `report` is null while `cluster` is suspended, stuck or failed. The actors' cards still show that.
+void health_monitor::take(const msg::member_health_ptr& report) {
+  if (report)
+    health_ = report;
+  if (!health_)
     return;
   looked_ = steady::now();
-  sample_.clear();
-  // The actor `cluster` makes the report, and may itself be suspended, stuck or failed. The cards still tell that. Other findings
-  // stay as they were, and no other line of a sample is told as new.
-  if (!reported) {
-    msg::api_report unchanged;
-    unchanged.reads = counters_.back().reads;
-    unchanged.write_times = counters_.back().write_times;
-    keep(count(unchanged, this->health()));
-    judge(with_present_actors(this->health(), counters_.back().actors),
-          msg::json_of(members_.front().standby));
-    sample_ = sample_lines(this->health(), counters_.front(), counters_.back());
-    std::erase_if(sample_, [](const msg::console_line& line) { return line.kind != "actor"; });
-    return;
+  if (const auto& active = health_->consensus.active_id; !active.empty() && active != record_.active) {
+    record_.active = active;
+    record_.active_since_ms = msg::wall_ms();
   }
-  if (auto active = findings::text(health, "Active"); !active.empty() && active != active_) {
-    active_ = std::move(active);
-    active_since_ms_ = msg::wall_ms();
-  }
-  if (const auto clock = clock_against_leader(health);
+  if (const auto clock = protocol::clock_against_leader(*health_);
       clock.error_us >= 0) { // else the last one is the best guess
     clock_ = clock;
     config_.entries->correct_by(std::chrono::milliseconds(clock.offset_us / 1000));
   }
-  keep(count(report, health));
-  history_.offer(health, counters_.back(), msg::wall_ms());
-  judge(std::move(health), report.standby);
+  counters_.push_back(count());
+  while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
+    counters_.pop_front();
+  if (report)
+    record_.history.offer(*report, counters_.back(), msg::wall_ms());
+  sample_ = std::make_shared<const msg::health_sample>(
+      msg::health_sample{report, counters_.front(), counters_.back()});
+  judge(report != nullptr);
 }
 
-member_counters health_monitor::count(const msg::api_report& report, const rapidjson::Value& health) {
-  member_counters out;
+msg::member_counters health_monitor::count() {
+  msg::member_counters out;
   out.at = looked_;
   out.cpu = cpu_of_process();
-  out.applied = findings::number(health, "AppliedIndex");
-  out.reads = report.reads;
-  out.write_times = report.write_times;
-  out.connections = report.connections;
-  out.resident_bytes = report.resident_bytes;
+  out.applied = health_->consensus.applied_index;
+  out.api = api_;
   out.uptime_s = static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::seconds>(looked_ - started_).count());
-  out.active_since_ms = active_since_ms_;
+      std::chrono::duration_cast<std::chrono::seconds>(looked_ - record_.started).count());
+  out.active_since_ms = record_.active_since_ms;
   const auto cards = config_.directory->cards();
   std::vector<msg::actor_row> rows;
   for (const auto& card : cards)
@@ -159,7 +121,7 @@ member_counters health_monitor::count(const msg::api_report& report, const rapid
   rows = config_.named(std::move(rows));
   if (looked_ >= trends_due_) {
     trends_due_ = looked_ + judged_every - tick_slack;
-    trends_.look(rows, findings::number(health, "DiskFree"), looked_, msg::wall_ms());
+    record_.trends.look(rows, health_->consensus.own.disk_free, looked_, msg::wall_ms());
   }
   const auto now_ns = steady::now().time_since_epoch().count();
   for (std::size_t at = 0; at < cards.size(); ++at) {
@@ -174,33 +136,39 @@ member_counters health_monitor::count(const msg::api_report& report, const rapid
       one.now_ns = now_ns - now.began_ns;
     }
     one.waits_ns = recorder.waits_ns(now_ns);
-    one.restarted_ms = trends_.restarted_ms(one.row.name);
+    one.restarted_ms = record_.trends.restarted_ms(one.row.name);
   }
   return out;
 }
 
-void health_monitor::judge(rapidjson::Document health, const std::string& standby) {
-  rapidjson::Document seen;
-  if (msg::parse_object(trends_.json(), seen))
-    health.AddMember("Trends", rapidjson::Value{seen, health.GetAllocator()}, health.GetAllocator());
-  rapidjson::Document pair;
-  if (!msg::parse_object(standby, pair))
-    pair.SetNull();
-  members_ = findings::seen_from(std::move(health), std::move(pair));
+/// The rules read JSON, because `ha doctor` applies them to members of any release.
+void health_monitor::judge(bool reported) {
+  auto whole = *health_;
+  whole.api = api_.health;
+  whole.trends = record_.trends.current();
+  if (!reported || whole.actors.empty())
+    whole.actors = config_.directory->rows();
+  auto health = json::parse(protocol::to_json(whole));
+  auto pair = json::parse(pair_ && pair_->paired ? protocol::to_json(*pair_) : "null");
+  if (!health || !pair)
+    throw std::logic_error("the health report is not valid JSON");
+  const auto members = findings::seen_from(std::move(*health), std::move(*pair));
   const auto now_ms = msg::wall_ms();
-  auto holding = findings::examine(members_, static_cast<std::uint64_t>(now_ms / 1000));
-  for (const auto& told : book_.note(std::move(holding), members_, looked_, now_ms))
+  auto holding = findings::examine(members, static_cast<std::uint64_t>(now_ms / 1000));
+  for (const auto& told : record_.book.note(std::move(holding), members, looked_, now_ms))
     note_in_journal(told);
 }
 
 /// As events of the API: cluster.EVENT.MEMBER.
 void health_monitor::announce_entries() {
-  if (members_.empty())
+  if (!health_)
     return;
-  for (const auto& entry : config_.entries->after(announced_)) {
-    announced_ = entry.number;
-    config_.announce(std::make_shared<const msg::notice>(
-        msg::notice{{entry.at_ms}, "cluster", entry.what.event, members_.front().id, to_json(entry)}));
+  for (const auto& entry : config_.entries->after(record_.announced)) {
+    record_.announced = entry.number;
+    caf::anon_send(
+        config_.watchers, msg::notice_atom::value,
+        std::make_shared<const msg::notice>(msg::notice{
+            {entry.at_ms}, "cluster", entry.what.event, health_->consensus_id, entry.as_fields()}));
   }
 }
 
@@ -231,39 +199,33 @@ boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(
   co_return kept;
 }
 
-boost::asio::awaitable<msg::health_answer> health_monitor::answer(msg::health_query query) {
+boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::health_query query) {
   const auto self = shared_from_this();
   msg::health_answer out;
   if (query.history)
-    out.lines.push_back(history_.line());
-  if (query.past_entries > 0) {
-    const auto past = co_await read_journal(query.past_since_ms, query.past_entries);
-    for (const auto& entry : past)
-      out.lines.push_back({"journal", to_json(entry)});
-  }
+    out.history = record_.history.kept();
+  if (query.past_entries > 0)
+    out.journal = co_await read_journal(query.past_since_ms, query.past_entries);
   if (query.sample)
     co_await look_unless_younger(oldest_sample);
   if (query.findings_after) {
-    for (const auto& told : book_.after(*query.findings_after))
-      out.lines.push_back({"finding", finding_json(told)});
+    for (const auto& told : record_.book.after(*query.findings_after))
+      out.findings.push_back(change_of(told));
   }
-  out.findings_place = book_.place();
+  out.findings_place = record_.book.place();
   out.journal_place = query.journal_after.value_or(config_.entries->newest());
   for (const auto& entry : config_.entries->after(query.journal_after.value_or(UINT64_MAX))) {
-    out.lines.push_back({"journal", to_json(entry)});
+    out.journal.push_back(entry);
     out.journal_place = entry.number;
   }
-  if (query.sample && !members_.empty()) {
-    if (sample_.empty())
-      sample_ = sample_lines(health(), counters_.front(), counters_.back());
+  if (query.sample)
     out.sample = sample_;
-  }
-  for (const auto& told : book_.after(0))
+  for (const auto& told : record_.book.after(0))
     out.standing.push_back({told.found.rule->id, to_string(told.found.how)});
-  out.trends = trends_.json();
+  out.trends = record_.trends.current();
   out.clock_offset_us = clock_.offset_us;
   out.clock_error_us = clock_.error_us;
-  co_return out;
+  co_return std::make_shared<const msg::health_answer>(std::move(out));
 }
 
 } // namespace holdfast::node

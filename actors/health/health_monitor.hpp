@@ -1,27 +1,46 @@
 // Looks at this member once a second, and more often while a console asks: it judges the findings, keeps the history, and tells
-// the watchers of events what the journal got. It outlives the lives of the actor `health`, whose work it does. Loop thread only.
+// the watchers of events what the journal got. Each run of the actor `health` makes its own. Loop thread only.
 // Requirements: LOG-05, C-23.
 #pragma once
 
 #include "actors/health/journal.hpp"
+#include "actors/health/sample_history.hpp"
 #include "actors/health/trends.hpp"
-#include "actors/protocol/sample.hpp"
 #include "actors/runtime/actor_directory.hpp"
+#include "actors/runtime/asker.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "findings/finding_book.hpp"
+#include "messages/console_actor.hpp"
 #include "messages/notice.hpp"
+#include "messages/standby.hpp"
 
 namespace holdfast::node {
 
+/// Past observations, which cannot be rebuilt and so outlive the actor, as the journal does. Only the running actor uses it.
+struct health_record {
+  runtime::clock::time_point started = runtime::clock::now();
+  node::trends trends;
+  findings::finding_book book;
+  sample_history history;
+  std::string active;
+  std::int64_t active_since_ms = 0;
+  std::uint64_t announced = 0; ///< number of the last journal entry that was sent as an event
+};
+
 struct monitor_config {
+  boost::asio::any_io_executor executor;
+  runtime::asker* ask = nullptr;
+  msg::cluster_actor cluster;
+  msg::standby_actor standby;
+  msg::api_reporter_actor api;
+  msg::notice_sink_actor watchers;
+  std::shared_ptr<health_record> record = std::make_shared<health_record>();
+  std::shared_ptr<void> life; ///< the daemon waits for its release before it exits
   runtime::directory_ptr directory;
   std::shared_ptr<journal> entries;
-  /// Never throws, and ends within a few seconds.
-  std::function<boost::asio::awaitable<msg::api_report>()> report;
   /// The actors, under the names that people know.
   std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
-  std::function<void(msg::notice_ptr)> announce;
 };
 
 class health_monitor : public std::enable_shared_from_this<health_monitor> {
@@ -30,35 +49,30 @@ public:
 
   /// A few times a second.
   boost::asio::awaitable<void> tick();
-  boost::asio::awaitable<msg::health_answer> answer(msg::health_query query);
+  boost::asio::awaitable<msg::health_answer_ptr> answer(msg::health_query query);
 
 private:
   using steady = runtime::clock;
 
   boost::asio::awaitable<void> look_unless_younger(std::chrono::milliseconds age);
-  void take(const msg::api_report& report);
-  [[nodiscard]] member_counters count(const msg::api_report& report, const rapidjson::Value& health);
-  void judge(rapidjson::Document health, const std::string& standby);
+  void take(const msg::member_health_ptr& report);
+  [[nodiscard]] msg::member_counters count();
+  void judge(bool reported);
   void announce_entries();
   boost::asio::awaitable<std::vector<journal_entry>> read_journal(std::int64_t since_ms, std::size_t most);
-  [[nodiscard]] const rapidjson::Value& health() const { return members_.front().health; }
 
   monitor_config config_;
-  steady::time_point started_ = steady::now();
+  health_record& record_ = *config_.record;
   runtime::watched_value<bool> looking_;
   steady::time_point looked_{};
   steady::time_point trends_due_{};
-  std::vector<findings::examined_member>
-      members_;                           ///< at the last look, this one first; empty before the first
-  std::deque<member_counters> counters_;  ///< the newest, back to the one that is a second older
-  std::vector<msg::console_line> sample_; ///< of the last look; made when somebody asks
-  trends trends_;
-  findings::finding_book book_;
-  sample_history history_;
-  clock_difference clock_;
-  std::string active_;
-  std::int64_t active_since_ms_ = 0;
-  std::uint64_t announced_;
+  // The last replies. They stay while an actor does not respond, so that its findings do too.
+  msg::member_health_ptr health_;
+  msg::standby_status_ptr pair_;
+  msg::api_report api_;
+  std::deque<msg::member_counters> counters_; ///< the newest, back to the one that is a second older
+  std::shared_ptr<const msg::health_sample> sample_;
+  msg::clock_difference clock_;
 };
 
 } // namespace holdfast::node

@@ -1,5 +1,6 @@
 #include "actors/health/journal.hpp"
 
+#include "actors/protocol/health_json.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 
@@ -103,15 +104,7 @@ struct journal::state {
 };
 
 std::string to_json(const journal_entry& entry) {
-  return msg::json_object()
-      .number("Entry", entry.number)
-      .number("AtMs", static_cast<std::uint64_t>(std::max<std::int64_t>(entry.at_ms, 0)))
-      .text("Event", entry.what.event)
-      .text("Text", entry.what.text)
-      .number("Term", entry.what.term)
-      .number("Index", entry.what.index)
-      .text("Principal", entry.what.principal)
-      .take();
+  return protocol::to_json(entry.as_fields());
 }
 
 journal::journal(std::filesystem::path folder) : state_(std::make_shared<state>()) {

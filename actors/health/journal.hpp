@@ -8,6 +8,7 @@
 // Requirements: LOG-05.
 #pragma once
 
+#include "messages/console.hpp"
 #include "util/journal_sink.hpp"
 
 #include <atomic>
@@ -24,11 +25,7 @@
 
 namespace holdfast::node {
 
-struct journal_entry {
-  std::uint64_t number = 0;
-  std::int64_t at_ms = 0;
-  msg::journal_event what;
-};
+using msg::journal_entry;
 [[nodiscard]] std::string to_json(const journal_entry& entry);
 
 class journal {

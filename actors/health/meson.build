@@ -1,2 +1,2 @@
-health_sources = files('health_actor.cpp', 'health_monitor.cpp', 'journal.cpp', 'sample.cpp', 'trends.cpp')
-health_needs = [findings_dep]
+health_sources = files('health_actor.cpp', 'health_monitor.cpp', 'journal.cpp', 'trends.cpp')
+health_needs = [findings_dep, protocol_dep]

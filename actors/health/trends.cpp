@@ -1,7 +1,5 @@
 #include "actors/health/trends.hpp"
 
-#include "util/json_text.hpp"
-
 #include <algorithm>
 
 namespace holdfast::node {
@@ -54,24 +52,15 @@ std::uint64_t trends::disk_full_in_s() const {
   return shrinks < 1 ? 0 : static_cast<std::uint64_t>(static_cast<double>(rooms_.back().bytes) / shrinks) + 1;
 }
 
-std::string trends::json() const {
-  std::vector<std::string> rows;
+msg::health_trends trends::current() const {
+  std::vector<msg::actor_trend> rows;
   for (const auto& [name, one] : actors_) {
     const bool stuck = one.looks_still >= looks_until_stuck;
     const bool growing = one.looks_growing >= looks_until_growing && one.mailbox > long_mailbox;
     if (stuck || growing || !one.restarted.empty())
-      rows.push_back(msg::json_object()
-                         .text("Name", name)
-                         .number("Mailbox", one.mailbox)
-                         .number("StuckS", stuck ? one.looks_still : 0)
-                         .flag("Growing", growing)
-                         .number("Restarts", one.restarted.size())
-                         .take());
+      rows.push_back({name, one.mailbox, stuck ? one.looks_still : 0, growing, one.restarted.size()});
   }
-  return msg::json_object()
-      .number("DiskFullInS", disk_full_in_s())
-      .raw("Actors", msg::json_list(rows))
-      .take();
+  return {disk_full_in_s(), std::move(rows)};
 }
 
 std::int64_t trends::restarted_ms(const std::string& actor) const {

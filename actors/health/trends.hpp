@@ -3,6 +3,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
+#include "messages/member_health.hpp"
 
 #include <chrono>
 #include <deque>
@@ -20,8 +21,8 @@ public:
   void look(const std::vector<msg::actor_row>& actors, std::uint64_t disk_free, time_point now,
             std::int64_t wall_ms);
 
-  /// {"DiskFullInS" (0: not in sight), "Actors": [{"Name","Mailbox","StuckS","Growing","Restarts"}]}; only actors with a trend.
-  [[nodiscard]] std::string json() const;
+  /// Only actors with a trend.
+  [[nodiscard]] msg::health_trends current() const;
   /// When that actor was last seen restarted, since the Unix epoch; 0: never.
   [[nodiscard]] std::int64_t restarted_ms(const std::string& actor) const;
 

@@ -56,6 +56,8 @@ struct supervisor_config {
   /// Another critical group failed for good, and there was time to hand the role over: the process is to end in order and be
   /// started again. May be null.
   std::function<void()> give_up;
+  /// Changes how the consensus group starts the next time.
+  std::function<void(const msg::restart_plan&)> plan_restart;
 };
 
 using again_atom = caf::atom_constant<caf::atom("again")>;
@@ -106,7 +108,7 @@ private:
   void end_suspension(const std::string& name, std::uint64_t number);
   [[nodiscard]] caf::actor child(const std::string& name) const;
   void end_next_group();
-  [[nodiscard]] std::string control(const std::string& verb, const std::string& name);
+  [[nodiscard]] std::string control(msg::actor_command verb, const std::string& name);
   [[nodiscard]] static bool all_gone(const group_state& group);
 
   supervisor_config config_;

@@ -77,7 +77,7 @@ private:
     member_links_ptr links = std::make_shared<member_links>();
     std::unique_ptr<net::peer_dialler> raft_dialler;
     std::unique_ptr<net::peer_dialler> bulk_dialler;
-    caf::actor face; ///< null while the link is down
+    msg::peer_actor face; ///< null while the link is down
     std::string trouble;
     bool refused = false; ///< msg::link_row, as handled
     bool untrusted = false;
@@ -134,7 +134,6 @@ private:
 };
 
 /// Starts it in the lane of its card. Any thread.
-[[nodiscard]] msg::digest_links_actor start_links(caf::actor_system& system, runtime::card_ptr card,
-                                                  links_config config);
+[[nodiscard]] links_self start_links(caf::actor_system& system, runtime::card_ptr card, links_config config);
 
 } // namespace holdfast::peer

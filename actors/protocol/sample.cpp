@@ -1,6 +1,7 @@
 #include "actors/protocol/sample.hpp"
 
-#include "findings/health_fields.hpp"
+#include "actors/protocol/health_json.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
 #include <fmt/format.h>
@@ -8,21 +9,13 @@
 #include <algorithm>
 #include <cmath>
 
-namespace holdfast::node {
+namespace holdfast::protocol {
 
 namespace {
 
-using findings::flag;
-using findings::for_each_in;
-using findings::number;
-using findings::text;
-using findings::whole;
+using msg::actor_counters;
+using msg::member_counters;
 using runtime::time_histogram;
-
-constexpr std::size_t samples_of_history = 360;
-constexpr std::array<const char*, 11> history_keys{"Writes",    "Reads",      "P50Us",      "P99Us",
-                                                   "SyncP99Us", "LoopLateUs", "CpuPercent", "Rss",
-                                                   "DiskFree",  "Behind",     "Active"};
 
 /// One digit after the point, and none for a whole number.
 std::string rounded(double figure) {
@@ -53,79 +46,63 @@ struct interval {
   [[nodiscard]] double writes() const {
     return before.applied == 0 ? 0 : per_second(gained(before.applied, now.applied));
   }
-  [[nodiscard]] double reads() const { return per_second(gained(before.reads, now.reads)); }
+  [[nodiscard]] double reads() const { return per_second(gained(before.api.reads, now.api.reads)); }
   [[nodiscard]] double cpu_percent() const {
     return percent_of_time(static_cast<std::uint64_t>((now.cpu - before.cpu).count()));
   }
   /// The counts begin anew with each life of the API.
   [[nodiscard]] std::uint64_t write_us(unsigned percent) const {
-    const bool anew = !std::ranges::equal(before.write_times, now.write_times, std::less_equal{});
-    return time_histogram::percentile(anew ? time_histogram::snapshot{} : before.write_times, now.write_times,
-                                      percent);
+    const bool anew = !std::ranges::equal(before.api.write_times, now.api.write_times, std::less_equal{});
+    return time_histogram::percentile(anew ? time_histogram::snapshot{} : before.api.write_times,
+                                      now.api.write_times, percent);
   }
 };
 
-bool is_active(const rapidjson::Value& health) {
-  return !text(health, "Active").empty() && text(health, "Active") == text(health, "ConsensusID");
+bool is_active(const msg::member_health& health) {
+  return !health.consensus.active_id.empty() && health.consensus.active_id == health.consensus_id;
 }
 
-std::uint64_t behind_commit(const rapidjson::Value& health) {
-  return gained(number(health, "AppliedIndex"), number(health, "CommitIndex"));
+std::uint64_t behind_commit(const msg::member_health& health) {
+  return gained(health.consensus.applied_index, health.consensus.commit_index);
 }
 
-/// The row of a list that has this text under that key; an empty object when there is none.
-const rapidjson::Value& row_with(const rapidjson::Value& health, const char* list, const char* key,
-                                 const std::string& wanted) {
-  static const rapidjson::Value none{rapidjson::kObjectType};
-  const auto* found = &none;
-  for_each_in(health, list,
-              [&](const rapidjson::Value& row) { found = text(row, key) == wanted ? &row : found; });
-  return *found;
-}
-
-std::string node_json(const rapidjson::Value& health, const interval& span) {
+std::string node_json(const msg::member_health& health, const interval& span) {
   const auto clock = clock_against_leader(health);
-  const auto* vip = findings::object_in(health, "Vip");
-  const auto role = text(health, "Role");
+  const auto tolerance = health.consensus.failure_tolerance;
+  const auto lease_ms = std::max<std::int64_t>(health.vip ? health.vip->status.lease_left_ms : 0, 0);
+  const auto role = health.consensus.role;
   return msg::json_object()
       .text("Role", role.empty() ? "unknown" : role)
       .flag("Active", is_active(health))
-      .text("ActiveID", text(health, "Active"))
+      .text("ActiveID", health.consensus.active_id)
       .raw("ActiveSinceMs", std::to_string(span.now.active_since_ms))
-      .number("Voters", number(health, "Voters"))
-      .text("Version", text(health, "Version"))
-      .flag("Draining", flag(health, "Draining"))
-      .text("Illness", text(health, "Illness"))
-      .text("WriteRefusal", text(health, "WriteRefusal"))
-      .raw("FailureTolerance", std::to_string(whole(health, "FailureTolerance")))
-      .number("Term", number(health, "Term"))
-      .number("Commit", number(health, "CommitIndex"))
-      .number("Applied", number(health, "AppliedIndex"))
-      .number("Last", number(health, "LastIndex"))
+      .number("Voters", health.consensus.voters)
+      .text("Version", HOLDFAST_VERSION)
+      .flag("Draining", health.consensus.own.draining)
+      .text("Illness", health.consensus.own.illness)
+      .text("WriteRefusal", health.consensus.write_refusal)
+      .raw("FailureTolerance", tolerance ? std::to_string(*tolerance) : "-1")
+      .number("Term", health.consensus.term)
+      .number("Commit", health.consensus.commit_index)
+      .number("Applied", health.consensus.applied_index)
+      .number("Last", health.consensus.last_index)
       .number("Behind", behind_commit(health))
       .raw("Writes", rounded(span.writes()))
       .raw("Reads", rounded(span.reads()))
       .number("P50Us", span.write_us(50))
       .number("P99Us", span.write_us(99))
-      .number("SyncP99Us", number(health, "SyncP99Us"))
-      .number("LoopLateUs", number(health, "LoopLateUs"))
+      .number("SyncP99Us", health.consensus.own.sync_p99_us)
+      .number("LoopLateUs", health.consensus.own.loop_late_us)
       .raw("CpuPercent", rounded(span.cpu_percent()))
-      .number("Rss", span.now.resident_bytes)
-      .number("DiskFree", number(health, "DiskFree"))
-      .number("DiskSize", number(health, "DiskSize"))
+      .number("Rss", span.now.api.resident_bytes)
+      .number("DiskFree", health.consensus.own.disk_free)
+      .number("DiskSize", health.consensus.own.disk_size)
       .raw("ClockOffsetUs", std::to_string(clock.offset_us))
       .raw("ClockErrorUs", std::to_string(clock.error_us))
       .number("Uptime", span.now.uptime_s)
-      .number("Connections", span.now.connections)
-      .number("LeaseLeftMs", vip != nullptr ? number(*vip, "LeaseLeftMs") : 0)
+      .number("Connections", span.now.api.connections)
+      .number("LeaseLeftMs", static_cast<std::uint64_t>(lease_ms))
       .take();
-}
-
-std::string texts_json(const std::vector<std::string>& texts) {
-  std::vector<std::string> quoted;
-  std::ranges::transform(texts, std::back_inserter(quoted),
-                         [](const auto& one) { return msg::json_string(one); });
-  return msg::json_list(quoted);
 }
 
 std::string actor_json(const actor_counters& now, const interval& span) {
@@ -161,89 +138,91 @@ std::string actor_json(const actor_counters& now, const interval& span) {
       .raw("StartedMs", std::to_string(row.started_ms))
       .text("LastError", row.last_error)
       .raw("LastErrorMs", std::to_string(now.restarted_ms))
-      .raw("Watches", texts_json(row.watches))
-      .raw("WatchedBy", texts_json(row.watched_by))
+      .raw("Watches", json::encode(row.watches))
+      .raw("WatchedBy", json::encode(row.watched_by))
       .raw("Words", words.take())
       .take();
 }
 
-std::string link_json(const rapidjson::Value& member, const rapidjson::Value& health) {
-  const auto id = text(member, "ConsensusID");
-  const auto& link = row_with(health, "Links", "ConsensusID", id);
+std::string link_json(const msg::peer_health& member, const msg::member_health& health) {
+  const auto found = std::ranges::find(health.links, member.consensus_id, &msg::link_row::peer);
+  const auto link = found != health.links.end() ? *found : msg::link_row{};
   msg::json_object out;
-  out.text("Peer", id)
-      .text("PeerName", text(member, "Name"))
-      .flag("Up", flag(link, "Up"))
-      .flag("Bulk", flag(link, "Bulk"))
-      .text("Trouble", text(link, "Trouble"))
-      .raw("ClockOffsetUs", std::to_string(whole(member, "ClockOffsetUs")))
-      .raw("ClockErrorUs", std::to_string(whole(member, "ClockErrorUs")));
-  if (flag(member, "WithoutConsole"))
-    out.flag("WithoutConsole", true);
-  if (const auto& progress = row_with(health, "Progress", "ConsensusID", id); !progress.ObjectEmpty())
-    out.number("Behind", number(progress, "Behind")).number("SilentMs", number(progress, "SilentMs"));
+  const json::field_writer map{out.writer()};
+  map("Peer", member.consensus_id, "PeerName", member.name, "Up", link.up, "Bulk", link.bulk_up);
+  map("Trouble", link.trouble, "ClockOffsetUs", member.clock_offset_us.value_or(-1));
+  map("ClockErrorUs", member.clock_error_us.value_or(-1), "WithoutConsole", member.without_console);
+  for (const auto& progress : health.consensus.progress)
+    if (progress.id == member.consensus_id)
+      map("Behind", progress.behind, "SilentMs", std::max<std::int64_t>(progress.silent_ms, 0));
+  return out.take();
+}
+
+std::string history_json(const msg::health_history& history) {
+  msg::json_object out;
+  json::field_writer{out.writer()}("EveryMs", std::chrono::milliseconds(history.every).count(), "LastMs",
+                                   history.last_ms);
+  for (std::size_t column = 0; column < history.columns.size(); ++column) {
+    std::vector<std::string> figures;
+    for (const auto& row : history.rows)
+      figures.push_back(rounded(row[column]));
+    out.raw(history.columns[column], msg::json_list(figures));
+  }
   return out.take();
 }
 
 } // namespace
 
-clock_difference clock_against_leader(const rapidjson::Value& health) {
-  const auto leader = text(health, "Leader");
-  if (leader == text(health, "ConsensusID"))
+msg::clock_difference clock_against_leader(const msg::member_health& health) {
+  if (health.consensus.leader_id == health.consensus_id)
     return {0, 0};
-  const auto& row = row_with(health, "Members", "ConsensusID", leader);
-  const auto error_us = whole(row, "ClockErrorUs");
-  return error_us < 0 ? clock_difference{} : clock_difference{-whole(row, "ClockOffsetUs"), error_us};
+  for (const auto& member : health.members)
+    if (member.consensus_id == health.consensus.leader_id && member.clock_error_us >= 0)
+      return {-member.clock_offset_us.value_or(0), *member.clock_error_us};
+  return {};
 }
 
-std::vector<msg::console_line> sample_lines(const rapidjson::Value& health, const member_counters& before,
-                                            const member_counters& now) {
+std::vector<console_line> sample_lines(const msg::health_answer& answer) {
+  if (!answer.sample)
+    return {};
+  const auto& [health, before, now] = *answer.sample;
   const interval span{before, now};
-  std::vector<msg::console_line> out;
-  out.push_back({"node", node_json(health, span)});
+  std::vector<console_line> out;
   for (const auto& actor : now.actors)
     out.push_back({"actor", actor_json(actor, span)});
-  for_each_in(health, "Members", [&](const rapidjson::Value& member) {
-    if (text(member, "ConsensusID") != text(health, "ConsensusID"))
-      out.push_back({"link", link_json(member, health)});
-  });
-  if (const auto* vip = findings::object_in(health, "Vip"))
-    out.push_back({"vip", msg::json_object().raw("Vip", msg::json_of(*vip)).take()});
-  if (const auto* files = findings::object_in(health, "Files"))
-    out.push_back({"file", msg::json_object().raw("Files", msg::json_of(*files)).take()});
+  if (!health)
+    return out;
+  out.insert(out.begin(), {"node", node_json(*health, span)});
+  for (const auto& member : health->members)
+    if (member.consensus_id != health->consensus_id)
+      out.push_back({"link", link_json(member, *health)});
+  out.push_back(
+      {"vip",
+       msg::json_object().raw("Vip", health->vip ? to_json(*health->vip) : R"({"Mode":"unknown"})").take()});
+  if (health->files)
+    out.push_back({"file", msg::json_object().raw("Files", to_json(*health->files)).take()});
   return out;
 }
 
-void sample_history::offer(const rapidjson::Value& health, const member_counters& now, std::int64_t wall_ms) {
-  if (last_ && now.at < due_)
-    return;
-  if (last_) {
-    const interval span{*last_, now};
-    const auto figure = [&health](const char* name) { return static_cast<double>(number(health, name)); };
-    kept_.push_back({span.writes(), span.reads(), static_cast<double>(span.write_us(50)),
-                     static_cast<double>(span.write_us(99)), figure("SyncP99Us"), figure("LoopLateUs"),
-                     span.cpu_percent(), static_cast<double>(now.resident_bytes), figure("DiskFree"),
-                     static_cast<double>(behind_commit(health)), is_active(health) ? 1.0 : 0.0});
-    if (kept_.size() > samples_of_history)
-      kept_.pop_front();
-  }
-  due_ = last_ && now.at < due_ + every ? due_ + every : now.at + every; // keeps the beat unless it was lost
-  last_ = now;
-  last_->actors = {};
-  last_ms_ = wall_ms;
+std::vector<console_line> event_lines(const msg::health_answer& answer) {
+  std::vector<console_line> out;
+  if (answer.history)
+    out.push_back({"history", history_json(*answer.history)});
+  for (const auto& finding : answer.findings)
+    out.push_back({"finding", json::encode(finding)});
+  for (const auto& entry : answer.journal)
+    out.push_back({"journal", to_json(entry.as_fields())});
+  return out;
 }
 
-msg::console_line sample_history::line() const {
-  msg::json_object out;
-  out.number("EveryMs", static_cast<std::uint64_t>(std::chrono::milliseconds(every).count()))
-      .raw("LastMs", std::to_string(last_ms_));
-  for (std::size_t column = 0; column < history_keys.size(); ++column) {
-    std::vector<std::string> figures;
-    for (const auto& sample : kept_)
-      figures.push_back(rounded(sample[column]));
-    out.raw(history_keys[column], msg::json_list(figures));
-  }
-  return {"history", out.take()};
+std::array<double, 11> history_row(const msg::member_health& health, const member_counters& before,
+                                   const member_counters& now) {
+  const interval span{before, now};
+  const auto& own = health.consensus.own;
+  const auto row = [](auto... figures) { return std::array{static_cast<double>(figures)...}; };
+  return row(span.writes(), span.reads(), span.write_us(50), span.write_us(99), own.sync_p99_us,
+             own.loop_late_us, span.cpu_percent(), now.api.resident_bytes, own.disk_free,
+             behind_commit(health), is_active(health));
 }
 
-} // namespace holdfast::node
+} // namespace holdfast::protocol

@@ -1,4 +1,4 @@
-// The counters of a member at one moment, and the lines of the console's stream that two such moments give
+// The lines of the console's stream, from the replies of the actor `health`
 // (docs/console.schema.json). Pure; any thread.
 #pragma once
 
@@ -6,62 +6,26 @@
 #include "messages/actors.hpp"
 #include "messages/console.hpp"
 
-#include <rapidjson/document.h>
-
 #include <chrono>
 #include <deque>
 #include <map>
 
-namespace holdfast::node {
+namespace holdfast::protocol {
 
-struct actor_counters {
-  msg::actor_row row;
-  runtime::time_histogram::snapshot times{};
-  std::map<std::string, std::uint64_t> words;
-  std::string now; ///< the word that it handles; empty: none
-  std::int64_t now_ns = 0;
-  std::int64_t waits_ns = 0;
-  std::int64_t restarted_ms = 0;
+/// A line of the stream without the keys that all lines have.
+struct console_line {
+  std::string_view kind; ///< a literal
+  std::string json;      ///< an object
 };
 
-struct member_counters {
-  std::chrono::steady_clock::time_point at;
-  std::chrono::nanoseconds cpu{0};
-  std::uint64_t applied = 0;
-  std::uint64_t reads = 0;
-  runtime::time_histogram::snapshot write_times{};
-  std::uint64_t connections = 0;
-  std::uint64_t resident_bytes = 0;
-  std::uint64_t uptime_s = 0;
-  std::int64_t active_since_ms = 0;
-  std::vector<actor_counters> actors;
-};
+[[nodiscard]] msg::clock_difference clock_against_leader(const msg::member_health& health);
+/// node, actor, link, vip and file. None without a sample.
+[[nodiscard]] std::vector<console_line> sample_lines(const msg::health_answer& answer);
+/// history, finding and journal.
+[[nodiscard]] std::vector<console_line> event_lines(const msg::health_answer& answer);
+/// In the order of msg::health_history::columns.
+[[nodiscard]] std::array<double, 11> history_row(const msg::member_health& health,
+                                                 const msg::member_counters& before,
+                                                 const msg::member_counters& now);
 
-struct clock_difference {
-  std::int64_t offset_us = 0; ///< this member's wall clock minus the leader's
-  std::int64_t error_us = -1; ///< negative: not measured
-};
-/// `health` is what system/consensus/health answers, here and below.
-[[nodiscard]] clock_difference clock_against_leader(const rapidjson::Value& health);
-
-/// node, actor, link, vip and file.
-[[nodiscard]] std::vector<msg::console_line>
-sample_lines(const rapidjson::Value& health, const member_counters& before, const member_counters& now);
-
-/// A sample every 5 s for half an hour; numbers alone.
-class sample_history {
-public:
-  static constexpr std::chrono::seconds every{5};
-
-  /// Keeps it when its time has come.
-  void offer(const rapidjson::Value& health, const member_counters& now, std::int64_t wall_ms);
-  [[nodiscard]] msg::console_line line() const;
-
-private:
-  std::optional<member_counters> last_;
-  std::chrono::steady_clock::time_point due_;
-  std::int64_t last_ms_ = 0;
-  std::deque<std::array<double, 11>> kept_;
-};
-
-} // namespace holdfast::node
+} // namespace holdfast::protocol

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace holdfast::standby {
+namespace holdfast::protocol {
 
 namespace {
 
@@ -69,4 +69,4 @@ std::string to_json(const msg::standby_status& status) {
       .take();
 }
 
-} // namespace holdfast::standby
+} // namespace holdfast::protocol

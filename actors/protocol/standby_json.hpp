@@ -10,8 +10,8 @@
 
 #include <string>
 
-namespace holdfast::standby {
+namespace holdfast::protocol {
 
 [[nodiscard]] std::string to_json(const msg::standby_status& status);
 
-} // namespace holdfast::standby
+} // namespace holdfast::protocol

@@ -138,7 +138,7 @@ void rotation_news::look_at_age(const std::vector<root_dates>& roots, std::chron
 }
 
 void rotation_news::tell(const char* action, const std::string& key, const std::string& why) const {
-  tell_({{msg::wall_ms()}, "trust", action, key, msg::json_object().text("Why", why).take()});
+  tell_({{msg::wall_ms()}, "trust", action, key, {{"Why", why}}});
 }
 
 } // namespace holdfast::rotation

@@ -1,6 +1,5 @@
 #include "actors/standby/standby.hpp"
 
-#include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -83,21 +82,18 @@ void standby::on_stream(msg::stream_offer_ptr offer) {
   work().streams.take(std::move(offer));
 }
 
-awaitable<msg::cluster_answer_ptr> standby::call(msg::standby_call_ptr what) {
-  msg::cluster_answer answer;
+awaitable<msg::standby_answer_ptr> standby::call(msg::standby_call_ptr what) {
+  msg::standby_answer answer;
   if (const auto* wish = std::get_if<msg::change_standby_role>(what.get())) {
     answer = co_await work().roles.change(*wish);
   } else if (const auto* question = std::get_if<msg::ask_epoch>(what.get())) {
     answer = co_await work().roles.answer_epoch(*question);
   } else if (const auto* newcomer = std::get_if<msg::meet_standby>(what.get())) {
     answer = co_await work().contacts.answer(*newcomer);
-  } else if (std::holds_alternative<msg::confirm_position>(*what)) {
-    answer = co_await work().roles.confirm_position();
   } else {
-    const auto now = co_await status();
-    answer.json = to_json(*now);
+    answer = co_await work().roles.confirm_position();
   }
-  co_return std::make_shared<const msg::cluster_answer>(std::move(answer));
+  co_return std::make_shared<const msg::standby_answer>(std::move(answer));
 }
 
 awaitable<msg::standby_status_ptr> standby::status() {
@@ -151,8 +147,8 @@ void standby::poke() {
     const auto now = runtime::clock::now();
     if (place && place->paired && place->serves && room->config_.files && now >= with.next_holder) {
       with.next_holder = now + std::chrono::seconds(1); // repeated, because transfer may have restarted
-      caf::anon_send(caf::actor_cast<msg::following_files_actor>(room->config_.files),
-                     msg::holder_atom::value, with.certificate.holder_among(place->others));
+      caf::anon_send(room->config_.files, msg::holder_atom::value,
+                     with.certificate.holder_among(place->others));
     }
   });
 }

@@ -24,7 +24,7 @@ public:
   void on_synced(std::uint64_t index, const msg::log_piece_ptr& added);
   void on_sink(const msg::sink_news_ptr& news);
   void on_stream(msg::stream_offer_ptr offer);
-  boost::asio::awaitable<msg::cluster_answer_ptr> call(msg::standby_call_ptr what);
+  boost::asio::awaitable<msg::standby_answer_ptr> call(msg::standby_call_ptr what);
   boost::asio::awaitable<msg::standby_status_ptr> status();
   boost::asio::awaitable<msg::content_copies> spread(msg::blob what);
 

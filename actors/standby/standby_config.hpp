@@ -31,24 +31,23 @@ struct standby_options {
 struct standby_config {
   boost::asio::any_io_executor executor;
   runtime::asker* ask = nullptr; ///< outlives the loop
-  msg::replay_actor replay;      ///< relays, as the next five
-  msg::sink_actor head;          ///< consensus, or the sink while this node follows
+  msg::replay_group_actor replay; ///< relays, as the next five
+  msg::group_head_actor head;     ///< consensus, or the sink while this node follows
   msg::log_source_actor log_writer;
-  msg::files_actor files;
+  msg::following_files_actor files;
   msg::vip_actor vip;
   msg::notice_sink_actor watchers;
   msg::apply_gate_ptr gate; ///< of the process
   /// Written here; the cluster and the API look at it.
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place;
-  /// `place` changed: the cluster looks at it at once, for the virtual address. May be null.
-  std::function<void()> on_place;
-  std::function<msg::ha_state_ptr()> ha_state; ///< never answers null
+  msg::cluster_actor cluster{}; ///< hears that `place` has changed
+  msg::sink_actor sink{};
+  std::function<msg::ha_state_ptr()> ha_state; ///< reads the cluster's snapshot; never null
   std::shared_ptr<net::tls_slot> cluster_tls;
   net::private_key member_key = net::private_key::generate(); ///< signs what this node says of its epoch
-  /// Writes the roots and the token of the pair to this node's state. An empty string, or what failed.
+  /// Asks the cluster to write the roots and the token of the pair to this node's state. An empty string, or what failed.
   keep_trust_call keep_trust;
-  /// Ends the present life of the replicated state and begins the next one so. Returns at once.
-  std::function<void(msg::standby_life)> begin_life;
+  msg::node_actor node{};
   std::string base_root; ///< holds raft/, diverged/ and backup/
   std::uint16_t api_port = 0;
   standby_options options;
@@ -56,11 +55,17 @@ struct standby_config {
   /// Held as long as work is under way: the end of the loop waits for its release.
   std::shared_ptr<void> life;
   /// `head` behind a door (actors/runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
-  msg::sink_actor head_door;
+  msg::group_head_actor head_door;
   std::string file_root{};
   std::string
       former_url{}; ///< this node's API before its address changed; if it is a clone, the original runs there
   msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
+
+  /// Has the supervisor restart the consensus group. Returns at once.
+  void begin_life(msg::standby_life plan) const {
+    caf::anon_send(node, msg::renew_atom::value,
+                   std::make_shared<const msg::restart_plan>(msg::restart_plan{std::move(plan)}));
+  }
 };
 
 } // namespace holdfast::standby

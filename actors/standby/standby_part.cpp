@@ -26,7 +26,7 @@ msg::standby_record standby_part::own_record() const {
           msg::stream_purpose::standby};
 }
 
-void standby_part::tell(const std::string& action, const std::string& node, std::string object) const {
+void standby_part::tell(const std::string& action, const std::string& node, msg::notice_fields object) const {
   auto notice = std::make_shared<msg::notice>();
   notice->time = msg::log_time{msg::wall_ms()};
   notice->type = "standby";

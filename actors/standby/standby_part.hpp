@@ -36,6 +36,11 @@ struct standby_facts {
   std::uint64_t serving_since_ms = 0; ///< (role_keeper)
 };
 
+using msg::outcome;
+[[nodiscard]] inline msg::standby_answer refused(outcome why, std::string message) {
+  return msg::standby_answer::refused(why, std::move(message));
+}
+
 struct standby_tools {
   const standby_config& config;
   standby_facts& facts;
@@ -54,7 +59,7 @@ protected:
   [[nodiscard]] msg::standby_record own_record() const;
   [[nodiscard]] presence own_presence() const;
   /// Tells watchers of events: type `standby`, for instance action `lost` with the node as key.
-  void tell(const std::string& action, const std::string& node, std::string object = "null") const;
+  void tell(const std::string& action, const std::string& node, msg::notice_fields object = {}) const;
 
   const standby_config& config_;
   standby_facts& facts_;

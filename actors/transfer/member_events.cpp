@@ -12,7 +12,7 @@ namespace holdfast::transfer {
 namespace {
 
 void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, const std::string& key,
-                   std::string object) {
+                   msg::notice_fields object) {
   if (!watchers)
     return;
   msg::notice out;
@@ -28,22 +28,15 @@ void tell_watchers(const msg::notice_sink_actor& watchers, const char* action, c
 
 void tell_full(const msg::notice_sink_actor& watchers, const std::string& member,
                const msg::files_state& now) {
-  tell_watchers(watchers, "full", member,
-                msg::json_object()
-                    .text("ConsensusID", member)
-                    .number("FreeBytes", now.free_bytes)
-                    .number("MissingBytes", now.missing_bytes)
-                    .take());
+  tell_watchers(
+      watchers, "full", member,
+      {{"ConsensusID", member}, {"FreeBytes", now.free_bytes}, {"MissingBytes", now.missing_bytes}});
 }
 
 void tell_complete(const msg::notice_sink_actor& watchers, const std::string& member,
                    const msg::files_state& now) {
   tell_watchers(watchers, "complete", member,
-                msg::json_object()
-                    .text("ConsensusID", member)
-                    .number("Names", now.names)
-                    .number("Bytes", now.bytes)
-                    .take());
+                {{"ConsensusID", member}, {"Names", now.names}, {"Bytes", now.bytes}});
 }
 
 void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member, const msg::blob_id& id,
@@ -51,15 +44,10 @@ void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member,
   std::vector<std::string> paths;
   for (const auto& name : names.names_of(id)) {
     const auto shown = msg::public_name(name.prefix);
-    paths.push_back(msg::json_string(std::string(shown.empty() ? name.prefix : shown) + "/" + name.key));
+    paths.push_back(std::string(shown.empty() ? name.prefix : shown) + "/" + name.key);
   }
   const auto hex = to_string(id);
-  tell_watchers(watchers, "bad", hex,
-                msg::json_object()
-                    .text("ConsensusID", member)
-                    .text("Sha256", hex)
-                    .raw("Paths", msg::json_list(paths))
-                    .take());
+  tell_watchers(watchers, "bad", hex, {{"ConsensusID", member}, {"Sha256", hex}, {"Paths", paths}});
 }
 
 void tell_tree_change(const msg::notice_sink_actor& watchers, const std::string& member,
@@ -67,12 +55,11 @@ void tell_tree_change(const msg::notice_sink_actor& watchers, const std::string&
   const auto slash = path.find('/');
   if (!watchers || slash == std::string::npos)
     return;
-  msg::json_object object;
-  object.text("ConsensusID", member).text("Path", path.substr(slash));
+  msg::notice_fields object{{"ConsensusID", member}, {"Path", path.substr(slash)}};
   if (content)
-    object.number("Size", content->size).text("Sha256", to_string(content->id));
+    object.insert(object.end(), {{"Size", content->size}, {"Sha256", to_string(content->id)}});
   msg::notice out{{msg::wall_ms()},   path.substr(0, slash), content ? "placed" : "removed",
-                  path.substr(slash), object.take(),         true};
+                  path.substr(slash), std::move(object),     true};
   caf::anon_send(watchers, msg::notice_atom::value, std::make_shared<const msg::notice>(std::move(out)));
 }
 

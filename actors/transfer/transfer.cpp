@@ -73,7 +73,7 @@ void transfer::close() {
 msg::file_refusal transfer::not_ready() const {
   const auto why =
       facts_.status.trouble.empty() ? std::string("the files are being scanned") : facts_.status.trouble;
-  return {503, "The file service of this node is unavailable: " + why};
+  return {msg::outcome::unavailable, "The file service of this node is unavailable: " + why};
 }
 
 awaitable<bool> transfer::has_disk() {
@@ -213,10 +213,10 @@ awaitable<msg::source_result> transfer::open(msg::blob what, bool here) {
   if (found.from || here)
     co_return found;
   if (facts_.setup->alone) {
-    if (facts_.source && found.why.status == 404)
+    if (facts_.source && found.why.status == msg::outcome::not_found)
       found.why.text = "The content of this file is lost on this node, which fetches it as soon as a standby "
                        "has it. Start the standby, or upload the file again";
-    else if (facts_.caught_up && found.why.status == 404)
+    else if (facts_.caught_up && found.why.status == msg::outcome::not_found)
       found.why.text = "The content of this file is lost: it is corrupt or missing on this node, which has "
                        "the only copy. Upload the file again, or delete it";
     co_return found;
@@ -272,27 +272,26 @@ awaitable<msg::files_status_ptr> transfer::status() {
   co_return out;
 }
 
-awaitable<std::string> transfer::control(std::string verb, std::string path) {
+awaitable<std::string> transfer::control(msg::file_operation verb, std::string path) {
   if (!parts_ || facts_.closed || !facts_.view)
     co_return not_ready().text;
   const auto& setup = *facts_.setup;
-  if (verb == "verify")
+  if (verb == msg::file_operation::verify)
     co_return co_await verify(path);
-  if (verb == "reload") { // drawing notices whether the corrupt content is an edited file
+  if (verb == msg::file_operation::reload) { // drawing notices whether the corrupt content is an edited file
     co_await await_drawing(steady::now() + drawn_patience);
     if (!parts_->tree.edited().contains(path))
       co_return std::string();
     co_return co_await adopt(std::move(path), steady::now() + look_patience);
   }
-  if (verb == "held")
+  if (verb == msg::file_operation::held)
     co_return co_await is_held_by_majority(path);
-  if (verb == "look" && (!setup.alone || setup.self.empty()))
+  if (verb == msg::file_operation::look && (!setup.alone || setup.self.empty()))
     co_return std::string();
-  if (verb != "look" && verb != "adopt")
-    co_return "unknown operation: " + verb;
   if (!setup.alone && !setup.active)
     co_return "only the active member can adopt untracked files";
-  const auto until = steady::now() + (verb == "look" ? steady::duration(look_patience) : adopt_patience);
+  const auto until =
+      steady::now() + (verb == msg::file_operation::look ? steady::duration(look_patience) : adopt_patience);
   co_return co_await adopt(std::move(path), until);
 }
 

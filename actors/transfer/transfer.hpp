@@ -33,7 +33,7 @@ public:
   ~transfer();
 
   /// Looks at everything soon; calls while it looks are taken together. The first one opens the disk on a file worker;
-  /// until that is done, uploads and downloads wait a moment, others are refused with 503, and `handled` is 0.
+  /// until that is done, uploads and downloads wait a moment, others are refused, and `handled` is 0.
   void poke();
   void close();
 
@@ -52,7 +52,7 @@ public:
   boost::asio::awaitable<bool> drawn(std::uint64_t index);
   boost::asio::awaitable<std::uint64_t> handled(std::uint64_t applied);
   boost::asio::awaitable<msg::files_status_ptr> status();
-  boost::asio::awaitable<std::string> control(std::string verb, std::string path);
+  boost::asio::awaitable<std::string> control(msg::file_operation verb, std::string path);
 
 private:
   struct parts;

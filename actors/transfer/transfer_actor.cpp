@@ -41,7 +41,7 @@ transfer_impl::behavior_type transfer_impl::make_behavior() {
       [this](drawn_atom, std::uint64_t index) { return respond(work_, work_->drawn(index)); },
       [this](handled_atom, std::uint64_t applied) { return respond(work_, work_->handled(applied)); },
       [this](status_atom) { return respond(work_, work_->status()); },
-      [this](control_atom, const std::string& verb, const std::string& path) {
+      [this](control_atom, file_operation verb, const std::string& path) {
         return respond(work_, work_->control(verb, path));
       },
       [this](holder_atom, const content_holder_ptr& holder) { work_->on_holder(holder); },

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/runtime/spawn_function.hpp"
+#include "messages/consensus.hpp"
 
 #include <caf/all.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
@@ -11,6 +12,13 @@
 #include <optional>
 
 namespace holdfast::runtime {
+
+/// Takes stand-ins of any type.
+msg::group_wiring_ptr test_wiring(const auto& consensus, const auto& replay, const auto& writer) {
+  return std::make_shared<const msg::group_wiring>(msg::group_wiring{
+      caf::actor_cast<msg::consensus_actor>(consensus), caf::actor_cast<msg::replay_group_actor>(replay),
+      caf::actor_cast<msg::log_writer_actor>(writer)});
+}
 
 class test_world {
 public:

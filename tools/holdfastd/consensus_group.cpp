@@ -80,8 +80,11 @@ void consensus_group::prepare_standby_life() {
 msg::group_head_actor consensus_group::start_head() {
   auto card = directory_->open("consensus", "node");
   card->run_in(setup_.follows ? nullptr : setup_.disk.core);
-  if (setup_.follows)
-    return standby::start_sink(system_, std::move(card), setup_.sink);
+  if (setup_.follows) {
+    const auto sink = standby::start_sink(system_, std::move(card), setup_.sink);
+    sink_.aim(sink);
+    return sink;
+  }
   auto consensus_config = setup_.consensus;
   consensus_config.seed = fresh_seed();
   return consensus::start_consensus(system_, std::move(card), std::move(consensus_config));
@@ -91,7 +94,7 @@ msg::group_head_actor consensus_group::start_head() {
 std::vector<caf::actor> consensus_group::start() {
   if (plan_) {
     // Left as it is when it fails: the supervisor tries again, and the moves go on where they stopped.
-    if (const auto error = plan_->move_files ? plan_->move_files() : std::string(); !error.empty())
+    if (const auto error = cluster::move_data(setup_.data, *plan_); !error.empty())
       throw std::runtime_error(error);
     setup_.disk.first = {plan_->self, plan_->cluster,     plan_->founder,
                          false,       plan_->votes_again, plan_->copied};
@@ -108,12 +111,11 @@ std::vector<caf::actor> consensus_group::start() {
   setup_.disk.first.votes_again = setup_.disk.first.copied = false; // of this life alone
   const auto replay = replay::start_replay(system_, directory_->open("replay", "node"), setup_.replay);
   const auto consensus = start_head();
-  const auto writer_ptr = caf::actor_cast<caf::strong_actor_ptr>(writer);
-  const auto replay_ptr = caf::actor_cast<caf::strong_actor_ptr>(replay);
-  const auto consensus_ptr = caf::actor_cast<caf::strong_actor_ptr>(consensus);
-  caf::anon_send(replay, msg::attach_atom::value, consensus_ptr, writer_ptr);
-  caf::anon_send(consensus, msg::attach_atom::value, writer_ptr, replay_ptr, setup_.observer);
-  caf::anon_send(writer, msg::attach_atom::value, consensus_ptr, replay_ptr);
+  const auto wiring = std::make_shared<const msg::group_wiring>(
+      msg::group_wiring{consensus, replay, writer, setup_.observer});
+  caf::anon_send(replay, msg::attach_atom::value, wiring);
+  caf::anon_send(consensus, msg::attach_atom::value, wiring);
+  caf::anon_send(writer, msg::attach_atom::value, wiring);
   replay_.aim(replay);
   consensus_.aim(consensus);
   log_writer_.aim(writer);
@@ -125,6 +127,7 @@ void consensus_group::stopped() {
   replay_.aim(nullptr);
   consensus_.aim(nullptr);
   log_writer_.aim(nullptr);
+  sink_.aim(nullptr);
 }
 
 } // namespace holdfast::daemon

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/cluster/cluster_config.hpp"
+#include "actors/cluster/enrolment/join_moves.hpp"
 #include "actors/consensus/consensus_actor.hpp"
 #include "actors/node/supervisor_actor.hpp"
 #include "actors/replay/log/log_writer_actor.hpp"
@@ -23,39 +24,41 @@ struct consensus_setup {
   replay::replay_config replay;
   standby::sink_config sink;      ///< of lives in which this node follows
   bool follows = false;           ///< the first life is one of these
-  caf::strong_actor_ptr observer; ///< hears of role and membership; may be null
+  msg::role_observer_actor observer;
+  cluster::data_locations data;
 };
 
 class consensus_group {
 public:
   consensus_group(caf::actor_system& system, runtime::directory_ptr directory, consensus_setup setup);
 
-  [[nodiscard]] const msg::replay_actor& replay() const { return replay_.handle(); }
-  [[nodiscard]] const msg::consensus_actor& consensus() const { return consensus_.handle(); }
-  [[nodiscard]] msg::supervised_actor supervised() const {
-    return caf::actor_cast<msg::supervised_actor>(caf::actor_cast<caf::strong_actor_ptr>(consensus()));
+  [[nodiscard]] const msg::replay_group_actor& replay() const { return replay_.handle(); }
+  [[nodiscard]] const msg::group_head_actor& consensus() const { return consensus_.handle(); }
+  /// Refuses messages unless this node follows the active node of a pair.
+  [[nodiscard]] const msg::sink_actor& sink() const { return sink_.handle(); }
+  [[nodiscard]] std::shared_ptr<const runtime::group_snapshot> snapshot() const {
+    return setup_.consensus.snapshot;
   }
   /// How long the log's syncs took, in all lives.
   [[nodiscard]] std::shared_ptr<const runtime::time_histogram> syncs() const { return setup_.disk.syncs; }
-  [[nodiscard]] const msg::log_writer_actor& log_writer() const { return log_writer_.handle(); }
-  /// The same, for whoever reads entries.
-  [[nodiscard]] msg::log_source_actor log_source() const {
-    return caf::actor_cast<msg::log_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(log_writer()));
-  }
+  [[nodiscard]] const msg::log_source_actor& log_writer() const { return log_writer_.handle(); }
 
-  /// The next life begins with this: once none of the present actors lives, `move_files` runs, and the disk
+  /// The next life begins with this: once none of the present actors lives, the data are moved, and the disk
   /// is opened as that node. Loop thread.
-  void plan_next_life(cluster::group_plan plan) { plan_ = std::move(plan); }
+  void plan(msg::group_plan plan) { plan_ = std::move(plan); }
   /// The same for a node of a synchronous pair: what `plan` wants is done to the log, and a sink stands in the place of
   /// consensus where the node follows. Holds for all further lives. Loop thread.
-  void plan_standby_life(msg::standby_life plan) { standby_plan_ = std::move(plan); }
+  void plan(msg::standby_life plan) { standby_plan_ = std::move(plan); }
   /// Consensus and replay run in that lane, which outlives this object; null: in that of the requests, as a sink always does.
   void run_in(runtime::lane* core);
   /// See consensus_config::request_turns.
   [[nodiscard]] std::shared_ptr<std::atomic<std::uint64_t>> request_turns() const {
     return setup_.consensus.request_turns;
   }
-  void set_sink(standby::sink_config sink) { setup_.sink = std::move(sink); }
+  void set_sink(standby::sink_config sink) {
+    setup_.sink = std::move(sink);
+    setup_.sink.snapshot = setup_.consensus.snapshot;
+  }
   void set_digest_links(msg::supervising_links_actor links) { setup_.consensus.digests = std::move(links); }
   void set_vip_clients(msg::vip_clients_actor clients) { setup_.consensus.clients = std::move(clients); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }
@@ -63,7 +66,7 @@ public:
     setup_.disk.sync_latencies = std::move(into);
   }
   void set_ha_state(std::function<msg::ha_state_ptr()> state) { setup_.replay.ha_state = std::move(state); }
-  void set_observer(caf::strong_actor_ptr observer) { setup_.observer = std::move(observer); }
+  void set_observer(msg::role_observer_actor observer) { setup_.observer = std::move(observer); }
 
   /// For the supervisor; refers to this object, which must outlive it.
   [[nodiscard]] node::child_group as_child();
@@ -78,11 +81,12 @@ private:
   caf::actor_system& system_;
   runtime::directory_ptr directory_;
   consensus_setup setup_;
-  std::optional<cluster::group_plan> plan_;
+  std::optional<msg::group_plan> plan_;
   std::optional<msg::standby_life> standby_plan_;
-  runtime::relay<msg::replay_actor> replay_;
-  runtime::relay<msg::consensus_actor> consensus_;
-  runtime::relay<msg::log_writer_actor> log_writer_;
+  runtime::relay<msg::replay_group_actor> replay_;
+  runtime::relay<msg::group_head_actor> consensus_;
+  runtime::relay<msg::log_source_actor> log_writer_;
+  runtime::relay<msg::sink_actor> sink_{system_};
 };
 
 } // namespace holdfast::daemon

@@ -51,13 +51,13 @@ private:
   // What the rules of the active role are told (service_health.cpp).
   void supervise_health(node::supervisor_config& config);
   [[nodiscard]] node::child_group checkup_child();
-  [[nodiscard]] msg::supervising_links_actor supervising_links() const;
+
   /// Empty unless this node holds the virtual IP as a local address.
   boost::asio::awaitable<std::string> held_virtual_ip();
   void probe_listener(const std::string& address);
-  void begin_standby_life(msg::standby_life plan);
-  [[nodiscard]] standby::keep_trust_call keeps_trust() const;
-  [[nodiscard]] std::shared_ptr<cluster::cluster> make_member();
+  void tell_cluster(msg::neighbor_event event) const;
+  [[nodiscard]] standby::keep_trust_call keeps_trust();
+  [[nodiscard]] cluster::cluster_config make_cluster_config();
   [[nodiscard]] api::instance_parts make_parts();
   void start_root();
   /// Of the timers of consensus.
@@ -108,26 +108,29 @@ private:
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place_ =
       std::make_shared<runtime::watched_value<msg::standby_place_ptr>>();
   consensus_group group_;
-  runtime::relay<msg::links_actor> links_;
+  runtime::relay<peer::links_self> links_;
   runtime::relay<msg::cluster_actor> cluster_;
   runtime::relay<msg::vip_actor> vip_;
   runtime::relay<msg::rotation_actor> rotation_;
   runtime::relay<msg::following_files_actor> files_;
   runtime::relay<msg::standby_actor> standby_;
-  runtime::relay<msg::notice_sink_actor> watchers_;
+  runtime::relay<api::api_handle> api_;
   runtime::relay<msg::health_actor> health_{host_.system()};
-  runtime::relay<msg::vip_clients_actor> vip_clients_{host_.system()};
+
   std::shared_ptr<vip::guard_link> guard_;
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing_ =
       std::make_shared<runtime::watched_value<msg::routing_view_ptr>>();
   std::shared_ptr<net::tls_slot> cluster_tls_ = std::make_shared<net::tls_slot>(nullptr);
-  std::shared_ptr<cluster::cluster> member_;
+  std::shared_ptr<net::served_certificates> certificates_ =
+      std::make_shared<net::served_certificates>(with_.certificate, cluster_tls_, settings_.tls13_only);
+  std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> cluster_snapshot_ =
+      std::make_shared<runtime::published<msg::cluster_snapshot_ptr>>();
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::listener_probe> probe_;
   std::shared_ptr<api::actor_node_client> node_client_;
   std::shared_ptr<void> instances_ =
-      std::make_shared<int>(); ///< also held by each life of the API and of the files
+      std::make_shared<int>(); ///< also held by the actors whose tasks wait for other threads
   std::shared_ptr<transfer::file_worker> file_worker_ = std::make_shared<transfer::file_worker>();
   msg::node_actor root_;
   boost::asio::steady_timer watchdog_;

@@ -11,18 +11,10 @@ namespace holdfast::daemon {
 
 namespace {
 
-boost::asio::awaitable<std::string> keep_trust(std::weak_ptr<cluster::cluster> member,
-                                               standby::pair_trust trust) {
-  const auto alive = member.lock();
-  if (!alive)
-    co_return "the node is shutting down";
-  co_return co_await alive->keep_trust(std::move(trust.roots), std::move(trust.token));
-}
-
-boost::asio::awaitable<msg::api_report> report_of(std::shared_ptr<api::api_instance> instance) {
-  if (!instance)
-    co_return msg::api_report{};
-  co_return co_await instance->report();
+boost::asio::awaitable<std::string> keep_trust(runtime::asker& ask, msg::cluster_actor cluster,
+                                               msg::pair_trust trust) {
+  const auto asked = co_await ask.ask(cluster, std::chrono::seconds(30), msg::trust_atom::value, trust);
+  co_return asked.value.value_or("the cluster actor does not respond: " + asked.error);
 }
 
 } // namespace
@@ -38,7 +30,7 @@ node::child_group service::links_child() {
         consensus_limits(settings_),    files_.handle(), with_.starts};
     const auto made = peer::start_links(host_.system(), directory_->open("links", "node"), std::move(config));
     links_.aim(made);
-    member_->on_links_started();
+    tell_cluster(msg::neighbor_event::links_started);
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
   child.stopped = [this] { links_.aim(nullptr); };
@@ -49,9 +41,14 @@ node::child_group service::cluster_child() {
   node::child_group child;
   child.name = "cluster";
   child.members = {"cluster"};
-  child.start = [this] {
+  child.start = [this, common = make_cluster_config()] {
+    if (ending_)
+      throw std::runtime_error("the daemon is stopping");
+    auto config = common;
+    config.node = root_;
+    config.life = instances_;
     const auto made = cluster::start_cluster(host_.system(), directory_->open("cluster", "node"),
-                                             loop_.context().get_executor(), member_, supervising_links());
+                                             std::move(config), links_.handle());
     cluster_.aim(made);
     feed_->subscribe(made.address());
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
@@ -69,16 +66,14 @@ node::child_group service::vip_child() {
     vip::vip_config config;
     config.executor = links_context().get_executor();
     config.guard = guard_;
-    config.clients = vip_clients_.handle();
-    config.consensus =
-        caf::actor_cast<msg::lease_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
-    config.links =
-        caf::actor_cast<msg::digest_links_actor>(caf::actor_cast<caf::strong_actor_ptr>(links_.handle()));
-    config.watchers = watchers_.handle();
+    config.clients = api_.handle();
+    config.consensus = group_.consensus();
+    config.links = links_.handle();
+    config.watchers = api_.handle();
     config.end_daemon = [this] { signals_.put(start_again); };
     const auto made = vip::start_vip(host_.system(), directory_->open("vip", "node"), std::move(config));
     vip_.aim(made);
-    member_->on_vip_started();
+    tell_cluster(msg::neighbor_event::vip_lost_setup);
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
   child.stopped = [this] { vip_.aim(nullptr); };
@@ -96,7 +91,7 @@ node::child_group service::rotation_child() {
     config.replay = group_.replay();
     config.consensus = group_.consensus();
     config.links = links_.handle();
-    config.watchers = watchers_.handle();
+    config.watchers = api_.handle();
     config.options = {.root_life = settings_.root_life,
                       .root_rotation = settings_.root_rotation,
                       .token_rotation = settings_.token_rotation};
@@ -118,11 +113,9 @@ node::child_group service::transfer_child() {
     config.executor = loop_.context().get_executor();
     config.ask = &host_.ask();
     config.replay = group_.replay();
-    config.consensus =
-        caf::actor_cast<msg::files_judge_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
-    config.links =
-        caf::actor_cast<msg::files_links_actor>(caf::actor_cast<caf::strong_actor_ptr>(links_.handle()));
-    config.watchers = watchers_.handle();
+    config.consensus = group_.consensus();
+    config.links = links_.handle();
+    config.watchers = api_.handle();
     config.file_root = with_.layout.tftpboot;
     config.plugin_root = with_.layout.plugins;
     config.files_limit = settings_.files_limit;
@@ -134,7 +127,7 @@ node::child_group service::transfer_child() {
         transfer::start_transfer(host_.system(), directory_->open("transfer", "node"), std::move(config));
     files_.aim(made);
     feed_->subscribe(made.address());
-    member_->on_files_started();
+    tell_cluster(msg::neighbor_event::transfer_started);
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
   child.stopped = [this] { files_.aim(nullptr); };
@@ -150,23 +143,23 @@ node::child_group service::standby_child() {
     config.executor = loop_.context().get_executor();
     config.ask = &host_.ask();
     config.replay = group_.replay();
-    config.head =
-        caf::actor_cast<msg::sink_actor>(caf::actor_cast<caf::strong_actor_ptr>(group_.consensus()));
+    config.head = group_.consensus();
     if (auto* core = host_.scheduler().core_lane())
       config.head_door = runtime::make_door(loop_.context(), *core, config.head);
-    config.log_writer = group_.log_source();
+    config.log_writer = group_.log_writer();
     config.files = files_.handle();
     config.vip = vip_.handle();
-    config.watchers = watchers_.handle();
+    config.watchers = api_.handle();
     config.gate = gate_;
     config.place = place_;
-    config.clients = vip_clients_.handle();
-    config.on_place = [member = member_] { member->on_place(); };
-    config.ha_state = [member = member_] { return member->state(); };
+    config.clients = api_.handle();
+    config.cluster = cluster_.handle();
+    config.sink = group_.sink();
+    config.ha_state = [shown = ha_state_] { return shown->get(); };
     config.cluster_tls = cluster_tls_;
     config.member_key = with_.member_key.value();
     config.keep_trust = keeps_trust();
-    config.begin_life = [this](msg::standby_life plan) { begin_standby_life(std::move(plan)); };
+    config.node = root_;
     config.base_root = with_.layout.root;
     config.file_root = with_.layout.tftpboot;
     config.former_url = with_.former_url;
@@ -189,17 +182,21 @@ node::child_group service::health_child() {
   node::monitor_config config;
   config.directory = directory_;
   config.entries = journal_;
-  config.report = [this] { return report_of(listener_->instance()); };
+  config.record->announced = journal_->newest();
+  config.executor = loop_.context().get_executor();
+  config.ask = &host_.ask();
+  config.cluster = cluster_.handle();
+  config.standby = standby_.handle();
+  config.api = api_.handle();
   config.named = [this](std::vector<msg::actor_row> rows) { return named(std::move(rows)); };
-  config.announce = [this](msg::notice_ptr notice) {
-    caf::anon_send(watchers_.handle(), msg::notice_atom::value, std::move(notice));
-  };
+  config.watchers = api_.handle();
   node::child_group child;
   child.name = "health";
   child.members = {"health"};
-  child.start = [this, monitor = std::make_shared<node::health_monitor>(std::move(config))] {
-    const auto made = node::start_health(host_.system(), directory_->open("health", "node"),
-                                         loop_.context().get_executor(), monitor, instances_);
+  child.start = [this, config] {
+    auto own = config;
+    own.life = instances_;
+    const auto made = node::start_health(host_.system(), directory_->open("health", "node"), std::move(own));
     health_.aim(made);
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
@@ -218,15 +215,13 @@ std::vector<msg::actor_row> service::named(std::vector<msg::actor_row> rows) con
   return rows;
 }
 
-standby::keep_trust_call service::keeps_trust() const {
-  return [member = std::weak_ptr(member_)](standby::pair_trust trust) {
-    return keep_trust(member, std::move(trust));
-  };
+standby::keep_trust_call service::keeps_trust() {
+  return
+      [this](msg::pair_trust trust) { return keep_trust(host_.ask(), cluster_.handle(), std::move(trust)); };
 }
 
-void service::begin_standby_life(msg::standby_life plan) {
-  group_.plan_standby_life(std::move(plan));
-  caf::anon_send(root_, msg::control_atom::value, std::string("renew"), std::string("consensus"));
+void service::tell_cluster(msg::neighbor_event event) const {
+  caf::anon_send(cluster_.handle(), msg::neighbor_atom::value, event);
 }
 
 } // namespace holdfast::daemon

@@ -8,19 +8,14 @@
 
 namespace holdfast::daemon {
 
-msg::supervising_links_actor service::supervising_links() const {
-  return caf::actor_cast<msg::supervising_links_actor>(
-      caf::actor_cast<caf::strong_actor_ptr>(links_.handle()));
-}
-
 void service::supervise_health(node::supervisor_config& config) {
-  group_.set_digest_links(supervising_links());
+  group_.set_digest_links(links_.handle());
   config.groups.push_back(checkup_child());
   config.prompt = {"consensus", "replay", "api"};
   config.verdict = [consensus = group_.consensus()](bool healthy, const std::string& reason) {
     caf::anon_send(consensus, msg::health_atom::value, healthy, reason);
   };
-  config.pulse = [consensus = group_.supervised()](bool failed) {
+  config.pulse = [consensus = group_.consensus()](bool failed) {
     caf::anon_send(consensus, msg::pulse_atom::value, failed);
   };
   config.give_up = [this] { signals_.put(start_again); };
@@ -32,7 +27,7 @@ node::child_group service::checkup_child() {
   child.members = {"checkup"};
   child.start = [this, crashes = count_own_ends(with_.layout.raft)] {
     checkup::checkup_config config;
-    config.consensus = group_.supervised();
+    config.consensus = group_.consensus();
     config.syncs = group_.syncs();
     config.log_directory = with_.layout.wal;
     config.api_ip = settings_.static_ip.empty() ? settings_.listen : settings_.static_ip;
@@ -45,7 +40,7 @@ node::child_group service::checkup_child() {
 }
 
 boost::asio::awaitable<std::string> service::held_virtual_ip() {
-  if (member_->state()->virt_interface.empty())
+  if (ha_state_->get()->virt_interface.empty())
     co_return std::string();
   const auto vip =
       co_await host_.ask().ask(vip_.handle(), std::chrono::milliseconds(200), msg::status_atom::value);
@@ -63,7 +58,7 @@ void service::probe_listener(const std::string& address) {
   config.view = [this] { return routing_->get(); };
   config.accepted = [this] { return listener_->stats().accepted; };
   config.tell = [this](std::uint32_t failures) {
-    caf::anon_send(group_.supervised(), msg::listener_atom::value, failures);
+    caf::anon_send(group_.consensus(), msg::listener_atom::value, failures);
   };
   probe_ = std::make_shared<api::listener_probe>(loop_.context().get_executor(), std::move(config));
   probe_->open();

@@ -55,9 +55,10 @@ api::node_figures service::figures() {
   out.installed = installed_.look();
   out.log_lines_lost = lost_log_lines();
   out.syncs = syncs_->take();
-  out.format = member_->format();
-  out.elections = member_->elections();
-  out.consensus_ids = member_->consensus_ids();
+  const auto cluster = cluster_snapshot_->get();
+  out.format = cluster->format;
+  out.elections = cluster->elections;
+  out.consensus_ids = cluster->consensus_ids;
   return out;
 }
 
@@ -153,7 +154,7 @@ boost::asio::awaitable<void> service::keep_status_text() {
   for (std::string told; !ending_;) {
     const auto status = co_await node_client_->status();
     auto text =
-        status ? status_text(*status, member_->state()->consensus_enabled, *place_->get(), installed_.look())
+        status ? status_text(*status, ha_state_->get()->consensus_enabled, *place_->get(), installed_.look())
                : "the replicated state does not respond";
     if (text != told && notify_status(text))
       told = std::move(text);

@@ -6,6 +6,7 @@
 #include "net/tls/api_certificate.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/service_notify.hpp"
+#include "util/json_fields.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -50,8 +51,8 @@ void service::switch_pair(bool active) {
     const msg::standby_call_ptr call = std::make_shared<const msg::standby_call>(std::move(wish));
     const auto asked =
         co_await host_.ask().ask(standby_.handle(), std::chrono::seconds(45), msg::call_atom::value, call);
-    const bool done = asked && (*asked.value)->status == 200;
-    std::string told = asked ? (*asked.value)->json : asked.error;
+    const bool done = asked && (*asked.value)->ok();
+    std::string told = asked ? json::encode((*asked.value)->body) : asked.error;
     if (asked && !(*asked.value)->messages.empty())
       told = (*asked.value)->messages.front();
     auto line =

@@ -1,5 +1,6 @@
 #include "actors/api/console/console_session.hpp"
 
+#include "actors/protocol/sample.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/json_text.hpp"
 
@@ -38,13 +39,13 @@ std::string members_json(const std::vector<msg::routed_member>& members) {
 }
 
 /// Of the actors' lines, those with the largest number under `key` stay.
-void keep_top_actors(std::vector<msg::console_line>& lines, std::size_t top, const std::string& key) {
-  const auto is_actor = [](const msg::console_line& line) { return line.kind == "actor"; };
+void keep_top_actors(std::vector<protocol::console_line>& lines, std::size_t top, const std::string& key) {
+  const auto is_actor = [](const protocol::console_line& line) { return line.kind == "actor"; };
   const auto first = std::ranges::find_if(lines, is_actor);
   const auto last = std::find_if_not(first, lines.end(), is_actor);
   if (top == 0 || static_cast<std::size_t>(last - first) <= top)
     return;
-  std::vector<std::pair<double, msg::console_line>> weighed;
+  std::vector<std::pair<double, protocol::console_line>> weighed;
   for (auto line = first; line != last; ++line) {
     rapidjson::Document doc;
     const bool counted =
@@ -298,7 +299,7 @@ awaitable<void> console_session::tell_news() {
     journal_place_ = news->journal_place;
   if (!news || ended_)
     co_return;
-  for (const auto& line : news->lines)
+  for (const auto& line : protocol::event_lines(*news))
     out_.send(line.kind, line.json);
   if (query.sample)
     co_await let_last_sample_leave();
@@ -307,14 +308,14 @@ awaitable<void> console_session::tell_news() {
   if (query.findings_after)
     findings_place_ = news->findings_place;
   if (query.sample)
-    tell_sample(news->sample);
+    tell_sample(protocol::sample_lines(*news));
   if (reads && watch_->wants("log") && with_.ring && (who_->superuser() || who_->may("logs", "get", "")))
     tell_log();
 }
 
-void console_session::tell_sample(std::vector<msg::console_line> lines) {
+void console_session::tell_sample(std::vector<protocol::console_line> lines) {
   constexpr std::size_t bytes_of_common_keys = 110;
-  std::erase_if(lines, [this](const msg::console_line& line) { return !watch_->wants(line.kind); });
+  std::erase_if(lines, [this](const protocol::console_line& line) { return !watch_->wants(line.kind); });
   keep_top_actors(lines, watch_->top, watch_->sort);
   std::size_t bytes = 0;
   for (const auto& line : lines)
@@ -355,7 +356,7 @@ awaitable<std::string> console_session::tell_history(const console_command& comm
   const auto past = co_await with_.system.node.health(query);
   if (!past)
     co_return no_health;
-  for (const auto& line : past->lines) {
+  for (const auto& line : protocol::event_lines(*past)) {
     while (!ended_ && out_.congested()) {
       if (steady::now() >= until)
         co_return "the history was not read within 8 s: ask for less with Last or SinceMs";

@@ -6,6 +6,7 @@
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
 #include "actors/api/console/console_routes.hpp"
+#include "actors/protocol/sample.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
 
@@ -54,7 +55,7 @@ private:
   boost::asio::awaitable<void> check_rights();
   void follow_members();
   boost::asio::awaitable<void> tell_news();
-  void tell_sample(std::vector<msg::console_line> lines);
+  void tell_sample(std::vector<protocol::console_line> lines);
   void tell_log();
   boost::asio::awaitable<std::string> tell_history(const console_command& command);
 

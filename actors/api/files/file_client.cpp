@@ -23,7 +23,8 @@ public:
     if (!handler_)
       return;
     Answer answer;
-    const msg::file_refusal why{503, "The file service of this node is restarting; try again"};
+    const msg::file_refusal why{msg::outcome::unavailable,
+                                "The file service of this node is restarting; try again"};
     if constexpr (std::is_same_v<Answer, msg::file_refusal>)
       answer = why;
     else

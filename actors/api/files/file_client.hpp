@@ -31,7 +31,7 @@ public:
   virtual boost::asio::awaitable<bool> drawn(std::uint64_t index) = 0;
   /// Null: the room does not answer.
   virtual boost::asio::awaitable<msg::files_status_ptr> status() = 0;
-  virtual boost::asio::awaitable<std::string> control(std::string verb, std::string path) = 0;
+  virtual boost::asio::awaitable<std::string> control(msg::file_operation verb, std::string path) = 0;
 };
 
 // The calls of landing and source as coroutines; they come back to the caller's executor.

@@ -47,7 +47,7 @@ awaitable<http_response> get_file_list(request_context& ctx) {
   if (ctx.who && !ctx.who->may_in_part(prefix, "list", ""))
     co_return json_response("[]");
   if (ctx.shared->files != nullptr && stands_alone(*ctx.shared))
-    co_await ctx.shared->files->control("look", prefix + '/' + directory);
+    co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + directory);
   const auto view = co_await ctx.view();
   const auto visible = [&ctx, &prefix](std::string_view key) {
     return ctx.may(prefix, "list", key) && !ctx.who->hidden(prefix, key);
@@ -102,7 +102,7 @@ awaitable<void> post_file(request_context& ctx) {
                          head.content_length.value_or(0) == 0 && head.header("transfer-encoding").empty();
   const auto defect = msg::path_defect(head.path.ends_with('/') && !directory ? path + '/' : path);
   if (!defect.empty()) {
-    const msg::file_refusal why{http_status::unprocessable_content, "Invalid file path: " + defect};
+    const file_failure why{http_status::unprocessable_content, "Invalid file path: " + defect};
     throw api_error(file_error(why, prefix, path, head.method_name));
   }
   require_files(ctx, prefix, path);
@@ -124,7 +124,7 @@ awaitable<http_response> delete_file(request_context& ctx) {
   if (ctx.shared->files != nullptr && stands_alone(*ctx.shared)) {
     const auto now = co_await ctx.view(msg::consistency::local);
     if (!find_file(*now, prefix, path)) // it may have been put into the tree by hand
-      co_await ctx.shared->files->control("look", prefix + '/' + path);
+      co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + path);
   }
   const bool recursive = ctx.query_flag("recursive");
   if (recursive)

@@ -86,7 +86,8 @@ awaitable<net::http_response> post_file_order(request_context& ctx) {
   const std::string path(json::text_at(*doc, "Path"));
   if (verb != "verify" && verb != "adopt")
     refuse_file_order(ctx, "Verb must be verify or adopt, not '" + verb + "'", http_status::bad_request);
-  auto why = co_await files.control(verb, path);
+  auto why = co_await files.control(
+      verb == "verify" ? msg::file_operation::verify : msg::file_operation::adopt, path);
   if (why == still_at_work)
     co_return json_response(msg::json_string(why), http_status::accepted);
   if (!why.empty())

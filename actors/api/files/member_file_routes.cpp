@@ -4,6 +4,7 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/protocol/outcome_status.hpp"
 
 #include <charconv>
 #include <stdexcept>
@@ -58,7 +59,7 @@ using still_allowed = std::function<awaitable<bool>()>;
 
 awaitable<void> send_content(request_context& ctx, msg::source_result found, still_allowed allowed) {
   if (found.why)
-    refuse_member(ctx, found.why.status, found.why.text);
+    refuse_member(ctx, protocol::to_status(found.why.status), found.why.text);
   const auto from = first_byte(ctx);
   if (found.size && from > *found.size)
     refuse_member(ctx, no_such_range, "it has " + std::to_string(*found.size) + " bytes");

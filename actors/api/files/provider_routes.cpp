@@ -57,7 +57,7 @@ awaitable<void> post_provider_program(request_context& ctx) {
   auto name = provider_asked(ctx);
   const auto defect = msg::path_defect(name);
   if (!defect.empty()) {
-    const msg::file_refusal why{http_status::unprocessable_content, "Invalid provider name: " + defect};
+    const file_failure why{http_status::unprocessable_content, "Invalid provider name: " + defect};
     throw api_error(file_error(why, providers, name, ctx.head().method_name));
   }
   received_upload what{std::string(providers), std::move(name)};

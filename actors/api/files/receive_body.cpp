@@ -4,6 +4,7 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
+#include "actors/protocol/outcome_status.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "store/file_path.hpp"
@@ -138,9 +139,9 @@ std::string key_of_commit(const request_context& ctx, const std::string& id) {
 awaitable<void> name_small(request_context& ctx, const incoming& upload, std::string body) {
   const msg::blob content{{net::sha256(body)}, body.size()};
   if (upload.said.expected && *upload.said.expected != content.id) {
-    const msg::file_refusal why{http_status::unprocessable_content,
-                                "The SHA-256 of the received content is " + to_string(content.id) + ", not " +
-                                    to_string(*upload.said.expected) + ": nothing was changed"};
+    const file_failure why{http_status::unprocessable_content,
+                           "The SHA-256 of the received content is " + to_string(content.id) + ", not " +
+                               to_string(*upload.said.expected) + ": nothing was changed"};
     throw api_error(file_error(why, upload.what.prefix, upload.what.path, ctx.head().method_name));
   }
   auto commit = commit_for(upload, content);
@@ -216,7 +217,7 @@ awaitable<void> announce_resumption(request_context& ctx, const incoming& upload
 
 } // namespace
 
-error_body file_error(const msg::file_refusal& why, std::string_view prefix, std::string_view path,
+error_body file_error(const file_failure& why, std::string_view prefix, std::string_view path,
                       std::string_view method) {
   error_body out{std::string(prefix), shown_key(prefix, path), std::string(method), {why.text}, why.status};
   out.not_done = why.status == http_status::service_unavailable;
@@ -224,8 +225,8 @@ error_body file_error(const msg::file_refusal& why, std::string_view prefix, std
 }
 
 void require_files(const request_context& ctx, std::string_view prefix, std::string_view path) {
-  const msg::file_refusal none{http_status::not_implemented,
-                               "This server does not store files: nothing was stored"};
+  const file_failure none{http_status::not_implemented,
+                          "This server does not store files: nothing was stored"};
   if (ctx.shared->files == nullptr || !ctx.shared->ask_active)
     throw api_error(file_error(none, prefix, path, ctx.head().method_name));
 }
@@ -234,7 +235,7 @@ void require_new_members(const request_context& ctx, std::string_view prefix, st
   const auto stand = ctx.shared->routing ? ctx.shared->routing() : nullptr;
   if (!stand || stand->without_files.empty())
     return;
-  const msg::file_refusal why{
+  const file_failure why{
       http_status::not_implemented,
       "Member " + stand->without_files +
           " runs a version that does not store files: upgrade it first; nothing was stored"};
@@ -246,9 +247,10 @@ awaitable<msg::upload_state> find_upload(request_context& ctx, std::string id) {
   auto state = co_await ctx.shared->files->upload(id);
   const bool own = ctx.who->superuser() || state.wish.principal == ctx.who->name();
   if (!state.why && !own)
-    state.why = {http_status::not_found, "Not Found"};
+    state.why = {msg::outcome::not_found, "Not Found"};
   if (state.why)
-    throw api_error({"uploads", id, ctx.head().method_name, {state.why.text}, state.why.status});
+    throw api_error(
+        {"uploads", id, ctx.head().method_name, {state.why.text}, protocol::to_status(state.why.status)});
   co_return state;
 }
 
@@ -341,7 +343,7 @@ awaitable<void> resume_upload(request_context& ctx, std::string id) {
   if (opened.why) {
     auto refusal =
         to_response(file_error(opened.why, upload.what.prefix, upload.what.path, head.method_name));
-    if (opened.why.status == http_status::conflict)
+    if (opened.why.status == msg::outcome::conflict)
       refusal.headers.emplace_back("Upload-Offset", std::to_string(opened.offset));
     co_await ctx.exchange->respond(std::move(refusal));
     co_return;

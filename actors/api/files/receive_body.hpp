@@ -9,6 +9,7 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/resumable.hpp"
 #include "actors/api/http/request_context.hpp"
+#include "actors/protocol/outcome_status.hpp"
 
 #include <string>
 #include <string_view>
@@ -26,9 +27,18 @@ boost::asio::awaitable<void> receive_upload(request_context& ctx, received_uploa
 /// The same for a request that goes on with an upload (PATCH).
 boost::asio::awaitable<void> resume_upload(request_context& ctx, std::string id);
 
+/// A refusal of the API itself, or of `transfer`.
+struct file_failure {
+  file_failure(unsigned code, std::string message) : status(code), text(std::move(message)) {}
+  file_failure(const msg::file_refusal& why) : file_failure(protocol::to_status(why.status), why.text) {}
+
+  unsigned status;
+  std::string text;
+};
+
 /// Why the room of files refused, as the client is told it.
-[[nodiscard]] error_body file_error(const msg::file_refusal& why, std::string_view prefix,
-                                    std::string_view path, std::string_view method);
+[[nodiscard]] error_body file_error(const file_failure& why, std::string_view prefix, std::string_view path,
+                                    std::string_view method);
 /// Throws 501 when this server keeps no files.
 void require_files(const request_context& ctx, std::string_view prefix, std::string_view path);
 /// Throws 501 while a member is of a version that keeps no files: a name there would show nothing.

@@ -22,7 +22,7 @@ namespace {
 
 [[noreturn]] void refuse_no_file(const request_context& ctx, const std::string& prefix,
                                  const std::string& path) {
-  const msg::file_refusal none{http_status::not_found, "Not a regular file"};
+  const file_failure none{http_status::not_found, "Not a regular file"};
   throw api_error(file_error(none, prefix, path, ctx.head().method_name));
 }
 
@@ -74,7 +74,7 @@ awaitable<msg::file_record> find_name(request_context& ctx, const std::string& p
   auto found = find_file(*view, prefix, path);
   if (!found && alone && ctx.shared->files != nullptr) {
     // Somebody may have put it into the tree by hand.
-    co_await ctx.shared->files->control("look", prefix + '/' + path);
+    co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + path);
     view = co_await ctx.view();
     found = find_file(*view, prefix, path);
   }
@@ -157,10 +157,10 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
     refuse_no_file(ctx, prefix, path);
   if (answer.status == http_status::forbidden)
     throw api_error(claim_missing(ctx.head().target, prefix, "get", shown_key(prefix, path)));
-  const msg::file_refusal silent{http_status::service_unavailable,
-                                 "The active node did not report the current version of the file (status " +
-                                     std::to_string(answer.status) +
-                                     "); use ?consistency=local to read this node's copy"};
+  const file_failure silent{http_status::service_unavailable,
+                            "The active node did not report the current version of the file (status " +
+                                std::to_string(answer.status) +
+                                "); use ?consistency=local to read this node's copy"};
   throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
 }
 
@@ -205,11 +205,11 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
   require_files(ctx, prefix, path);
   const auto opened = co_await ctx.shared->files->open(file.content, false);
   if (opened.why) {
-    if (opened.why.status == http_status::not_found)
+    if (opened.why.status == msg::outcome::not_found)
       co_return opened.why;
     throw api_error(file_error(opened.why, prefix, path, ctx.head().method_name));
   }
-  const msg::file_refusal unreadable{http_status::service_unavailable,
+  const msg::file_refusal unreadable{msg::outcome::unavailable,
                                      "The content of the file cannot be read at this moment"};
   const bool sent = co_await stream_file(ctx, std::move(plan), opened.from);
   co_return sent ? msg::file_refusal{} : unreadable;
@@ -221,7 +221,7 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
 awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path) {
   auto why = co_await try_send_file(ctx, prefix, path);
   if (why && stands_alone(*ctx.shared))
-    co_await ctx.shared->files->control("reload", prefix + '/' + path);
+    co_await ctx.shared->files->control(msg::file_operation::reload, prefix + '/' + path);
   if (why)
     why = co_await try_send_file(ctx, prefix, path);
   if (why)

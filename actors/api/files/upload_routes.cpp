@@ -5,6 +5,7 @@
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "actors/protocol/outcome_status.hpp"
 #include "crypto/digest.hpp"
 #include "util/json_text.hpp"
 
@@ -48,10 +49,10 @@ awaitable<void> require_room_in_store(request_context& ctx, const file_commit& c
   if (ctx.shared->files != nullptr)
     room = co_await ctx.shared->files->status();
   const bool full = room && room->own.full;
-  const msg::file_refusal why{full ? http_status::insufficient_storage : http_status::service_unavailable,
-                              std::to_string(waiting) +
-                                  " small files wait for a majority of the members to write them" +
-                                  (full ? ", and the disk of this one is full: delete files" : "")};
+  const file_failure why{full ? http_status::insufficient_storage : http_status::service_unavailable,
+                         std::to_string(waiting) +
+                             " small files wait for a majority of the members to write them" +
+                             (full ? ", and the disk of this one is full: delete files" : "")};
   throw api_error(file_error(why, commit.prefix, commit.names.front().path, ctx.head().method_name));
 }
 
@@ -65,10 +66,11 @@ awaitable<void> require_spread(request_context& ctx, const file_commit& commit) 
   // Without a source the plan refuses; a small body in the store is on all members.
   if (!source || now.view->get(msg::bodies_prefix, to_string(source->content.id)))
     co_return;
-  const auto why = co_await ctx.shared->files->control("held", to_string(source->content.id));
+  const auto why =
+      co_await ctx.shared->files->control(msg::file_operation::held, to_string(source->content.id));
   if (why.empty())
     co_return;
-  const msg::file_refusal refusal{http_status::service_unavailable, why};
+  const file_failure refusal{http_status::service_unavailable, why};
   throw api_error(file_error(refusal, commit.prefix, commit.names.front().path, ctx.head().method_name));
 }
 
@@ -162,7 +164,7 @@ awaitable<http_response> delete_upload(request_context& ctx) {
   co_await find_upload(ctx, id);
   const auto why = co_await ctx.shared->files->abandon(id);
   if (why)
-    throw api_error({"uploads", id, ctx.head().method_name, {why.text}, why.status});
+    throw api_error({"uploads", id, ctx.head().method_name, {why.text}, protocol::to_status(why.status)});
   co_return empty_response();
 }
 

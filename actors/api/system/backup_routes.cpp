@@ -45,13 +45,14 @@ awaitable<net::http_response> get_backup_position(request_context& ctx, system_s
   const bool local = ctx.head().query_value("consistency") == "local";
   const auto place = with.shared.place ? with.shared.place() : nullptr;
   const bool paired = place && place->paired && !with.node.ha_state()->consensus_enabled;
-  rapidjson::Document pair(rapidjson::kObjectType);
+  msg::log_position pair;
   if (paired && !local) {
     msg::standby_call call = msg::confirm_position{};
     const auto confirmed = co_await with.node.standby(std::move(call));
-    if (!msg::parse_object(confirmed.json, pair) || http_status::is_error(confirmed.status))
+    if (!confirmed.ok())
       throw api_error(
           {"system", "backup", ctx.head().method_name, confirmed.messages, http_status::service_unavailable});
+    pair = std::get<msg::log_position>(confirmed.body);
   }
   const auto time_ms = static_cast<std::uint64_t>(with.shared.now().ms);
   const auto view = co_await ctx.view(paired ? msg::consistency::local : msg::consistency::linear);
@@ -61,8 +62,8 @@ awaitable<net::http_response> get_backup_position(request_context& ctx, system_s
       stored ? msg::parse_fence(stored->json).value_or(msg::fence_record{}) : msg::fence_record{};
   co_return json_response(msg::json_object()
                               .flag("Confirmed", !local)
-                              .flag("Alone", msg::flag_at(pair, "Alone"))
-                              .number("Index", std::max(view->applied_index(), msg::number_at(pair, "Index")))
+                              .flag("Alone", pair.alone)
+                              .number("Index", std::max(view->applied_index(), pair.index))
                               .number("Time", time_ms)
                               .text("HaID", with.node.ha_state()->ha_id)
                               .number("Epoch", fence.now.which.number)

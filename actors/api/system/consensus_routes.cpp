@@ -2,11 +2,14 @@
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
 #include "actors/api/access/bootstrap.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/time_span.hpp"
+#include "actors/protocol/health_json.hpp"
+#include "actors/protocol/member_protocol.hpp"
 #include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
@@ -64,9 +67,8 @@ awaitable<bool> pair_is_safe(system_services& with) {
   msg::standby_call call = msg::confirm_position{};
   const auto confirmed = co_await with.node.standby(std::move(call));
   const auto later = co_await status_of(with);
-  rapidjson::Document position;
-  co_return msg::parse_object(confirmed.json, position) &&
-      later.applied_index >= msg::number_at(position, "Index");
+  const auto* position = confirmed.get<msg::log_position>();
+  co_return position != nullptr&& later.applied_index >= position->index;
 }
 
 awaitable<bool> wait_for_safe_pair(request_context& ctx, system_services& with,
@@ -115,9 +117,7 @@ awaitable<net::http_response> ask_cluster(request_context& ctx, system_services&
                                           msg::cluster_call call) {
   const std::string name(name_of(call));
   auto answer = co_await with.node.cluster(std::move(call));
-  if (http_status::is_error(answer.status))
-    throw api_error({"system", name, ctx.head().method_name, std::move(answer.messages), answer.status});
-  co_return json_response(std::move(answer.json), answer.status);
+  co_return render(ctx, name, answer);
 }
 
 std::string caller_of(const request_context& ctx) {
@@ -130,16 +130,43 @@ constexpr std::size_t short_wish_body = 1024;
 constexpr std::size_t member_body = msg::limit("member-call-bytes");
 
 /// Adds a member at the end of an answer that is an object.
-void add_to(net::http_response& answer, const std::string& member) {
-  if (answer.body.ends_with('}'))
-    answer.body.insert(answer.body.size() - 1, (answer.body.size() > 2 ? "," : "") + member);
+template <class Report>
+const Report& require_report(const request_context& ctx, const char* name,
+                             const runtime::asked<Report>& asked) {
+  if (!asked)
+    throw api_error({"system",
+                     name,
+                     ctx.head().method_name,
+                     {"the cluster actor of this node gave no report: " + asked.error},
+                     asked.status == runtime::ask_status::timed_out ? http_status::gateway_timeout
+                                                                    : http_status::service_unavailable});
+  return *asked.value;
+}
+
+msg::enrol_node parse_enrolment(const request_context& ctx, std::string_view body) {
+  auto parsed = msg::parse_ha_state(body);
+  if (const auto* why = std::get_if<std::string>(&parsed))
+    throw api_error({"system",
+                     "enroll",
+                     ctx.head().method_name,
+                     {"The posted HA state cannot be read: " + *why},
+                     http_status::bad_request});
+  msg::enrol_node call{std::move(std::get<msg::parsed_ha_state>(parsed).state)};
+  for (const auto& [key, text] : std::exchange(call.state.unknown, {})) {
+    if (key == "Ticket")
+      call.ticket = json::decode<msg::join_ticket>(text).value_or(msg::join_ticket{});
+    else if (key == "Force")
+      call.force = text == "true";
+  }
+  return call;
 }
 
 awaitable<net::http_response> get_introduction(request_context& ctx, system_services& with) {
   return ask_cluster(ctx, with, msg::get_introduction{});
 }
 awaitable<net::http_response> get_vip(request_context& ctx, system_services& with) {
-  return ask_cluster(ctx, with, msg::get_vip_status{});
+  const auto asked = co_await with.node.vip_report();
+  co_return json_response(protocol::to_json(require_report(ctx, "vip", asked)));
 }
 /// Checks the password now. with.default_password comes from the last look, and a node that has just started
 /// had none.
@@ -152,38 +179,37 @@ awaitable<bool> everybody_knows_password(system_services& with) {
 }
 awaitable<net::http_response> post_enroll(request_context& ctx, system_services& with) {
   const bool open_to_all = co_await everybody_knows_password(with);
-  msg::enrol_node call;
-  call.state = co_await ctx.json_body(operator_body);
-  auto answer = co_await ask_cluster(ctx, with, std::move(call));
+  const auto body = co_await ctx.json_body(operator_body);
+  msg::cluster_call call = parse_enrolment(ctx, body);
+  auto answer = co_await with.node.cluster(std::move(call));
   const bool founded = !with.node.ha_state()->passive; // a node that joined has the users of its cluster
-  if (founded && open_to_all)
-    add_to(answer, R"("Warnings":["The default password is still set for rocketskates, a superuser of this )"
-                   R"(cluster: change it now with `holdfast users password rocketskates`"])");
-  co_return answer;
+  if (auto* settings = std::get_if<msg::node_settings>(&answer.body); settings && founded && open_to_all)
+    settings->state.unknown.emplace_back(
+        "Warnings", R"(["The default password is still set for rocketskates, a superuser of this )"
+                    R"(cluster: change it now with `holdfast users password rocketskates`"])");
+  co_return render(ctx, "enroll", answer);
 }
 awaitable<net::http_response> get_health(request_context& ctx, system_services& with) {
-  auto answer = co_await ask_cluster(ctx, with, msg::get_health{});
-  answer.body = co_await with_health_of_api(std::move(answer.body), with);
+  const auto asked = co_await with.node.member_health();
+  auto health = *require_report(ctx, "health", asked);
+  health.api = co_await health_of_api(with);
   const msg::health_query nothing;
   if (const auto seen = co_await with.node.health(nothing))
-    add_to(answer, "\"Trends\":" + seen->trends);
-  co_return answer;
+    health.trends = seen->trends;
+  co_return json_response(protocol::to_json(health));
 }
 awaitable<net::http_response> post_prove(request_context& ctx, system_services& with) {
-  msg::prove_cluster call;
-  call.body = co_await ctx.json_body(member_body);
+  auto call = parse_call<msg::prove_cluster>(ctx, co_await ctx.json_body(member_body));
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_trust(request_context& ctx, system_services& with) {
-  msg::exchange_trust call;
-  call.body = co_await ctx.json_body(member_body);
+  auto call = parse_call<msg::exchange_trust>(ctx, co_await ctx.json_body(member_body));
   const auto& peer = ctx.head().peer;
   call.from = peer.substr(0, peer.rfind(':'));
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_members(request_context& ctx, system_services& with) {
-  msg::admit_node call;
-  call.body = co_await ctx.json_body(member_body);
+  auto call = protocol::decode_admission(co_await ctx.json_body(member_body));
   const std::string_view authorization = ctx.head().header("authorization");
   if (constexpr std::string_view scheme = "Bearer "; authorization.starts_with(scheme))
     call.token = authorization.substr(scheme.size());
@@ -191,19 +217,18 @@ awaitable<net::http_response> post_members(request_context& ctx, system_services
 }
 awaitable<net::http_response> post_member(request_context& ctx, system_services& with) {
   msg::member_call call;
-  call.body = co_await ctx.json_body(member_body);
+  call.request = protocol::decode_request(co_await ctx.json_body(member_body));
   call.raft_id = ctx.head().peer_node;
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_ticket(request_context& ctx, system_services& with) {
-  msg::make_ticket call;
-  call.wish = co_await ctx.json_body(operator_body);
+  const auto body = co_await ctx.json_body(operator_body);
+  auto call = json::decode<msg::make_ticket>(body).value_or(msg::make_ticket{});
   call.principal = caller_of(ctx);
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_redeem(request_context& ctx, system_services& with) {
-  msg::redeem_ticket call;
-  call.body = co_await ctx.json_body(member_body);
+  auto call = parse_call<msg::redeem_ticket>(ctx, co_await ctx.json_body(member_body));
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_transfer(request_context& ctx, system_services& with) {
@@ -334,10 +359,7 @@ awaitable<net::http_response> switch_pair(request_context& ctx, system_services&
   wish.dry_run = !active && arrived_at_virtual_ip(ctx, with);
   msg::standby_call call = wish;
   auto answer = co_await with.node.standby(std::move(call));
-  if (http_status::is_error(answer.status))
-    throw api_error({"system", active ? "active" : "passive", ctx.head().method_name,
-                     std::move(answer.messages), answer.status});
-  auto response = json_response(std::move(answer.json), answer.status);
+  auto response = render(ctx, active ? "active" : "passive", answer);
   if (wish.dry_run)
     start_demotion(ctx, with, wish, response);
   co_return response;
@@ -390,23 +412,23 @@ plain_handler with_reason_noted(plain_handler run, std::string_view pattern) {
 
 } // namespace
 
-awaitable<std::string> with_health_of_api(std::string health, system_services& with) {
-  auto answer = json_response(std::move(health));
-  add_to(answer, with.default_password ? R"("DefaultPassword":true)" : R"("DefaultPassword":false)");
+awaitable<msg::api_health> health_of_api(system_services& with) {
+  msg::api_health out{with.default_password};
   // Reading a certificate takes a third of a millisecond, and this is asked every second.
   if (auto shown = with.node.certificate(); shown.cert != with.certificate_read) {
     with.certificate_ends_s = certificate_end(shown);
     with.operator_certificate = net::is_operator_certificate(shown.cert);
     with.certificate_read = std::move(shown.cert);
   }
-  add_to(answer, "\"ApiCertificateEnds\":" + std::to_string(with.certificate_ends_s));
+  out.certificate_ends_s = with.certificate_ends_s;
   const auto read = co_await with.shared.store.read(msg::consistency::local);
-  if (read.view)
-    add_to(answer, "\"JobLogBytes\":" + std::to_string(job_log_room(*read.view)) +
-                       ",\"JobLogLimitBytes\":" + std::to_string(most_logged_by_all));
+  if (read.view) {
+    out.log_bytes = job_log_room(*read.view);
+    out.log_limit_bytes = most_logged_by_all;
+  }
   if (const auto lost = read.view ? unprotected_secrets(*read.view, with) : ""; !lost.empty())
-    add_to(answer, "\"NotInBackups\":" + json::quoted(lost));
-  co_return std::move(answer.body);
+    out.not_in_backups = lost;
+  co_return out;
 }
 
 void add_consensus_routes(router& into, system_services& with) {

@@ -9,17 +9,22 @@ namespace holdfast::api {
 
 namespace {
 
-void run_after_response(request_context& ctx, boost::asio::awaitable<msg::cluster_answer> change,
+template <class Answer>
+runtime::task log_failed_switchover(boost::asio::awaitable<Answer> change) {
+  const auto outcome = co_await std::move(change);
+  if (!outcome.messages.empty())
+    msg::log_line("switchover_failed")
+        .with("reason", outcome.messages.front())
+        .journal("A switchover was accepted, but failed: " + outcome.messages.front())
+        .error();
+}
+
+template <class Answer>
+void run_after_response(request_context& ctx, boost::asio::awaitable<Answer> change,
                         net::http_response& response) {
   response.headers.emplace_back("X-Holdfast-Pending", "switchover");
-  runtime::spawn(ctx.exchange->executor(), std::move(change),
-                 [](const std::exception_ptr&, const msg::cluster_answer& outcome) {
-                   if (!outcome.messages.empty())
-                     msg::log_line("switchover_failed")
-                         .with("reason", outcome.messages.front())
-                         .journal("A switchover was accepted, but failed: " + outcome.messages.front())
-                         .error();
-                 });
+  // On the connection's executor: the change was accepted, so an exit of this actor must not drop it.
+  runtime::spawn(ctx.exchange->executor(), "switchover", log_failed_switchover(std::move(change)));
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/api/system/node_metrics.hpp"
+#include "actors/runtime/asker.hpp"
 #include "messages/actors.hpp"
 #include "messages/cluster.hpp"
 #include "messages/console.hpp"
@@ -55,26 +56,28 @@ public:
   /// Findings, journal and samples. Null when the actor `health` does not answer.
   virtual boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query) { co_return nullptr; }
   /// An empty string, or why it was refused.
-  virtual boost::asio::awaitable<std::string> control(std::string verb, std::string name) = 0;
+  virtual boost::asio::awaitable<std::string> control(msg::actor_command verb, std::string name) = 0;
   /// Makes this member no candidate for the active role for so many seconds; 0 ends that. An empty string, or why not.
   virtual boost::asio::awaitable<std::string> drain(std::uint32_t /*seconds*/) {
     co_return "this node has no consensus";
   }
   /// The actor `cluster`: enrolment, removal, hand-over (messages/cluster.hpp). Without one: 501.
   virtual boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call) {
-    msg::cluster_answer none;
-    none.status = http_status::not_implemented;
-    none.messages.emplace_back("Cluster management is not available on this node");
-    co_return none;
+    co_return msg::cluster_answer::refused(msg::outcome::unsupported,
+                                           "Cluster management is not available on this node");
+  }
+  virtual boost::asio::awaitable<runtime::asked<msg::member_health_ptr>> member_health() {
+    co_return runtime::asked<msg::member_health_ptr>{};
+  }
+  virtual boost::asio::awaitable<runtime::asked<msg::vip_report>> vip_report() {
+    co_return runtime::asked<msg::vip_report>{};
   }
   /// The trust between the members, as this node sees it.
   virtual boost::asio::awaitable<msg::trust_status> trust() { co_return no_rotation(); }
   /// The room `standby` (messages/standby.hpp). Without one: 501.
-  virtual boost::asio::awaitable<msg::cluster_answer> standby(msg::standby_call) {
-    msg::cluster_answer none;
-    none.status = http_status::not_implemented;
-    none.messages.emplace_back("This node has no synchronous replication");
-    co_return none;
+  virtual boost::asio::awaitable<msg::standby_answer> standby(msg::standby_call) {
+    co_return msg::standby_answer::refused(msg::outcome::unsupported,
+                                           "This node has no synchronous replication");
   }
   /// Null: the room does not answer.
   virtual boost::asio::awaitable<msg::standby_status_ptr> standby_status() { co_return nullptr; }
@@ -94,8 +97,8 @@ public:
   /// Never null.
   [[nodiscard]] virtual msg::ha_state_ptr ha_state() const = 0;
   /// How the entitlement in that view stands (LIC-05). Nothing on a node that asks for none.
-  [[nodiscard]] virtual std::optional<msg::license_facts> license(const msg::object_view&) const {
-    return std::nullopt;
+  virtual boost::asio::awaitable<std::optional<msg::license_facts>> license(msg::view_ptr) {
+    co_return std::nullopt;
   }
   [[nodiscard]] virtual net::http_server_stats http() const = 0;
   /// The API's certificate and key as they stand: those of the cluster where there are any.

@@ -2,7 +2,9 @@
 // itself. Requirements: PRE-03, SYN-05.
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/events/object_stream.hpp"
+#include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "net/http/stream_socket.hpp"
 #include "net/tls/signature.hpp"
@@ -35,24 +37,20 @@ constexpr std::uint16_t connect_again = 1012; // "service restart" in the regist
 
 awaitable<net::http_response> ask_standby(request_context& ctx, system_services& with,
                                           msg::standby_call call) {
-  const std::string name(std::visit([](const auto& one) { return one.name; }, call));
+  const std::string name(name_of(call));
   auto answer = co_await with.node.standby(std::move(call));
-  if (http_status::is_error(answer.status))
-    throw api_error({"system", name, ctx.head().method_name, std::move(answer.messages), answer.status});
-  co_return json_response(std::move(answer.json), answer.status);
+  co_return render(ctx, name, answer);
 }
 
 awaitable<net::http_response> post_fence(request_context& ctx, system_services& with) {
-  msg::ask_epoch call;
+  auto call = parse_call<msg::ask_epoch>(ctx, co_await ctx.json_body(standby_body));
   if (const auto place = with.shared.place ? with.shared.place() : nullptr; place && place->paired)
     call.fingerprint = net::pem_fingerprint(with.node.certificate().cert);
-  call.body = co_await ctx.json_body(standby_body);
   co_return co_await ask_standby(ctx, with, std::move(call));
 }
 
 awaitable<net::http_response> post_contact(request_context& ctx, system_services& with) {
-  msg::meet_standby call;
-  call.body = co_await ctx.json_body(standby_body);
+  auto call = parse_call<msg::meet_standby>(ctx, co_await ctx.json_body(standby_body));
   call.fingerprint = net::pem_fingerprint(with.node.certificate().cert);
   co_return co_await ask_standby(ctx, with, std::move(call));
 }
@@ -79,7 +77,10 @@ awaitable<net::http_response> get_standby(request_context& ctx, system_services&
     co_await log_in(ctx, with);
   if (!waits && !ctx.who->superuser())
     ctx.require("system", "list", "");
-  co_return co_await ask_standby(ctx, with, msg::show_standby{});
+  const auto status = co_await with.node.standby_status();
+  if (!status)
+    throw api_error(unavailable(ctx.head().method_name, "the standby actor of this node does not respond"));
+  co_return json_response(protocol::to_json(*status));
 }
 
 /// Lets in whoever may have the whole log: a registered standby, a superuser, or who holds `system backup`. Throws the refusal.

@@ -25,7 +25,7 @@ awaitable<net::http_response> get_info(request_context& ctx, system_services& wi
   const auto status = co_await with.node.status();
   const auto vip = co_await with.node.vip();
   const auto pair = co_await pair_status(with);
-  const auto license = view ? with.node.license(*view) : std::nullopt;
+  const auto license = co_await with.node.license(view);
   co_return json_response(info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
                                     status.value_or(msg::consensus_status{}), vip, view.get(), license,
                                     pair.get()));

@@ -1,4 +1,5 @@
 #include "actors/api/http/client_address.hpp"
+#include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
@@ -72,7 +73,9 @@ awaitable<net::http_response> control_actor(request_context& ctx, system_service
                             "stop. To do it anyway: --force",
                    http_status::conflict);
   }
-  const auto reason = co_await with.node.control(verb, name);
+  const auto command = static_cast<msg::actor_command>(std::ranges::find(msg::actor_command_names, verb) -
+                                                       msg::actor_command_names.begin());
+  const auto reason = co_await with.node.control(command, name);
   if (!reason.empty())
     throw refuse(reason + " (on " + member + ")", http_status::conflict);
   const auto done = done_by_verb.at(verb) + " actor " + name + " on " + member;
@@ -129,8 +132,7 @@ awaitable<void> give_to_cluster(request_context& ctx, system_services& with, con
   order.principal = ctx.who->name();
   msg::cluster_call call = std::move(order);
   auto answer = co_await with.node.cluster(std::move(call));
-  if (http_status::is_error(answer.status))
-    refuse_cert(ctx, std::move(answer.messages), answer.status);
+  require_success(ctx, "cert", answer);
 }
 
 /// On disk first: what new connections are shown must survive a restart.

@@ -47,9 +47,8 @@ void add_system_routes(router& into, system_services& with);
 
 /// The text of /metrics.
 [[nodiscard]] boost::asio::awaitable<std::string> collect_metrics(system_services& with);
-/// Adds what the API alone knows to the health that the actor `cluster` told. Both are JSON.
-[[nodiscard]] boost::asio::awaitable<std::string> with_health_of_api(std::string health,
-                                                                     system_services& with);
+/// The part of the health report that only the API knows.
+[[nodiscard]] boost::asio::awaitable<msg::api_health> health_of_api(system_services& with);
 /// How this node's synchronous pair stands. Null on a node that is in none, and when its room does not answer.
 [[nodiscard]] boost::asio::awaitable<msg::standby_status_ptr> pair_status(system_services& with);
 

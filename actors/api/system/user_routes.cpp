@@ -135,9 +135,9 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   const auto status = co_await with.node.status();
   const auto vip = co_await with.node.vip();
   const auto pair = co_await pair_status(with);
+  const auto license = co_await with.node.license(view);
   const auto info = info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
-                              status.value_or(msg::consensus_status{}), vip, view.get(),
-                              with.node.license(*view), pair.get());
+                              status.value_or(msg::consensus_status{}), vip, view.get(), license, pair.get());
   co_return json_response("{\"Token\":" + json::quoted(net::issue_token(secrets, claims)) +
                           ",\"Info\":" + info + "}");
 }

@@ -25,21 +25,14 @@ using namespace std::chrono_literals;
 
 constexpr auto admission_limit = 60s;
 
-bool read_candidate(const std::string& body, candidate& out, std::string& phase) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(body, doc))
-    return false;
-  const auto record = doc.FindMember("Record");
-  if (record == doc.MemberEnd() || !msg::parse_record(msg::json_of(record->value), out.record))
-    return false;
-  phase = msg::text_at(doc, "Phase");
-  out.ha_id = msg::text_at(doc, "HaID");
-  out.load_balanced = msg::flag_at(doc, "LoadBalanced");
-  out.virt_addr = msg::text_at(doc, "VirtAddr");
-  out.oldest_protocol = msg::number_at(doc, "Protocol");
-  out.protocol = std::max(out.oldest_protocol, msg::number_at(doc, "NewestProtocol"));
-  out.log = {msg::number_at(doc, "LogIndex"), static_cast<std::uint32_t>(msg::number_at(doc, "LogChain"))};
-  return true;
+candidate candidate_of(const msg::admit_node& call) {
+  return {*call.record,
+          call.ha_id,
+          call.load_balanced,
+          call.virt_addr,
+          std::max(call.oldest_protocol, call.newest_protocol),
+          call.oldest_protocol,
+          {call.log_index, static_cast<std::uint32_t>(call.log_chain)}};
 }
 
 /// Without a vote, at the newcomer's address, under another id.
@@ -97,23 +90,18 @@ awaitable<std::string> admission::reach(std::string candidate_id, std::string ad
 
 /// Open to everybody: it says nothing but that this node holds the cluster's root key.
 awaitable<msg::cluster_answer> admission::prove(msg::prove_cluster call) {
-  rapidjson::Document doc;
-  const auto nonce = msg::parse_object(call.body, doc) ? msg::text_at(doc, "Nonce") : std::string();
+  const auto& nonce = call.nonce;
   if (nonce.size() < 16 || nonce.size() > 128)
-    co_return refused(400, "Nonce must have 16 to 128 characters");
+    co_return refused(outcome::malformed, "Nonce must have 16 to 128 characters");
   if (!known_.state->consensus_enabled || known_.state->roots.empty())
-    co_return refused(409, "This node is not in a cluster");
+    co_return refused(outcome::conflict, "This node is not in a cluster");
   const auto root = net::to_credential(known_.state->roots.front());
   const auto fingerprint =
       nonce.starts_with(own_certificate_nonce) ? config_.own_fingerprint() : config_.api_fingerprint();
   const auto signature = net::sign(root.key, proof_text(nonce, fingerprint));
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("Signature",
-                       net::to_base64({reinterpret_cast<const char*>(signature.data()), signature.size()}))
-                 .text("Root", known_.state->roots.front().data.front())
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(
+      msg::cluster_proof{net::to_base64({reinterpret_cast<const char*>(signature.data()), signature.size()}),
+                         known_.state->roots.front().data.front()});
 }
 
 /// One candidate at a time (ENR-16): from its check until it was added, gave up, or took too long.
@@ -124,48 +112,46 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
                      (!token.previous.empty() && now_ms < token.previous_until_ms &&
                       net::same_secret(call.token, token.previous));
   if (!known)
-    co_return refused(401, "The cluster token is not valid: get a new introduction from the cluster");
-  candidate who;
-  std::string phase;
-  if (!read_candidate(call.body, who, phase))
-    co_return refused(400, "The candidate's record cannot be read");
+    co_return refused(outcome::unauthenticated,
+                      "The cluster token is not valid: get a new introduction from the cluster");
+  if (!call.record)
+    co_return refused(outcome::malformed, "The candidate's record cannot be read");
+  auto who = candidate_of(call);
   const auto raw = co_await node_.status();
   if (raw.active_id.empty() || raw.active_id != raw.node_id) { // ENR-13
     const auto* active = known_.records.by_raft_id(raw.active_id);
-    co_return refused(active != nullptr ? 409 : 503,
+    co_return refused(active != nullptr ? outcome::conflict : outcome::unavailable,
                       active != nullptr ? "This node is not the active node, which is " +
                                               member_label(active->consensus_id, *active) + " at " +
                                               active->api_url + ": enroll there"
                                         : "The cluster has no active node now: try again in a moment");
   }
-  if (phase == "renew") // it is a member, and stays the same one
+  if (call.phase == msg::admission_phase::renew) // it is a member, and stays the same one
     co_return co_await records_.renew_key(std::move(who.record));
   if (known_.newcomers_wait)
-    co_return refused(409,
+    co_return refused(outcome::conflict,
                       "The cluster is finishing an upgrade or changing its settings: try again in a moment");
   const auto now = runtime::clock::now();
   const bool taken = under_way_ && now < ends_ && consensus_id_ != who.record.consensus_id;
   if (taken)
-    co_return refused(409,
+    co_return refused(outcome::conflict,
                       "The cluster is busy enrolling " + consensus_id_ + ": try again when that is done");
-  if (phase == "cancel") {
+  if (call.phase == msg::admission_phase::cancel) {
     under_way_ = false;
-    msg::cluster_answer out;
-    out.json = "{}";
-    co_return out;
+    co_return msg::cluster_answer{};
   }
-  if (phase == "check") {
+  if (call.phase == msg::admission_phase::check) {
     under_way_ = true;
     consensus_id_ = who.record.consensus_id;
     ends_ = now + admission_limit;
     const auto mine = ++number_;
     auto out = co_await check(who);
     if (mine == number_)
-      under_way_ = out.status < 400;
+      under_way_ = out.ok();
     co_return out;
   }
-  if (phase != "add" || !under_way_ || consensus_id_ != who.record.consensus_id)
-    co_return refused(409, "No admission is in progress for this node: start again");
+  if (call.phase != msg::admission_phase::add || !under_way_ || consensus_id_ != who.record.consensus_id)
+    co_return refused(outcome::conflict, "No admission is in progress for this node: start again");
   ends_ = now + admission_limit;
   const auto mine = number_;
   auto out = co_await add(who);
@@ -178,62 +164,48 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
   if (!read || !read.value->view)
-    co_return refused(503, "The cluster cannot be read now: try again in a moment");
+    co_return refused(outcome::unavailable, "The cluster cannot be read now: try again in a moment");
   if (!known_.members() || known_.members()->joint)
-    co_return refused(409, "The membership is changing right now: try again in a moment");
+    co_return refused(outcome::conflict, "The membership is changing right now: try again in a moment");
   const auto cluster = members_only(msg::read_cluster_facts(*read.value->view), *known_.members());
   const auto reasons =
       refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members);
   if (!reasons.empty())
-    co_return refused(422, reasons);
+    co_return refused(outcome::invalid, reasons);
   auto allowed = co_await entitlement_.allowed(known_.state->ha_id, who.record); // ENR-06
-  if (allowed.status >= 400)
+  if (!allowed.ok())
     co_return allowed;
   const auto& address = who.record.consensus_addr;
   if (const auto error = co_await reach(who.record.consensus_id, address); !error.empty()) // ENR-14
-    co_return refused(422, "Member " + known_.state->consensus_addr + " cannot reach the node at " + address +
-                               ": " + error + ": allow traffic in both directions, then repeat the command");
+    co_return refused(outcome::invalid, "Member " + known_.state->consensus_addr +
+                                            " cannot reach the node at " + address + ": " + error +
+                                            ": allow traffic in both directions, then repeat the command");
   const auto api_error = co_await try_api(config_.executor, who.record.api_url);
   if (!api_error.empty())
-    co_return refused(422, api_error);
-  std::vector<std::string> list;
+    co_return refused(outcome::invalid, api_error);
+  std::vector<join_member> list;
   const auto members = known_.members(); // they may change while one is asked
   for (const auto& member : members->members) {
     const auto id = to_string(member.id);
     const auto* record = cluster.by_raft_id(id);
-    list.push_back(msg::json_object()
-                       .text("RaftID", id)
-                       .text("ConsensusID", known_.to_consensus_id(id))
-                       .text("ConsensusAddr", member.address)
-                       .text("ApiUrl", record != nullptr ? record->api_url : "")
-                       .text("PublicKey", record != nullptr ? record->public_key : "")
-                       .take());
+    list.push_back({id, member.address, record != nullptr ? record->api_url : "", 0,
+                    known_.to_consensus_id(id), record != nullptr ? record->public_key : ""});
     if (record == nullptr || id == known_.own_raft_id() || !known_.is_linked(id))
       continue; // a member that is down may be enrolled around
     const auto where = *record;
-    const auto body = msg::json_object()
-                          .text("Verb", "reach")
-                          .text("Node", who.record.consensus_id)
-                          .text("Address", address)
-                          .take();
-    const auto seen = co_await others_.ask(where, body, 5s);
-    if (seen.status == 422)
-      co_return refused(422, "Member " + where.consensus_addr + " cannot reach the node at " + address +
-                                 ": " + (seen.messages.empty() ? "" : seen.messages.front()) +
-                                 ": allow traffic in both directions, then repeat the command");
+    const msg::member_request request = msg::check_reach{who.record.consensus_id, address};
+    const auto seen = co_await others_.ask(where, request, 5s);
+    if (seen.status == outcome::invalid)
+      co_return refused(outcome::invalid, "Member " + where.consensus_addr + " cannot reach the node at " +
+                                              address + ": " +
+                                              (seen.messages.empty() ? "" : seen.messages.front()) +
+                                              ": allow traffic in both directions, then repeat the command");
   }
   const bool keeps_log = co_await has_beginning(who.log);
   const auto incarnation = next_incarnation(*members);
   raft_id_ = raft_id_of(who.record.consensus_id, incarnation);
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("ClusterID", to_string(members->cluster))
-                 .text("RaftID", raft_id_)
-                 .number("Incarnation", incarnation)
-                 .flag("KeepsLog", keeps_log)
-                 .raw("Members", msg::json_list(list))
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(
+      msg::admission_offer{to_string(members->cluster), raft_id_, incarnation, keeps_log, list});
 }
 
 awaitable<bool> admission::has_beginning(log_end theirs) {
@@ -248,7 +220,7 @@ awaitable<bool> admission::has_beginning(log_end theirs) {
 /// it.
 awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   if (who.record.format < known_.records.format()) // an upgrade was finished since its check
-    co_return refused(409, "The cluster moved to a newer format meanwhile: start again");
+    co_return refused(outcome::conflict, "The cluster moved to a newer format meanwhile: start again");
   raft::membership_change change;
   change.kind = raft::change_kind::add_learner;
   change.id = raft::parse_node_id(who.record.raft_id).value_or(raft::node_id{});
@@ -256,7 +228,8 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   change.observer = who.record.observer;
   if (who.record.raft_id != raft_id_ ||
       who.record.raft_id != raft_id_of(who.record.consensus_id, who.record.incarnation))
-    co_return refused(400, "RaftID is not the one that this admission began with: start again");
+    co_return refused(outcome::malformed,
+                      "RaftID is not the one that this admission began with: start again");
   if (const auto stale = stale_learner(known_.members(), change)) { // of an attempt that was given up
     raft::membership_change undo;
     undo.kind = raft::change_kind::remove;
@@ -268,10 +241,11 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   if (!added.done)
     added = co_await node_.change_members_surely(change);
   if (added.unknown)
-    co_return refused(504, "It is not yet known whether the node was added: " + added.reason +
-                               ": this resolves automatically once the cluster has an active node");
+    co_return refused(outcome::unknown,
+                      "It is not yet known whether the node was added: " + added.reason +
+                          ": this resolves automatically once the cluster has an active node");
   if (!added.done)
-    co_return refused(409, "The node could not be added: " + added.reason);
+    co_return refused(outcome::conflict, "The node could not be added: " + added.reason);
   msg::transaction tx;
   tx.mutations.push_back(
       {std::string(msg::cluster_prefix), msg::member_key(who.record.consensus_id), to_json(who.record)});
@@ -285,16 +259,14 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
     undo.kind = raft::change_kind::remove;
     undo.id = change.id;
     co_await node_.change_members(undo);
-    co_return refused(503, "The member's record could not be written: " + written.reason);
+    co_return refused(outcome::unavailable, "The member's record could not be written: " + written.reason);
   }
   msg::log_line("member_added")
       .with("member", who.record.consensus_id)
       .with("address", who.record.consensus_addr)
       .with("warning", msg::size_warning(known_.members() ? known_.members()->members.size() : 0))
       .info();
-  msg::cluster_answer out;
-  out.json = "{}";
-  co_return out;
+  co_return msg::cluster_answer{};
 }
 
 } // namespace holdfast::cluster

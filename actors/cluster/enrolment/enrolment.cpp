@@ -49,28 +49,19 @@ std::string try_listen(const boost::asio::any_io_executor& executor, const std::
 
 constexpr auto again_limit = std::chrono::seconds(50);
 
-/// JSON of what was posted under a key that is none of a state; empty: it is not there.
-std::string posted_beside(const msg::ha_state& posted, std::string_view wanted) {
-  for (const auto& [key, json] : posted.unknown) {
-    if (key == wanted)
-      return json;
-  }
-  return {};
-}
-
-std::string ticket_of(const msg::ha_state& posted) {
-  return posted_beside(posted, "Ticket");
+/// Identifies the ticket; empty without one.
+std::string ticket_of(const msg::enrol_node& call) {
+  return call.ticket ? call.ticket->id + "|" + call.ticket->secret : std::string();
 }
 
 /// What a ticket keeps from the operator's machine stays here.
 msg::cluster_answer finished(const msg::ha_state& state, const std::string& ticket) {
-  msg::cluster_answer out;
-  out.json = to_json(state, ticket.empty() ? msg::secrets::keep : msg::secrets::blank);
-  return out;
+  return msg::cluster_answer::of(
+      msg::node_settings{state, ticket.empty() ? msg::secrets::keep : msg::secrets::blank});
 }
 
 msg::cluster_answer unconfirmed(const msg::ha_state& state) {
-  return refused(503,
+  return refused(outcome::unavailable,
                  "According to its own settings this node, " + state.consensus_id +
                      ", is a member of the cluster " + state.ha_id +
                      " already, but no other member confirms it: start the others and repeat the command, or "
@@ -124,8 +115,6 @@ awaitable<std::string> enrolment::owner_of(msg::ha_state state) {
 
 /// A mistyped address would take another server off the network, and nobody would be told.
 awaitable<std::string> enrolment::in_use(const msg::ha_state& posted) {
-  if (posted_beside(posted, "Force") == "true")
-    co_return std::string{};
   const auto owner = co_await owner_of(posted);
   if (owner.empty())
     co_return std::string{};
@@ -135,10 +124,7 @@ awaitable<std::string> enrolment::in_use(const msg::ha_state& posted) {
 }
 
 awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
-  auto parsed = msg::parse_ha_state(call.state);
-  if (const auto* why = std::get_if<std::string>(&parsed))
-    co_return refused(400, "The posted HA state cannot be read: " + *why);
-  auto posted = std::move(std::get<msg::parsed_ha_state>(parsed).state);
+  auto& posted = call.state;
   if (posted.consensus_addr.empty())
     posted.consensus_addr = known_.state->consensus_addr; // of --ha-consensus-addr (HST-13)
   if (net::is_ip(posted.consensus_addr) && posted.consensus_addr.find(':') == std::string::npos)
@@ -148,31 +134,32 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
            .consensus_enabled) // a joining node repeats the cluster's spelling, which older members compare as text
     posted.virt_addr = net::canonical_address(posted.virt_addr);
   if (known_.enrolment.busy() || known_.enrolment.join() != nullptr) {
-    const bool again = asked_ && ticket_of(posted) == ticket_of(*asked_) &&
-                       posted.consensus_enabled == asked_->consensus_enabled &&
-                       repeats_enrolment(posted, *asked_, !ticket_of(posted).empty());
+    const bool again = asked_ && ticket_of(call) == ticket_of(*asked_) &&
+                       posted.consensus_enabled == asked_->state.consensus_enabled &&
+                       repeats_enrolment(posted, asked_->state, !ticket_of(call).empty());
     if (again)
-      co_return co_await answer_again(ticket_of(posted));
-    co_return refused(409,
+      co_return co_await answer_again(ticket_of(call));
+    co_return refused(outcome::conflict,
                       "This node is busy with another enrolment: wait for it to finish, then check ha state");
   }
   known_.enrolment.begin();
   const auto mine = ++attempts_;
-  asked_ = posted;
+  asked_ = call;
   msg::cluster_answer out;
   try {
-    out = co_await enrol_anew(std::move(posted));
+    out = co_await enrol_anew(std::move(call));
   } catch (const std::exception& failure) {
     runtime::rethrow_cancellation(failure);
-    out = refused(500, std::string("The enrolment failed: ") + failure.what());
+    out = refused(outcome::failed, std::string("The enrolment failed: ") + failure.what());
   }
   if (mine == attempts_) // else this one waited for its vote, and another one has begun
     known_.enrolment.end_enrolment();
   co_return out;
 }
 
-awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::ha_state posted) {
-  const auto ticket = ticket_of(posted);
+awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
+  auto& posted = call.state;
+  const auto ticket = ticket_of(call);
   auto here = co_await ground();
   const bool inside = here.current.consensus_enabled && !here.removed;
   auto word = membership::removed;
@@ -187,9 +174,9 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::ha_state posted) {
     co_return word == membership::member ? finished(*known_.state, ticket) : unconfirmed(*known_.state);
   std::string bad_ticket;
   if (!ticket.empty())
-    bad_ticket = co_await tickets_.use(ticket, posted);
+    bad_ticket = co_await tickets_.use(*call.ticket, posted);
   if (!bad_ticket.empty())
-    co_return refused(502, "The join ticket could not be used: " + bad_ticket);
+    co_return refused(outcome::bad_peer, "The join ticket could not be used: " + bad_ticket);
   const bool to_own_cluster = member && posted.consensus_enabled && posted.ha_id == here.current.ha_id &&
                               repeats_enrolment(posted, here.current, true);
   if (to_own_cluster && word == membership::unknown) {
@@ -209,38 +196,41 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::ha_state posted) {
   const auto problem = try_listen(config_.executor, posted.consensus_addr);
   const auto reasons = joins ? refuse_join(posted, here) : refuse_bootstrap(posted, here);
   if (!reasons.empty())
-    co_return refused(joins || !known_.state->consensus_enabled ? 422 : 409, reasons);
+    co_return refused(joins || !known_.state->consensus_enabled ? outcome::invalid : outcome::conflict,
+                      reasons);
   if (!problem.empty())
-    co_return refused(422, "ConsensusAddr " + posted.consensus_addr + " cannot be listened on: " + problem +
-                               ": free the port or choose another");
+    co_return refused(outcome::invalid, "ConsensusAddr " + posted.consensus_addr +
+                                            " cannot be listened on: " + problem +
+                                            ": free the port or choose another");
   std::string used_by;
-  if (!joins)
+  if (!joins && !call.force)
     used_by = co_await in_use(posted);
   if (!used_by.empty())
-    co_return refused(422, used_by);
+    co_return refused(outcome::invalid, used_by);
   const auto api_url = enrolled_state(here.current, posted, config_.api_port).api_url;
   std::string api_error;
-  if (!joins && posted_beside(posted, "Force") != "true") // the active member probes a joining node
+  if (!joins && !call.force) // the active member probes a joining node
     api_error = co_await try_api(config_.executor, api_url);
   if (!api_error.empty())
-    co_return refused(422, api_error + ". If only other hosts can reach that address, add Force true");
+    co_return refused(outcome::invalid,
+                      api_error + ". If only other hosts can reach that address, add Force true");
   msg::cluster_answer out;
   if (joins)
     out = co_await joins_.enter_cluster(std::move(posted));
   else
     out = co_await found(std::move(posted));
-  if (!ticket.empty() && out.status < 400) {
+  if (!ticket.empty() && out.ok()) {
     used_ticket_ = ticket;
-    out.json = finished(*known_.state, ticket).json;
+    out.body = finished(*known_.state, ticket).body;
   }
   co_return out;
 }
 
 awaitable<std::optional<msg::cluster_answer>> enrolment::renew(msg::ha_state posted, std::string ticket) {
   auto out = co_await joins_.renew(std::move(posted));
-  if (out.status == 404)
+  if (out.status == outcome::not_found)
     co_return std::nullopt;
-  if (out.status >= 400) {
+  if (!out.ok()) {
     msg::log_line("member_not_renewed")
         .with("reason", out.messages.empty() ? "" : out.messages.front())
         .warn();
@@ -260,13 +250,15 @@ awaitable<msg::cluster_answer> enrolment::answer_again(std::string ticket) {
     co_await progress.changed(deadline);
   if (progress.busy())
     co_return refused(
-        409, "This node is still busy with this enrolment: wait for it to finish, then check ha state");
+        outcome::conflict,
+        "This node is still busy with this enrolment: wait for it to finish, then check ha state");
   if (!known_.state->consensus_enabled)
-    co_return refused(503, "The enrolment in progress did not succeed: check the cluster and this node's "
-                           "log, then repeat the command");
+    co_return refused(outcome::unavailable,
+                      "The enrolment in progress did not succeed: check the cluster and this node's "
+                      "log, then repeat the command");
   auto out = finished(*known_.state, ticket);
   if (progress.join() != nullptr)
-    out.status = 202;
+    out.status = outcome::pending;
   co_return out;
 }
 
@@ -280,20 +272,20 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
       (!known_.role.active.is_nil() &&
        known_.role.active == known_.role.self)) // a majority stands behind the active
     co_return membership::member;
-  const auto body = msg::json_object().text("Verb", "joined").text("RaftID", self).take();
+  const msg::member_request request = msg::get_membership{self};
   const auto known = known_.records.members;
   bool counted =
       std::any_of(known_.link_up.begin(), known_.link_up.end(), [](const auto& link) { return link.second; });
   for (const auto& [id, record] : known) {
     if (id == known_.state->consensus_id)
       continue;
-    const auto answer = co_await others_.ask(record, body, std::chrono::seconds(2));
-    rapidjson::Document doc;
-    if (answer.status >= 400 || !msg::parse_object(answer.json, doc))
+    const auto answer = co_await others_.ask(record, request, std::chrono::seconds(2));
+    const auto* reply = answer.get<msg::membership_reply>();
+    if (!reply)
       continue;
-    if (msg::flag_at(doc, "Active"))
-      co_return msg::flag_at(doc, "Member") ? membership::member : membership::removed;
-    counted = counted || msg::flag_at(doc, "Member");
+    if (reply->active)
+      co_return reply->member ? membership::member : membership::removed;
+    counted = counted || reply->member;
   }
   co_return counted ? membership::member : membership::unknown;
 }
@@ -302,20 +294,21 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
 awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
   const auto before = co_await node_.status();
   if (before.active_id.empty() || before.active_id != before.node_id || !known_.members())
-    co_return refused(503, "This node does not serve writes yet: try again in a moment");
+    co_return refused(outcome::unavailable, "This node does not serve writes yet: try again in a moment");
   auto allowed = co_await entitlement_.allowed(posted.ha_id, std::nullopt); // LIC-02
-  if (allowed.status >= 400)
+  if (!allowed.ok())
     co_return allowed;
   const auto gate = co_await node_.open_gate(); // a new cluster begins with the newest format
   if (gate.status != msg::write_status::applied)
-    co_return refused(503, "This node's log could not be moved to the newest format (" + gate.reason +
-                               "): try again in a moment");
+    co_return refused(outcome::unavailable, "This node's log could not be moved to the newest format (" +
+                                                gate.reason + "): try again in a moment");
   const auto view = co_await node_.view(msg::consistency::local);
   if (!view || !known_.members())
-    co_return refused(503, "This node's store does not respond: try again in a moment");
+    co_return refused(outcome::unavailable, "This node's store does not respond: try again in a moment");
   const auto next = founded_state(posted, dissolved_roots(*view));
+  const auto guard = known_.changing_identity;
   auto written = co_await write_founding(next);
-  if (written.status >= 400)
+  if (!written.ok())
     co_return written;
   co_return co_await settle_founding(next);
 }
@@ -346,7 +339,7 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   local.observer = next.observer;
   local.roots = next.roots; // the log has their keys sealed, for whoever holds one of them
   if (const auto error = co_await files_.keep_state(std::move(local)); !error.empty())
-    co_return refused(500, "The settings of this node could not be saved: " + error);
+    co_return refused(outcome::failed, "The settings of this node could not be saved: " + error);
   auto tx = founding_transaction(next, to_string(known_.members()->cluster), config_.hostname,
                                  record_of(next, known_, config_));
   const auto& global = known_.records.global;
@@ -361,8 +354,9 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   const bool unknown = written.status == msg::write_status::unknown;
   if (!unknown)
     co_await files_.keep_state(old);
-  co_return refused(unknown ? 504 : 503, "The cluster's settings could not be written (" + written.reason +
-                                             "): check the state, then repeat the command");
+  co_return refused(unknown ? outcome::unknown : outcome::unavailable,
+                    "The cluster's settings could not be written (" + written.reason +
+                        "): check the state, then repeat the command");
 }
 
 awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next) {
@@ -372,18 +366,16 @@ awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next) {
   change.address = next.consensus_addr;
   const auto moved = co_await node_.change_members(change);
   if (const auto error = co_await files_.keep_state(std::move(next)); !error.empty())
-    co_return refused(500, "The new state could not be saved: " + error);
+    co_return refused(outcome::failed, "The new state could not be saved: " + error);
   if (const auto error = co_await links_.set_up(); !error.empty())
-    co_return refused(500, "The consensus address cannot be listened on: " + error);
+    co_return refused(outcome::failed, "The consensus address cannot be listened on: " + error);
   if (!moved.done)
     msg::log_line("own_address_not_set").with("reason", moved.reason).warn();
   msg::log_line("cluster_founded")
       .with("ha_id", known_.state->ha_id)
       .with("consensus_addr", known_.state->consensus_addr)
       .info();
-  msg::cluster_answer out;
-  out.json = to_json(*known_.state, msg::secrets::keep);
-  co_return out;
+  co_return msg::cluster_answer::of(msg::node_settings{*known_.state, msg::secrets::keep});
 }
 
 } // namespace holdfast::cluster

@@ -24,7 +24,7 @@ private:
   /// What the cluster says of this node; its own settings and log may be old.
   enum class membership : std::uint8_t { member, removed, unknown };
 
-  answer_t enrol_anew(msg::ha_state posted);
+  answer_t enrol_anew(msg::enrol_node call);
   answer_t answer_again(std::string ticket);
   boost::asio::awaitable<membership> ask_membership();
   /// For a member that no other one knows by what it shows. Nothing: it is none any more, and may be enrolled anew.
@@ -42,7 +42,7 @@ private:
   entitlement_check& entitlement_;
   join_tickets& tickets_;
   join& joins_;
-  std::optional<msg::ha_state> asked_; ///< the enrolment that is under way, or was the last one, as posted
+  std::optional<msg::enrol_node> asked_; ///< the enrolment that is under way, or was the last one, as posted
   std::uint64_t attempts_ = 0;
   std::string used_ticket_; ///< of the last enrolment that succeeded by one; secret, but spent
 };

@@ -1,10 +1,10 @@
 #include "actors/cluster/enrolment/join.hpp"
 
 #include "actors/cluster/enrolment/admission.hpp"
-#include "actors/cluster/enrolment/join_moves.hpp"
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
+#include "actors/protocol/member_protocol.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
@@ -12,6 +12,7 @@
 #include "store/enrolment_state.hpp"
 #include "util/base64.hpp"
 #include "util/ip_text.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -28,23 +29,6 @@ using namespace std::chrono_literals;
 constexpr auto call_limit = 15s;
 constexpr auto vote_limit = 30s;
 constexpr std::size_t answer_limit = std::size_t{1} << 20;
-
-/// What the other side said, or why there is no answer.
-std::vector<std::string> messages_of(const net::client_response& from) {
-  std::vector<std::string> out;
-  rapidjson::Document doc;
-  if (msg::parse_object(from.body, doc)) {
-    if (const auto at = doc.FindMember("Messages"); at != doc.MemberEnd() && at->value.IsArray()) {
-      for (const auto& text : at->value.GetArray()) {
-        if (text.IsString())
-          out.emplace_back(text.GetString(), text.GetStringLength());
-      }
-    }
-  }
-  if (out.empty())
-    out.push_back("it returned status " + std::to_string(from.status));
-  return out;
-}
 
 } // namespace
 
@@ -63,7 +47,7 @@ awaitable<std::string> join::prove(net::http_client& client, const net::http_url
     co_return response.failure.message;
   rapidjson::Document doc;
   if (response.status != 200 || !msg::parse_object(response.body, doc))
-    co_return messages_of(response).front();
+    co_return protocol::decode_error(response.status, response.body).messages.front();
   fingerprint = client.last_fingerprint();
   const auto raw = net::from_base64(msg::text_at(doc, "Signature")).value_or("");
   const std::vector<std::uint8_t> signature(raw.begin(), raw.end());
@@ -76,43 +60,39 @@ awaitable<std::string> join::prove(net::http_client& client, const net::http_url
 }
 
 awaitable<msg::cluster_answer> join::tell_active(net::http_client& client, const join_intent& intent,
-                                                 const std::string& phase, log_end own_log) {
+                                                 msg::admission_phase phase, log_end own_log) {
   auto record = record_of(intent.state, known_, config_);
   record.raft_id = intent.raft_id.empty() ? intent.state.consensus_id : intent.raft_id;
   record.incarnation = intent.incarnation;
   record.joined_ms = static_cast<std::uint64_t>(msg::wall_ms());
-  msg::cluster_answer out;
   std::string why;
   auto url = net::parse_url(intent.join_url, 8092, why);
   if (!url)
-    co_return refused(422, "ConsensusJoin " + intent.join_url + ": " + why);
+    co_return refused(outcome::invalid, "ConsensusJoin " + intent.join_url + ": " + why);
   url->own_certificate = true;
   net::client_request request;
   request.method = "POST";
   request.target = "/api/v3/system/consensus/members";
   request.headers.emplace_back("Content-Type", "application/json");
   request.headers.emplace_back("Authorization", "Bearer " + intent.state.token);
-  request.body = msg::json_object()
-                     .text("Phase", phase)
-                     .raw("Record", to_json(record))
-                     .text("HaID", intent.state.ha_id)
-                     .flag("LoadBalanced", intent.state.load_balanced)
-                     .text("VirtAddr", intent.state.virt_addr)
-                     .number("Protocol", net::oldest_protocol) // 0.1.0 refuses more than it speaks itself
-                     .number("NewestProtocol", net::newest_protocol)
-                     .number("LogIndex", own_log.index)
-                     .number("LogChain", own_log.chain)
-                     .take();
+  request.body = protocol::encode_admission({phase,
+                                             {},
+                                             record,
+                                             intent.state.ha_id,
+                                             intent.state.load_balanced,
+                                             intent.state.virt_addr,
+                                             net::oldest_protocol,
+                                             net::newest_protocol,
+                                             own_log.index,
+                                             own_log.chain});
   const auto response = co_await client.send(*url, request, call_limit, answer_limit);
-  if (response.failure) {
-    out = refused(response.failure.sent ? 504 : 503,
-                  "The active node at " + intent.join_url + " does not respond: " + response.failure.message);
-  } else if (response.status >= 400) {
-    out = refused(response.status, messages_of(response));
-  } else {
-    out.json = response.body;
-  }
-  co_return out;
+  if (response.failure)
+    co_return refused(response.failure.sent ? outcome::unknown : outcome::unavailable,
+                      "The active node at " + intent.join_url +
+                          " does not respond: " + response.failure.message);
+  const auto offer =
+      response.status == 200 ? json::decode<msg::admission_offer>(response.body) : std::nullopt;
+  co_return offer ? msg::cluster_answer::of(*offer) : protocol::decode_error(response.status, response.body);
 }
 
 /// Only the log of a standby can be a beginning of the cluster's.
@@ -157,7 +137,7 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
   std::string why;
   auto url = net::parse_url(intent.join_url, 8092, why);
   if (!url)
-    co_return refused(422, "ConsensusJoin " + intent.join_url + ": " + why);
+    co_return refused(outcome::invalid, "ConsensusJoin " + intent.join_url + ": " + why);
   url->own_certificate = true;
   std::string unfit;
   try {
@@ -166,11 +146,12 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
     unfit = error.what();
   }
   if (!unfit.empty())
-    co_return refused(422, "Roots cannot be used: " + unfit +
-                               ": get a new introduction from the cluster as a superuser");
+    co_return refused(outcome::invalid, "Roots cannot be used: " + unfit +
+                                            ": get a new introduction from the cluster as a superuser");
   net::http_client client(config_.executor, {});
   if (const auto error = co_await prove(client, *url, posted.roots, intent.fingerprint); !error.empty())
-    co_return refused(502, "The node at " + intent.join_url + " was not accepted as the cluster: " + error);
+    co_return refused(outcome::bad_peer,
+                      "The node at " + intent.join_url + " was not accepted as the cluster: " + error);
   net::http_client_options pinned;
   pinned.verify = net::verify_mode::fingerprint;
   pinned.fingerprint = intent.fingerprint;
@@ -181,7 +162,7 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
     return reason.starts_with("ConsensusID " + intent.state.consensus_id);
   };
   // A node that was never enrolled can share a member's id only by being its clone.
-  if (agreed.status == 422 && intent.before.roots.empty() &&
+  if (agreed.status == outcome::invalid && intent.before.roots.empty() &&
       std::ranges::any_of(agreed.messages, names_own_id)) {
     intent.state.consensus_id = net::random_uuid();
     msg::log_line("clone_joins")
@@ -190,17 +171,17 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
         .warn();
     agreed = co_await agree(client, intent, posted);
   }
-  if (agreed.status >= 400)
+  if (!agreed.ok())
     co_return agreed;
   intent.backup_dir = new_backup_dir(config_.base_root, config_.wal, std::time(nullptr));
   if (const auto error = co_await enter(intent); !error.empty()) {
-    co_await tell_active(client, intent, "cancel");
-    co_return refused(500, error);
+    co_await tell_active(client, intent, msg::admission_phase::cancel);
+    co_return refused(outcome::failed, error);
   }
-  const auto added = co_await tell_active(client, intent, "add");
-  if (added.status >= 400 && added.status != 504) {
+  const auto added = co_await tell_active(client, intent, msg::admission_phase::add);
+  if (!added.ok() && added.status != outcome::unknown) {
     const auto back = co_await go_back(intent);
-    co_return back.empty() ? added : refused(500, back);
+    co_return back.empty() ? added : refused(outcome::failed, back);
   }
   co_return co_await await_vote(intent);
 }
@@ -221,23 +202,19 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
     unfit = error.what();
   }
   if (!unfit.empty())
-    co_return refused(422, "This node cannot accept peer connections on " + posted.consensus_addr +
-                               " with the roots of the introduction: " + unfit);
+    co_return refused(outcome::invalid, "This node cannot accept peer connections on " +
+                                            posted.consensus_addr +
+                                            " with the roots of the introduction: " + unfit);
   const auto own_log = co_await find_log_end();
-  auto checked = co_await tell_active(client, intent, "check", own_log);
-  rapidjson::Document doc;
-  if (checked.status < 400 && !msg::parse_object(checked.json, doc))
-    checked = refused(502, "The active node's response cannot be read");
-  if (checked.status >= 400)
+  auto checked = co_await tell_active(client, intent, msg::admission_phase::check, own_log);
+  const auto* offer = checked.get<msg::admission_offer>();
+  if (!offer)
     co_return checked;
-  intent.cluster_id = msg::text_at(doc, "ClusterID");
-  intent.raft_id = msg::text_at(doc, "RaftID");
-  intent.incarnation = msg::number_at(doc, "Incarnation");
-  intent.keeps_log = own_log.index != 0 && msg::flag_at(doc, "KeepsLog");
-  if (const auto list = doc.FindMember("Members"); list != doc.MemberEnd() && list->value.IsArray()) {
-    for (const auto& item : list->value.GetArray())
-      intent.members.push_back(parse_join_member(item));
-  }
+  intent.cluster_id = offer->cluster_id;
+  intent.raft_id = offer->raft_id;
+  intent.incarnation = offer->incarnation;
+  intent.keeps_log = own_log.index != 0 && offer->keeps_log;
+  intent.members = offer->members;
   door.reset();
   settings.cluster_id = intent.cluster_id;
   std::string why;
@@ -248,11 +225,12 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
       error = co_await try_reach(config_.executor, settings, *shown, member.raft_id, *where);
     if (error.empty())
       continue;
-    co_await tell_active(client, intent, "cancel");
-    co_return refused(422, "This node (" + posted.consensus_addr + ") cannot reach member " +
-                               member.consensus_addr + ": " + error +
-                               ": allow traffic in both directions, or remove that member if it is "
-                               "permanently lost, then repeat the command");
+    co_await tell_active(client, intent, msg::admission_phase::cancel);
+    co_return refused(outcome::invalid,
+                      "This node (" + posted.consensus_addr + ") cannot reach member " +
+                          member.consensus_addr + ": " + error +
+                          ": allow traffic in both directions, or remove that member if it is "
+                          "permanently lost, then repeat the command");
   }
   co_return checked;
 }
@@ -266,12 +244,12 @@ awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
          !known_.closed)
     co_await progress.changed(deadline);
   if (progress.join() == nullptr && !known_.state->consensus_enabled)
-    co_return refused(503, "The cluster did not admit this node, which is standalone again with its old "
-                           "data: check the cluster, then repeat the command");
-  msg::cluster_answer out;
-  out.json = to_json(*known_.state, msg::secrets::keep);
+    co_return refused(outcome::unavailable,
+                      "The cluster did not admit this node, which is standalone again with its old "
+                      "data: check the cluster, then repeat the command");
+  auto out = msg::cluster_answer::of(msg::node_settings{*known_.state, msg::secrets::keep});
   if (progress.join() != nullptr) {
-    out.status = 202;
+    out.status = outcome::pending;
     msg::log_line("join_catching_up").with("raft_id", intent.raft_id).info();
   }
   co_return out;
@@ -279,6 +257,7 @@ awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
 
 /// From here on the old data stand in the backup; the intent on disk says how to go on or back.
 awaitable<std::string> join::enter(join_intent intent) {
+  const auto guard = known_.changing_identity;
   const auto root = config_.base_root;
   auto save = [root, intent] {
     auto next = intent;
@@ -292,7 +271,8 @@ awaitable<std::string> join::enter(join_intent intent) {
   plan.cluster = raft::parse_cluster_id(intent.cluster_id).value_or(raft::cluster_id{});
   plan.founder = false;
   plan.follows = false;
-  plan.move_files = moves_in(config_, intent);
+  plan.move = msg::data_move::join;
+  plan.intent = intent;
   known_.incarnation = intent.incarnation;
   intent.phase = join_phase::waiting;
   known_.enrolment.enter(intent);
@@ -308,11 +288,13 @@ awaitable<std::string> join::enter(join_intent intent) {
 }
 
 awaitable<std::string> join::go_back(join_intent intent) {
+  const auto guard = known_.changing_identity;
   group_plan plan;
   plan.self = raft::parse_node_id(intent.old_raft_id).value_or(raft::node_id{});
   plan.founder = !msg::synchronous(intent.before) || !intent.before.passive;
   plan.follows = !plan.founder;
-  plan.move_files = moves_back(config_, intent);
+  plan.move = msg::data_move::undo_join;
+  plan.intent = intent;
   known_.enrolment.end_join();
   backups_.look_again();
   known_.told_out = false;
@@ -381,12 +363,12 @@ awaitable<void> join::resume() {
     msg::member_record who;
     who.raft_id = member.raft_id;
     who.api_url = member.api_url;
-    const auto body = msg::json_object().text("Verb", "joined").text("RaftID", intent.raft_id).take();
-    const auto answer = co_await others_.ask(who, body, 5s);
-    rapidjson::Document doc;
-    if (answer.status >= 400 || !msg::parse_object(answer.json, doc) || !msg::flag_at(doc, "Active"))
+    const msg::member_request request = msg::get_membership{intent.raft_id};
+    const auto answer = co_await others_.ask(who, request, 5s);
+    const auto* reply = answer.get<msg::membership_reply>();
+    if (!reply || !reply->active)
       continue;
-    if (!msg::flag_at(doc, "Member") && known_.enrolment.join() != nullptr && seems_out())
+    if (!reply->member && known_.enrolment.join() != nullptr && seems_out())
       co_await undo(intent);
     co_return;
   }

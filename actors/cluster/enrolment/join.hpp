@@ -29,7 +29,7 @@ private:
   boost::asio::awaitable<std::string> prove(net::http_client& client, const net::http_url& url,
                                             const std::vector<msg::trust_root>& roots,
                                             std::string& fingerprint);
-  answer_t tell_active(net::http_client& client, const join_intent& intent, const std::string& phase,
+  answer_t tell_active(net::http_client& client, const join_intent& intent, msg::admission_phase phase,
                        log_end own_log = {});
   boost::asio::awaitable<log_end> find_log_end();
   [[nodiscard]] bool seems_out() const;

@@ -1,5 +1,6 @@
 #include "actors/cluster/enrolment/join_moves.hpp"
 
+#include "nodefiles/damaged_log.hpp"
 #include "nodefiles/tree_backup.hpp"
 #include "util/log_line.hpp"
 
@@ -15,7 +16,7 @@ member_identity identity_of(const join_intent& intent) {
 
 } // namespace
 
-std::function<io_error()> moves_in(const cluster_config& config, join_intent intent) {
+std::function<io_error()> moves_in(const data_locations& config, join_intent intent) {
   const auto root = config.base_root;
   if (intent.keeps_log) {
     return [root, rename = config.rename_log, intent]() mutable -> io_error {
@@ -44,7 +45,7 @@ std::function<io_error()> moves_in(const cluster_config& config, join_intent int
   };
 }
 
-std::function<io_error()> moves_back(const cluster_config& config, join_intent intent) {
+std::function<io_error()> moves_back(const data_locations& config, join_intent intent) {
   const auto root = config.base_root;
   if (intent.keeps_log) {
     return [root, rename = config.rename_log, intent]() -> io_error {
@@ -63,6 +64,19 @@ std::function<io_error()> moves_back(const cluster_config& config, join_intent i
       return error;
     return drop_join_intent(real_files(), root);
   };
+}
+
+io_error move_data(const data_locations& where, const msg::group_plan& plan) {
+  if (plan.move == msg::data_move::join)
+    return moves_in(where, plan.intent)();
+  if (plan.move == msg::data_move::undo_join)
+    return moves_back(where, plan.intent)();
+  if (plan.move == msg::data_move::none)
+    return {};
+  std::string kept_in;
+  auto error = set_log_aside(where.wal, kept_in);
+  msg::log_line("log_set_aside").with("kept_in", kept_in).with("reason", error).warn();
+  return error;
 }
 
 } // namespace holdfast::cluster

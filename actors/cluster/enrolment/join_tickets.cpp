@@ -5,6 +5,7 @@
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -42,7 +43,7 @@ awaitable<bool> join_tickets::trust_is_settled(bool for_ticket) {
          (for_ticket && known_.records.token.holder.empty())) {
     if (known_.closed || runtime::clock::now() >= deadline)
       co_return false;
-    co_await node_.rest(50ms);
+    co_await runtime::sleep_for(50ms);
   }
   co_return true;
 }
@@ -64,7 +65,7 @@ std::vector<std::string> find_expired_tickets(const msg::object_view& view, std:
 awaitable<msg::cluster_answer> join_tickets::introduction() {
   const bool settled = co_await trust_is_settled();
   if (!settled)
-    co_return refused(503, unsettled);
+    co_return refused(outcome::unavailable, unsettled);
   const auto kept = known_.state; // another one may be in its place before the answer comes
   const auto& state = *kept;
   const auto raw = co_await node_.status();
@@ -72,40 +73,26 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
   std::string hostname;
   if (known_.records.global)
     hostname = known_.records.global->server_hostname;
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .flag("LoadBalanced", state.load_balanced)
-                 .flag("Enabled", state.enabled)
-                 .flag("ConsensusEnabled", state.consensus_enabled)
-                 .text("ConsensusJoin", to_join != nullptr ? to_join->api_url : state.consensus_join)
-                 .text("VirtAddr", state.virt_addr)
-                 .text("ServerHostname", hostname)
-                 .text("ActiveUri", state.active_uri)
-                 .text("Token", state.token)
-                 .text("HaID", state.ha_id)
-                 .flag("Valid", state.valid)
-                 .raw("Roots", msg::to_json(state.roots))
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(
+      msg::introduction{state.load_balanced, state.enabled, state.consensus_enabled,
+                        to_join != nullptr ? to_join->api_url : state.consensus_join, state.virt_addr,
+                        hostname, state.active_uri, state.token, state.ha_id, state.valid, state.roots});
 }
 
 awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled)
-    co_return refused(409, "This node is not in a cluster yet: enroll it with its own URL first");
+    co_return refused(outcome::conflict,
+                      "This node is not in a cluster yet: enroll it with its own URL first");
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay_to_active("ticket", call.wish);
-  rapidjson::Document doc;
-  auto life_s = ticket_life_s;
-  if (msg::parse_object(call.wish, doc) && doc.HasMember("Seconds")) {
-    life_s = msg::number_at(doc, "Seconds");
-    if (life_s < 1 || life_s > ticket_life_s)
-      co_return refused(422, "Seconds must be from 1 to " + std::to_string(ticket_life_s) +
-                                 ": how long the ticket may be used");
-  }
+    co_return co_await others_.relay(call);
+  const auto life_s = call.seconds.value_or(ticket_life_s);
+  if (life_s < 1 || life_s > ticket_life_s)
+    co_return refused(outcome::invalid, "Seconds must be from 1 to " + std::to_string(ticket_life_s) +
+                                            ": how long the ticket may be used");
   const bool settled = co_await trust_is_settled(true);
   if (!settled)
-    co_return refused(503, unsettled);
+    co_return refused(outcome::unavailable, unsettled);
   msg::ticket_record ticket;
   ticket.trust = mark_of_trust();
   ticket.secret = net::random_hex(32);
@@ -117,26 +104,16 @@ awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
   tx.mutations.push_back({std::string(msg::cluster_prefix), msg::ticket_key(id), to_json(ticket)});
   const auto written = co_await node_.write(std::move(tx));
   if (written.status != msg::write_status::applied)
-    co_return refused(503, "The ticket could not be written: " + written.reason);
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("Url", known_.state->api_url)
-                 .text("Fingerprint", config_.own_fingerprint())
-                 .text("Id", id)
-                 .text("Secret", ticket.secret)
-                 .number("Expires", ticket.expires_ms)
-                 .take();
-  co_return out;
+    co_return refused(outcome::unavailable, "The ticket could not be written: " + written.reason);
+  co_return msg::cluster_answer::of(msg::join_ticket{known_.state->api_url, config_.own_fingerprint(), id,
+                                                     ticket.secret, ticket.expires_ms});
 }
 
 /// The ticket's holder proves it knows the secret, over the certificate it has pinned; the ticket is gone
 /// before the introduction leaves.
 awaitable<msg::cluster_answer> join_tickets::redeem(msg::redeem_ticket call) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(call.body, doc))
-    co_return refused(400, "The request cannot be read");
-  const auto id = msg::text_at(doc, "Id");
-  const auto nonce = msg::text_at(doc, "Nonce");
+  const auto& id = call.id;
+  const auto& nonce = call.nonce;
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
   const auto object = read && read.value->view
@@ -147,54 +124,46 @@ awaitable<msg::cluster_answer> join_tickets::redeem(msg::redeem_ticket call) {
   if (nonce.size() < 16 || !object || !msg::parse_record(object->json, ticket) ||
       ticket.expires_ms < static_cast<std::uint64_t>(msg::wall_ms()) ||
       !net::same_secret(
-          msg::text_at(doc, "Proof"),
-          net::hmac_sha256_hex(ticket.secret, ticket_text(id, nonce, config_.own_fingerprint()))))
-    co_return refused(403, not_good);
+          call.proof, net::hmac_sha256_hex(ticket.secret, ticket_text(id, nonce, config_.own_fingerprint()))))
+    co_return refused(outcome::forbidden, not_good);
   const bool settled = co_await trust_is_settled();
   if (!settled) // the ticket is not spent
-    co_return refused(503, unsettled);
+    co_return refused(outcome::unavailable, unsettled);
   if (ticket.trust != mark_of_trust())
-    co_return refused(403, not_good);
+    co_return refused(outcome::forbidden, not_good);
   msg::transaction tx;
   tx.preconditions.push_back(
       {std::string(msg::cluster_prefix), msg::ticket_key(id), msg::expectation::revision, object->rev});
   tx.mutations.push_back({std::string(msg::cluster_prefix), msg::ticket_key(id), std::nullopt});
   const auto written = co_await node_.write(std::move(tx));
   if (written.status != msg::write_status::applied)
-    co_return refused(written.status == msg::write_status::conflict ? 403 : 503, not_good);
+    co_return refused(
+        written.status == msg::write_status::conflict ? outcome::forbidden : outcome::unavailable, not_good);
   co_return co_await introduction();
 }
 
-awaitable<std::string> join_tickets::use(const std::string& ticket_json, msg::ha_state& posted) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(ticket_json, doc))
-    co_return "the ticket cannot be read";
-  const auto id = msg::text_at(doc, "Id");
-  const auto fingerprint = msg::text_at(doc, "Fingerprint");
+awaitable<std::string> join_tickets::use(const msg::join_ticket& ticket, msg::ha_state& posted) {
   const auto nonce = net::random_hex(16);
   std::string why;
-  auto url = net::parse_url(msg::text_at(doc, "Url"), 8092, why);
+  auto url = net::parse_url(ticket.url, 8092, why);
   if (!url)
     co_return "the ticket's Url: " + why;
   url->own_certificate = true; // removed members have the key of the cluster's
   net::http_client_options options;
   options.verify = net::verify_mode::fingerprint;
-  options.fingerprint = fingerprint;
+  options.fingerprint = ticket.fingerprint;
   net::http_client client(config_.executor, options);
   net::client_request request;
   request.method = "POST";
   request.target = "/api/v3/system/consensus/redeem";
   request.headers.emplace_back("Content-Type", "application/json");
-  request.body = msg::json_object()
-                     .text("Id", id)
-                     .text("Nonce", nonce)
-                     .text("Proof", net::hmac_sha256_hex(msg::text_at(doc, "Secret"),
-                                                         ticket_text(id, nonce, fingerprint)))
-                     .take();
+  request.body = json::encode(msg::redeem_ticket{
+      ticket.id, nonce,
+      net::hmac_sha256_hex(ticket.secret, ticket_text(ticket.id, nonce, ticket.fingerprint))});
   const auto response = co_await client.send(*url, request, redeem_limit, std::size_t{1} << 20);
   if (response.failure) { // the answer tells nobody what listens where; this host's log does
     msg::log_line("join_ticket_not_used")
-        .with("url", msg::text_at(doc, "Url"))
+        .with("url", ticket.url)
         .with("reason", response.failure.message)
         .warn();
     co_return "the issuing node could not be contacted (see join_ticket_not_used in this node's log); check "

@@ -22,7 +22,7 @@ public:
   boost::asio::awaitable<bool> trust_is_settled(bool for_ticket = false);
   [[nodiscard]] std::string mark_of_trust() const;
   /// The newcomer's half: fills the global part of what was posted to it. Empty, or why it cannot.
-  boost::asio::awaitable<std::string> use(const std::string& ticket_json, msg::ha_state& posted);
+  boost::asio::awaitable<std::string> use(const msg::join_ticket& ticket, msg::ha_state& posted);
 };
 
 } // namespace holdfast::cluster

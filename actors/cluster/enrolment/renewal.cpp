@@ -25,18 +25,20 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   std::string why;
   auto url = net::parse_url(who.join_url, 8092, why);
   if (!url || posted.roots.empty() || posted.token.empty())
-    co_return refused(422, "ConsensusJoin, Roots or Token of the introduction are missing: get a new one");
+    co_return refused(outcome::invalid,
+                      "ConsensusJoin, Roots or Token of the introduction are missing: get a new one");
   url->own_certificate = true;
   net::http_client client(config_.executor, {});
   const auto stranger = co_await prove(client, *url, posted.roots, who.fingerprint);
   if (!stranger.empty())
-    co_return refused(502, "The node at " + who.join_url + " was not accepted as the cluster: " + stranger);
+    co_return refused(outcome::bad_peer,
+                      "The node at " + who.join_url + " was not accepted as the cluster: " + stranger);
   net::http_client_options pinned;
   pinned.verify = net::verify_mode::fingerprint;
   pinned.fingerprint = who.fingerprint;
   client.reconfigure(pinned);
-  auto told = co_await tell_active(client, who, "renew");
-  if (told.status >= 400)
+  auto told = co_await tell_active(client, who, msg::admission_phase::renew);
+  if (!told.ok())
     co_return told;
   auto next = *known_.state; // which may have changed meanwhile
   next.roots =
@@ -44,11 +46,11 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   next.token = posted.token;
   const auto unsaved = co_await files_.keep_state(std::move(next));
   if (!unsaved.empty())
-    co_return refused(500, "The new trust roots could not be saved: " + unsaved);
+    co_return refused(outcome::failed, "The new trust roots could not be saved: " + unsaved);
   known_.told_out = false;
   const auto unlinked = co_await links_.set_up();
   if (!unlinked.empty())
-    co_return refused(500, "The links to the other members could not be set up: " + unlinked);
+    co_return refused(outcome::failed, "The links to the other members could not be set up: " + unlinked);
   msg::log_line("member_renewed").with("raft_id", who.raft_id).info();
   co_return told;
 }

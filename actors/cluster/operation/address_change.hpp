@@ -16,8 +16,6 @@ public:
 
   /// On the active, also when another member was asked.
   answer_t change(msg::change_address call);
-  /// The same for a call that a member passed on.
-  answer_t take(std::string argument);
   /// 422 with the reasons why this member cannot carry that address.
   answer_t judge(std::string address);
 

@@ -13,9 +13,7 @@ using boost::asio::awaitable;
 namespace {
 
 msg::cluster_answer say_backup_turn(bool named, const std::string& member) {
-  msg::cluster_answer out;
-  out.json = msg::json_object().flag("Named", named).text("Member", member).take();
-  return out;
+  return msg::cluster_answer::of(msg::backup_assignment{named, member});
 }
 
 } // namespace
@@ -27,17 +25,18 @@ awaitable<msg::cluster_answer> backup_turn::ask(msg::take_backup_turn call) {
   const auto raw = co_await node_.status();
   if (!known_.state->consensus_enabled || raw.active_id == raw.node_id)
     co_return co_await decide(known_.state->consensus_id, call.made);
-  const std::string argument = call.made ? "made" : "";
-  auto told = co_await others_.relay_to_active("backup", argument);
-  if (told.status == 404)
-    co_return refused(409, "The active member runs version 0.1.0, which makes no backups: upgrade it first");
+  auto told = co_await others_.relay(call);
+  if (told.status == outcome::not_found)
+    co_return refused(outcome::conflict,
+                      "The active member runs version 0.1.0, which makes no backups: upgrade it first");
   co_return told;
 }
 
 awaitable<msg::cluster_answer> backup_turn::decide(std::string asker, bool made) {
   const auto view = co_await node_.view(msg::consistency::linear);
   if (!view)
-    co_return refused(503, "The active node cannot read the backup assignment: try again in a moment");
+    co_return refused(outcome::unavailable,
+                      "The active node cannot read the backup assignment: try again in a moment");
   const auto members = msg::read_cluster_facts(*view).members;
   auto record = msg::read_backup_record(*view);
   const auto named = members.find(record.member);
@@ -66,8 +65,8 @@ awaitable<msg::cluster_answer> backup_turn::decide(std::string asker, bool made)
   if (written.status == msg::write_status::conflict) // the timers of two members rang together
     co_return say_backup_turn(false, "");
   if (written.status != msg::write_status::applied)
-    co_return refused(503, "The backup assignment could not be recorded (" + written.reason +
-                               "): try again in a moment");
+    co_return refused(outcome::unavailable, "The backup assignment could not be recorded (" + written.reason +
+                                                "): try again in a moment");
   if (takes_over)
     msg::log_line("backup_member_named")
         .with("member", asker)

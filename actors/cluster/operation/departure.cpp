@@ -12,32 +12,31 @@ using boost::asio::awaitable;
 namespace {
 
 msg::cluster_answer say_departed(const msg::ha_state& state) {
-  msg::cluster_answer out;
-  out.json = msg::json_object().text("ConsensusID", state.consensus_id).take();
-  return out;
+  return msg::cluster_answer::of(msg::removed_member{state.consensus_id});
 }
 
 } // namespace
 
 awaitable<msg::cluster_answer> departure::leave(msg::leave_cluster call) {
   if (!known_.state->consensus_enabled)
-    co_return refused(409, config_.name + " is not in a cluster: there is nothing to leave");
+    co_return refused(outcome::conflict, config_.name + " is not in a cluster: there is nothing to leave");
   if ((known_.members() && known_.members()->removed) || known_.was_told_removed())
     co_return say_departed(*known_.state);
   const auto raw = co_await node_.status();
   if (raw.members.size() == 1)
-    co_return refused(409, config_.name + " is the last member: ha dissolve makes it a standalone node");
+    co_return refused(outcome::conflict,
+                      config_.name + " is the last member: ha dissolve makes it a standalone node");
   if (!raw.active_id.empty() && raw.active_id == raw.node_id) {
     auto handed = co_await role_.transfer("");
-    if (handed.status >= 400)
+    if (!handed.ok())
       co_return handed;
   }
   msg::remove_member removal{known_.state->consensus_id, call.force, call.principal};
   auto out = co_await removes_.remove(std::move(removal));
   // The active member may end its calls with this node before it has answered this one.
-  if (out.status >= 400 && known_.members() && known_.members()->removed)
+  if (!out.ok() && known_.members() && known_.members()->removed)
     out = say_departed(*known_.state);
-  if (out.status < 400)
+  if (out.ok())
     msg::log_line("cluster_left")
         .with("principal", call.principal)
         .journal(config_.name + " left the cluster.")
@@ -71,24 +70,24 @@ awaitable<msg::write_result> departure::write_dissolution(std::string principal)
 awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
   const auto name = config_.name;
   if (!known_.state->consensus_enabled)
-    co_return refused(409, name + " is not in a cluster: there is nothing to dissolve");
+    co_return refused(outcome::conflict, name + " is not in a cluster: there is nothing to dissolve");
   const auto members = known_.members();
   if (members && members->removed)
     co_return refused(
-        409,
+        outcome::conflict,
         name + " was removed from a cluster that still exists: enroll it again, or rename its base root");
   if (members && members->members.size() > 1)
-    co_return refused(409,
+    co_return refused(outcome::conflict,
                       name + " is not the last member: let the others leave first (ha leave, ha remove)");
   if (known_.records.has_standbys)
-    co_return refused(409, "Standbys follow " + name + ": remove them first (ha remove)");
+    co_return refused(outcome::conflict, "Standbys follow " + name + ": remove them first (ha remove)");
   const auto closed = gate_.keep_newcomers_out();
   if (!closed || known_.enrolment.busy())
-    co_return refused(409, std::string(format_gate::busy_text));
+    co_return refused(outcome::conflict, std::string(format_gate::busy_text));
   const auto cluster_name = known_.state->ha_id;
   const auto written = co_await write_dissolution(call.principal);
   if (written.status != msg::write_status::applied)
-    co_return refused(written.status == msg::write_status::unknown ? 504 : 503,
+    co_return refused(written.status == msg::write_status::unknown ? outcome::unknown : outcome::unavailable,
                       "The cluster is not dissolved yet (" + written.reason +
                           "): check ha state, then repeat the command");
   msg::log_line("cluster_dissolved")
@@ -99,10 +98,10 @@ awaitable<msg::cluster_answer> departure::dissolve(msg::dissolve_cluster call) {
       .info();
   const auto deadline = runtime::clock::now() + std::chrono::seconds(10);
   while (known_.state->consensus_enabled && !known_.closed && runtime::clock::now() < deadline)
-    co_await node_.rest(std::chrono::milliseconds(10));
+    co_await runtime::sleep_for(std::chrono::milliseconds(10));
   if (known_.state->consensus_enabled)
-    co_return refused(504, "The cluster is dissolved, and ha-state.json of " + name +
-                               " is updated automatically: see ha state");
+    co_return refused(outcome::unknown, "The cluster is dissolved, and ha-state.json of " + name +
+                                            " is updated automatically: see ha state");
   co_return say_departed(*known_.state);
 }
 

@@ -24,15 +24,16 @@ bool speaks_first_protocol(const known_facts& known, const std::string& raft_id)
 awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
   const auto name = config_.name;
   if (!config_.restart)
-    co_return refused(422, "Nothing would start " + name +
-                               " again: it is not a systemd service. Restart it manually, or set "
-                               "--supervised if a process supervisor restarts it on exit");
+    co_return refused(outcome::invalid,
+                      "Nothing would start " + name +
+                          " again: it is not a systemd service. Restart it manually, or set "
+                          "--supervised if a process supervisor restarts it on exit");
   const auto defect = co_await program_defect();
   if (!defect.empty())
-    co_return refused(422, name + " would not come back: " + defect);
+    co_return refused(outcome::invalid, name + " would not come back: " + defect);
   if (!call.force) {
     auto turn = co_await ask_for_turn();
-    if (turn.status >= 400)
+    if (!turn.ok())
       co_return turn;
   }
   const auto installed = config_.installed().version;
@@ -43,13 +44,9 @@ awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
       .journal(name + " is restarting with version " + installed + ".")
       .info();
   config_.restart();
-  msg::cluster_answer out;
-  out.status = 202;
-  out.json = msg::json_object()
-                 .text("ConsensusID", known_.state->consensus_id)
-                 .text("Version", HOLDFAST_VERSION)
-                 .text("Installed", installed)
-                 .take();
+  auto out =
+      msg::cluster_answer::of(msg::accepted_restart{known_.state->consensus_id, HOLDFAST_VERSION, installed});
+  out.status = outcome::pending;
   co_return out;
 }
 
@@ -57,7 +54,7 @@ awaitable<std::string> restarts::program_defect() {
   auto program = config_.installed();
   while (program.version.empty() && program.trouble.empty() &&
          !known_.closed) { // it is given seconds to answer
-    co_await node_.rest(std::chrono::milliseconds(20));
+    co_await runtime::sleep_for(std::chrono::milliseconds(20));
     program = config_.installed();
   }
   if (!program.trouble.empty())
@@ -76,18 +73,19 @@ awaitable<msg::cluster_answer> restarts::ask_for_turn() {
     co_return msg::cluster_answer{};
   if (!known_.state->consensus_enabled || raw.members.size() < 2)
     co_return refused(
-        422, "No other member can take over from " + config_.name +
-                 ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
+        outcome::invalid,
+        "No other member can take over from " + config_.name +
+            ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
   if (raw.active_id == raw.node_id)
     co_return co_await allow(raw.node_id, known_.starts);
-  const auto starts = std::to_string(known_.starts);
-  auto told = co_await others_.relay_to_active("restart", starts);
-  if (told.status == 404)
-    co_return refused(422, "The active member runs version 0.1.0 and cannot determine whether " +
-                               config_.name +
-                               " may restart: transfer the role to a newer member first (ha transfer)");
-  if (told.status == 504) // asking again is harmless
-    told.status = 503;
+  const msg::request_restart call{known_.starts};
+  auto told = co_await others_.relay(call);
+  if (told.status == outcome::not_found)
+    co_return refused(outcome::invalid,
+                      "The active member runs version 0.1.0 and cannot determine whether " + config_.name +
+                          " may restart: transfer the role to a newer member first (ha transfer)");
+  if (told.status == outcome::unknown) // asking again is harmless
+    told.status = outcome::unavailable;
   co_return told;
 }
 
@@ -104,7 +102,7 @@ awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::stead
       co_return true;
     if (since > patience || known_.closed)
       co_return false;
-    co_await node_.rest(std::chrono::milliseconds(20));
+    co_await runtime::sleep_for(std::chrono::milliseconds(20));
   }
 }
 
@@ -114,32 +112,34 @@ awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_
   const auto facts = view ? msg::read_cluster_facts(*view) : msg::cluster_facts{};
   const auto* asker = facts.by_raft_id(raft_id);
   if (asker == nullptr)
-    co_return refused(503, "The active member cannot read the cluster's records now: try again in a moment");
+    co_return refused(outcome::unavailable,
+                      "The active member cannot read the cluster's records now: try again in a moment");
   const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
   const auto name = name_of_member(asker->consensus_id, known_, config_);
   const auto last = read_restart_record(*view);
   if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms) &&
       !speaks_first_protocol(known_, facts.members.at(last.member).raft_id))
-    co_return refused(409, name_of_member(last.member, known_, config_) + " is restarting: " + name +
-                               " can restart once that member is back");
+    co_return refused(outcome::conflict, name_of_member(last.member, known_, config_) + " is restarting: " +
+                                             name + " can restart once that member is back");
   const bool spared = co_await others_suffice(raft_id, asked);
   if (!spared)
-    co_return refused(409, "Writes would stop without " + name +
-                               ": too few other members are reachable and up to date. Bring them back first "
-                               "(ha doctor), or repeat with ?force=true to accept the outage");
+    co_return refused(outcome::conflict,
+                      "Writes would stop without " + name +
+                          ": too few other members are reachable and up to date. Bring them back first "
+                          "(ha doctor), or repeat with ?force=true to accept the outage");
   const restart_record next{asker->consensus_id, starts, asker->version, now_ms};
   msg::transaction tx;
   tx.preconditions.push_back(unchanged_since(*view, msg::cluster_prefix, restart_key));
   tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(restart_key), to_json(next)});
   const auto written = co_await node_.write(std::move(tx));
   if (written.status == msg::write_status::conflict)
-    co_return refused(409, "Another member is restarting: " + name + " can restart once that member is back");
+    co_return refused(outcome::conflict,
+                      "Another member is restarting: " + name + " can restart once that member is back");
   if (written.status != msg::write_status::applied)
-    co_return refused(503, name + " was not restarted because the cluster could not record the restart (" +
-                               written.reason + "): try again in a moment");
-  msg::cluster_answer out;
-  out.json = "{}";
-  co_return out;
+    co_return refused(outcome::unavailable,
+                      name + " was not restarted because the cluster could not record the restart (" +
+                          written.reason + "): try again in a moment");
+  co_return msg::cluster_answer{};
 }
 
 } // namespace holdfast::cluster

@@ -80,26 +80,25 @@ awaitable<void> cluster_certificate::renew() {
 awaitable<msg::cluster_answer> cluster_certificate::replace(msg::set_certificate call) {
   const auto view = co_await read_as_active();
   if (!view)
-    co_return refused(503, "This node is not the active node: try again in a moment");
+    co_return refused(outcome::unavailable, "This node is not the active node: try again in a moment");
   auto facts = msg::read_cluster_facts(*view);
   if (!facts.global)
-    co_return refused(409, "This node is not in a cluster");
+    co_return refused(outcome::conflict, "This node is not in a cluster");
   facts.certificate.cert = std::move(call.cert);
   facts.certificate.key = std::move(call.key);
   facts.certificate.given = true;
   const auto written = co_await write(view, facts.certificate, std::move(call.principal));
   if (written.status == msg::write_status::unknown)
-    co_return refused(504, "It is not known whether the certificate was replaced (" + written.reason +
-                               "): check it, then repeat the command");
+    co_return refused(outcome::unknown, "It is not known whether the certificate was replaced (" +
+                                            written.reason + "): check it, then repeat the command");
   if (written.status == msg::write_status::conflict)
-    co_return refused(503, "The cluster's settings changed concurrently, and the certificate was not "
-                           "replaced: repeat the command");
+    co_return refused(outcome::unavailable,
+                      "The cluster's settings changed concurrently, and the certificate was not "
+                      "replaced: repeat the command");
   if (written.status != msg::write_status::applied)
-    co_return refused(503, "The certificate was not replaced: " + written.reason);
+    co_return refused(outcome::unavailable, "The certificate was not replaced: " + written.reason);
   show(facts);
-  msg::cluster_answer out;
-  out.json = "{}";
-  co_return out;
+  co_return msg::cluster_answer{};
 }
 
 awaitable<msg::write_result> cluster_certificate::write(msg::view_ptr view, msg::certificate_record next,

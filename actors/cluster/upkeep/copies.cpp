@@ -24,16 +24,10 @@ awaitable<msg::cluster_answer> copies::own_copy(const msg::consensus_status& see
   const auto digest =
       co_await config_.ask->ask(config_.log_writer, digest_limit, msg::digests_atom::value, std::uint64_t{0});
   if (!digest)
-    co_return refused(503, "The log does not respond: " + digest.error);
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .flag("Votes", has_vote(seen.role))
-                 .flag("Copied", known_.copied)
-                 .flag("Leader", !seen.leader_id.empty())
-                 .number("LastTerm", digest.value->last_term)
-                 .number("LastIndex", digest.value->last_index)
-                 .take();
-  co_return out;
+    co_return refused(outcome::unavailable, "The log does not respond: " + digest.error);
+  co_return msg::cluster_answer::of(msg::copy_reply{has_vote(seen.role), known_.copied,
+                                                    !seen.leader_id.empty(), digest.value->last_term,
+                                                    digest.value->last_index});
 }
 
 /// A copy from before the present roots were made believes none of the members. That they call it is all it learns of
@@ -73,6 +67,7 @@ awaitable<void> copies::judge() {
     co_return;
   leaderless_since_ = now; // else in vain: asked again after the same time
   std::vector<voter_word> all;
+  const msg::member_request request = msg::get_copy_state{};
   for (const auto& member : members->members) {
     if (!member.votes)
       continue;
@@ -83,10 +78,9 @@ awaitable<void> copies::judge() {
     if (member.id == members->self)
       answer = co_await own_copy(seen);
     else
-      answer = co_await others_.ask(where, msg::json_object().text("Verb", "copy").take(), 2s);
-    rapidjson::Document doc;
-    const bool told = answer.status < 400 && msg::parse_object(answer.json, doc);
-    if (!told || msg::flag_at(doc, "Leader")) {
+      answer = co_await others_.ask(where, request, 2s);
+    const auto* told = answer.get<msg::copy_reply>();
+    if (!told || told->leader) {
       msg::log_line("copy_waits")
           .with("for", where.raft_id)
           .with("advice",
@@ -95,8 +89,7 @@ awaitable<void> copies::judge() {
           .warn();
       co_return;
     }
-    all.push_back({where.raft_id, msg::flag_at(doc, "Votes"), msg::flag_at(doc, "Copied"),
-                   msg::number_at(doc, "LastTerm"), msg::number_at(doc, "LastIndex")});
+    all.push_back({where.raft_id, told->votes, told->copied, told->last_term, told->last_index});
   }
   if (known_.enrolment.join() == nullptr && !known_.enrolment.busy() &&
       votes_again(std::move(all), to_string(members->self)))

@@ -72,14 +72,15 @@ awaitable<msg::cluster_answer> member_records::take(msg::member_record record, s
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::local);
   if (!read || !read.value->view)
-    co_return refused(503, "The members' records cannot be read now: try again in a moment");
+    co_return refused(outcome::unavailable, "The members' records cannot be read now: try again in a moment");
   const auto object = read.value->view->get(msg::cluster_prefix, key);
   msg::member_record stored;
   const bool known = object && msg::parse_record(object->json, stored);
   if (!may_write_record(record, known ? &stored : nullptr, caller, known_.records.format())) {
     msg::log_line("foreign_record_refused").with("sender", caller).with("record", record.consensus_id).warn();
-    co_return refused(403, "The record of " + record.consensus_id +
-                               " does not belong to the sender; a member may write only its own record");
+    co_return refused(outcome::forbidden,
+                      "The record of " + record.consensus_id +
+                          " does not belong to the sender; a member may write only its own record");
   }
   co_return co_await replace(object, std::move(record));
 }
@@ -96,35 +97,34 @@ awaitable<msg::cluster_answer> member_records::replace(msg::object_ref seen, msg
   tx.mutations.push_back({std::string(msg::cluster_prefix), key, to_json(record)});
   const auto written = co_await node_.write(std::move(tx));
   if (written.status != msg::write_status::applied)
-    co_return refused(503, "The member's record was not written: " + written.reason);
-  msg::cluster_answer out;
-  out.json = "{}";
-  co_return out;
+    co_return refused(outcome::unavailable, "The member's record was not written: " + written.reason);
+  co_return msg::cluster_answer{};
 }
 
 awaitable<msg::cluster_answer> member_records::renew_key(msg::member_record told) {
   const auto raw = net::from_base64(told.public_key);
   if (!raw || !net::public_key::from_raw(*raw))
-    co_return refused(400, "PublicKey is not the key of a member");
+    co_return refused(outcome::malformed, "PublicKey is not the key of a member");
   // Else whoever has the token takes a living member's place.
   if (told.raft_id == known_.own_raft_id() || known_.is_linked(told.raft_id))
-    co_return refused(409, "Member " + told.consensus_id +
-                               " is connected to the active node with its current key: if that is another "
-                               "server, stop it and repeat the command");
+    co_return refused(outcome::conflict,
+                      "Member " + told.consensus_id +
+                          " is connected to the active node with its current key: if that is another "
+                          "server, stop it and repeat the command");
   const auto read =
       co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
   if (!read || !read.value->view)
-    co_return refused(503, "The members' records cannot be read now: try again in a moment");
+    co_return refused(outcome::unavailable, "The members' records cannot be read now: try again in a moment");
   auto object = read.value->view->get(msg::cluster_prefix, msg::member_key(told.consensus_id));
   msg::member_record stored;
   const auto is_it = [&told](const msg::member_info& one) { return to_string(one.id) == told.raft_id; };
   const bool member = object && msg::parse_record(object->json, stored) && stored.raft_id == told.raft_id &&
                       known_.members() && std::ranges::any_of(known_.members()->members, is_it);
   if (!member)
-    co_return refused(404, "Node " + told.consensus_id + " is not a member of this cluster");
+    co_return refused(outcome::not_found, "Node " + told.consensus_id + " is not a member of this cluster");
   stored.public_key = told.public_key;
   auto out = co_await replace(std::move(object), std::move(stored));
-  if (out.status < 400)
+  if (out.ok())
     msg::log_line("member_key_renewed").with("member", told.consensus_id).warn();
   co_return out;
 }
@@ -166,27 +166,26 @@ awaitable<msg::cluster_answer> member_records::forget_standby(std::string node, 
   const auto read = co_await config_.ask->ask(config_.replay, record_read_limit, msg::read_atom::value,
                                               msg::consistency::local);
   if (!read || !read.value->view)
-    co_return refused(503, "The records of the standbys cannot be read now: try again in a moment");
+    co_return refused(outcome::unavailable,
+                      "The records of the standbys cannot be read now: try again in a moment");
   const auto& view = *read.value->view;
   if (!view.get(msg::cluster_prefix, std::string(msg::standby_keys) + node))
-    co_return refused(404, "No such member: " + node +
-                               "; system/consensus/peers (ha peers) lists them by ConsensusID, and "
-                               "system/standby the standbys");
+    co_return refused(outcome::not_found,
+                      "No such member: " + node +
+                          "; system/consensus/peers (ha peers) lists them by ConsensusID, and "
+                          "system/standby the standbys");
   msg::transaction tx;
   tx.principal = std::move(principal);
   end_trust(view, node, tx);
   const auto written = co_await node_.write(std::move(tx));
   if (written.status != msg::write_status::applied)
-    co_return refused(503, "The standby " + node + " was not removed: " + written.reason +
-                               ": repeat the command in a moment");
+    co_return refused(outcome::unavailable, "The standby " + node + " was not removed: " + written.reason +
+                                                ": repeat the command in a moment");
   msg::log_line("standby_removed").with("node", node).info();
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("ConsensusID", node)
-                 .text("Warning", "If that node keeps running, it can rejoin with its --ha-token: stop it, "
-                                  "or restart the others with a new token")
-                 .take();
-  co_return out;
+  co_return msg::cluster_answer::of(
+      msg::removed_member{.consensus_id = node,
+                          .warning = "If that node keeps running, it can rejoin with its --ha-token: stop "
+                                     "it, or restart the others with a new token"});
 }
 
 void member_records::note_foreign_key() {
@@ -239,9 +238,9 @@ awaitable<bool> member_records::announce(const msg::consensus_status& status) {
   }
   if (const auto* active = known_.records.by_raft_id(status.active_id)) {
     const auto where = *active;
-    const auto body = msg::json_object().text("Verb", "record").raw("Record", to_json(record)).take();
-    const auto answer = co_await others_.ask(where, body, 5s);
-    co_return answer.status < 400;
+    const msg::member_request request = msg::put_member_record{record};
+    const auto answer = co_await others_.ask(where, request, 5s);
+    co_return answer.ok();
   }
   co_return false;
 }

@@ -28,8 +28,8 @@ constexpr auto ask_again_after = 100ms;
 } // namespace
 
 bool start_comparison::is_due(bool linked) {
-  if (begun_ || !known_.state->consensus_enabled || known_.enrolment.join() != nullptr || !known_.members() ||
-      !linked)
+  if (begun_ || known_.starts_settled || !known_.state->consensus_enabled ||
+      known_.enrolment.join() != nullptr || !known_.members() || !linked)
     return false;
   begun_ = true;
   return true;
@@ -48,7 +48,7 @@ awaitable<void> start_comparison::compare() {
 /// so that no answer speaks of it.
 awaitable<void> start_comparison::ask_the_others() {
   using clock = runtime::clock;
-  const auto body = msg::json_object().text("Verb", "joined").text("RaftID", known_.own_raft_id()).take();
+  const msg::member_request request = msg::get_membership{known_.own_raft_id()};
   std::map<std::string, clock::time_point> asked;
   const auto began = clock::now();
   const bool copied = known_.copied; // then it is known, and dealt with
@@ -61,25 +61,25 @@ awaitable<void> start_comparison::ask_the_others() {
       msg::member_record where;
       where.raft_id = row.peer;
       where.api_url = known_.api_url_of(row.peer);
-      const auto answer = co_await others_.ask(where, body, starts_limit);
+      const auto answer = co_await others_.ask(where, request, starts_limit);
       asked[row.peer] = clock::now();
-      rapidjson::Document doc;
-      if (answer.status >= 400 || !msg::parse_object(answer.json, doc))
+      const auto* reply = answer.get<msg::membership_reply>();
+      if (!reply)
         continue;
       const auto own = co_await node_.status();
       if (own.node_id.empty()) // consensus did not answer
         continue;
-      const auto told = msg::number_at(doc, "Starts");
+      const auto told = reply->starts;
       // One that recovers knows what it lacks, and the leader soon does.
-      const bool lacks = own.role != "recovering" && own.last_index < msg::number_at(doc, "Acknowledged");
+      const bool lacks = own.role != "recovering" && own.last_index < reply->acknowledged;
       if (told >= known_.starts || lacks)
         co_return co_await take_later_start(std::max(told, known_.starts), !copied);
-      if (msg::flag_at(doc, "Active")) {
+      if (reply->active) {
         known_.starts_settled = true;
         co_return;
       }
     }
-    co_await node_.rest(clock::now() - began < in_haste ? short_rest : long_rest);
+    co_await runtime::sleep_for(clock::now() - began < in_haste ? short_rest : long_rest);
   }
   known_.starts_settled = true;
 }

@@ -46,13 +46,7 @@ msg::cluster_answer state_repair::own_verdict(std::uint64_t index, bool doubt) {
   if (own && doubt) // a newcomer may doubt the past: that must not push a newer doubt aside
     doubted_ = std::max(doubted_, index);
   const auto digest = own.value_or(msg::state_digest{});
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .flag("Known", own.has_value())
-                 .number("Commands", digest.commands)
-                 .number("Contents", digest.contents)
-                 .take();
-  return out;
+  return msg::cluster_answer::of(msg::digest_reply{own.has_value(), digest.commands, digest.contents});
 }
 
 awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
@@ -71,16 +65,12 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
     msg::member_record where;
     where.raft_id = to_string(member.id);
     where.api_url = known_.api_url_of(where.raft_id);
-    const auto body = msg::json_object()
-                          .text("Verb", "verdict")
-                          .number("Index", index)
-                          .flag("Doubt", config_.verdict->differs == index)
-                          .take();
-    const auto answer = co_await others_.ask(where, body, 2s);
-    rapidjson::Document doc;
-    if (answer.status >= 400 || !msg::parse_object(answer.json, doc) || !msg::flag_at(doc, "Known"))
+    const msg::member_request request = msg::get_state_digest{index, config_.verdict->differs == index};
+    const auto answer = co_await others_.ask(where, request, 2s);
+    const auto* reply = answer.get<msg::digest_reply>();
+    if (!reply || !reply->known)
       continue;
-    others.push_back({msg::number_at(doc, "Commands"), msg::number_at(doc, "Contents")});
+    others.push_back({reply->commands, reply->contents});
     out.agreed += ", " + known_.to_consensus_id(where.raft_id) + " has " + text_of(others.back());
   }
   out.found = judge_state(*own, others, seen.voters);
@@ -106,7 +96,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
   const auto gave_up = repairs_.gave_up_at();
   const bool may_repair = repairs_.may_repair(static_cast<std::uint64_t>(msg::wall_ms()));
   if (at == 0 && gave_up != 0 && config_.verdict->same < gave_up) // started again, with a state that is wrong
-    caf::anon_send(config_.judged_replay, msg::judged_atom::value, gave_up, false);
+    caf::anon_send(config_.replay, msg::judged_atom::value, gave_up, false);
   const bool mine = differs != 0; // else it is the other one's doubt
   const bool waits = mine && stays_out_at_ == at && !may_repair;
   const auto now = runtime::clock::now();
@@ -121,7 +111,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
     co_await take_as_right(at, mine ? at : 0);
   } else if (!mine) {
     if (wrong)
-      caf::anon_send(config_.judged_replay, msg::judged_atom::value, at, false);
+      caf::anon_send(config_.replay, msg::judged_atom::value, at, false);
     else
       keep_doubt(at);
     co_return wrong;
@@ -145,7 +135,7 @@ void state_repair::keep_doubt(std::uint64_t index) {
 /// the repairs before. The doubt is named, since while members were asked the next one may have begun.
 awaitable<void> state_repair::take_as_right(std::uint64_t index, std::uint64_t doubted) {
   if (doubted != 0)
-    caf::anon_send(config_.judged_replay, msg::judged_atom::value, doubted, true);
+    caf::anon_send(config_.replay, msg::judged_atom::value, doubted, true);
   if (!repairs_.awaits(index))
     co_return;
   repairs_.note_equal(index);
@@ -170,7 +160,7 @@ awaitable<void> state_repair::take_equal_state() {
     equal_tried_ = same;
     co_await take_as_right(same, ends_doubt ? differs : 0);
   } else if (differs == 0) { // it was the proposer itself, and alone with its state
-    caf::anon_send(config_.judged_replay, msg::judged_atom::value, same, false);
+    caf::anon_send(config_.replay, msg::judged_atom::value, same, false);
   }
 }
 
@@ -194,12 +184,7 @@ awaitable<void> state_repair::repair(std::uint64_t index) {
   group_plan plan;
   plan.self = known_.members()->self;
   plan.cluster = known_.members()->cluster;
-  plan.move_files = [wal = config_.wal]() -> io_error {
-    std::string kept_in;
-    auto error = set_log_aside(wal, kept_in);
-    msg::log_line("log_set_aside").with("kept_in", kept_in).with("reason", error).warn();
-    return error;
-  };
+  plan.move = msg::data_move::quarantine_log;
   equal_tried_ = undecided_at_ = 0;
   if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty())
     msg::log_line("state_repair_failed").with("reason", error).error();

@@ -13,7 +13,9 @@ namespace holdfast::cluster {
 class state_repair : cluster_part {
 public:
   explicit state_repair(const cluster_tools& with)
-      : cluster_part(with), repairs_(with.config.loaded.repairs) {}
+      : cluster_part(with), repairs_(with.config.loaded->repairs) {}
+
+  [[nodiscard]] const state_repairs& repairs() const { return repairs_; }
 
   /// This member's digest at that index, for one that compares. `doubt`: that one doubts its own state.
   [[nodiscard]] msg::cluster_answer own_verdict(std::uint64_t index, bool doubt);

@@ -124,30 +124,23 @@ awaitable<void> trust_watch::send() {
     if (active == nullptr)
       co_return;
     const auto where = *active;
-    const auto body = msg::json_object()
-                          .text("Verb", "event")
-                          .text("Action", waiting_.front().action)
-                          .text("Key", waiting_.front().key)
-                          .text("Why", waiting_.front().why)
-                          .take();
-    const auto answer = co_await others_.ask(where, body, event_limit);
-    if (answer.status >= 500)
+    const msg::member_request request = waiting_.front();
+    const auto answer = co_await others_.ask(where, request, event_limit);
+    if (answer.status == outcome::unavailable || answer.status == outcome::unknown ||
+        answer.status == outcome::failed)
       co_return;
     waiting_.pop_front(); // also when an active of an older version knows no such call
     next_try_ = {};
   }
 }
 
-msg::cluster_answer trust_watch::take(const rapidjson::Value& told, const std::string& caller) {
-  const event what{msg::text_at(told, "Action"), plain_text(msg::text_at(told, "Key")),
-                   plain_text(msg::text_at(told, "Why"))};
+msg::cluster_answer trust_watch::take(const msg::report_trust_event& told, const std::string& caller) {
+  const event what{told.action, plain_text(told.key), plain_text(told.why)};
   if (std::ranges::find(told_actions, what.action) == std::end(told_actions) || what.key.empty() ||
       what.key.size() > longest_event_key)
-    return refused(400, "The event cannot be read");
+    return refused(outcome::malformed, "The event cannot be read");
   tell_watchers(what, known_.to_consensus_id(caller));
-  msg::cluster_answer out;
-  out.json = "{}";
-  return out;
+  return msg::cluster_answer{};
 }
 
 /// `member`: where it happened.
@@ -159,7 +152,7 @@ void trust_watch::tell_watchers(const event& what, const std::string& member) co
   out.type = "trust";
   out.action = what.action;
   out.key = what.key;
-  out.object = msg::json_object().text("ConsensusID", member).text("Why", what.why).take();
+  out.object = {{"ConsensusID", member}, {"Why", what.why}};
   caf::anon_send(config_.watchers, msg::notice_atom::value,
                  std::make_shared<const msg::notice>(std::move(out)));
 }
@@ -178,29 +171,20 @@ msg::member_trust_status trust_watch::status() const {
   return out;
 }
 
-void trust_watch::write_health(msg::json_object& out) const {
+void trust_watch::write_health(msg::member_health& out) const {
   if (known_.credentials) {
     const auto& own = known_.credentials->own.cert.info();
     const auto number = [](const net::certificate& root) { return root.info().root_number; };
     const auto& newest = std::ranges::max_element(known_.credentials->roots, {}, number)->info();
-    out.number("CertificateEnds", epoch_seconds(own.not_after))
-        .number("CertificateMade", epoch_seconds(own.made()))
-        .number("NewestRoot", newest.root_number)
-        .number("NewestRootMade", epoch_seconds(newest.made()))
-        .number("NewestRootEnds", epoch_seconds(newest.not_after))
-        .number("RootRotation", static_cast<std::uint64_t>(config_.root_rotation.count()));
+    out.certificates = {
+        epoch_seconds(own.not_after), epoch_seconds(own.made()),       newest.root_number,
+        epoch_seconds(newest.made()), epoch_seconds(newest.not_after), config_.root_rotation.count()};
   }
   const auto now = runtime::clock::now();
-  std::vector<std::string> rows;
   for (const auto& [key, one] : refused_) {
     const auto ago = std::chrono::duration_cast<std::chrono::milliseconds>(now - one.last).count();
-    rows.push_back(msg::json_object()
-                       .text("ConsensusID", one.member)
-                       .text("Why", one.why)
-                       .number("AgoMs", static_cast<std::uint64_t>(ago))
-                       .take());
+    out.refused.push_back({one.member, one.why, ago});
   }
-  out.raw("Refused", msg::json_list(rows));
 }
 
 } // namespace holdfast::cluster

@@ -25,18 +25,14 @@ public:
   [[nodiscard]] bool has_news() const;
   boost::asio::awaitable<void> send();
   /// An event of another member, for the watchers here.
-  msg::cluster_answer take(const rapidjson::Value& told, const std::string& caller);
+  msg::cluster_answer take(const msg::report_trust_event& told, const std::string& caller);
 
   [[nodiscard]] msg::member_trust_status status() const;
   /// Dates, rank and refused certificates.
-  void write_health(msg::json_object& out) const;
+  void write_health(msg::member_health& out) const;
 
 private:
-  struct event {
-    std::string action;
-    std::string key; ///< a ConsensusID, or the number of a root
-    std::string why;
-  };
+  using event = msg::report_trust_event; ///< its key is a ConsensusID, or the number of a root
   /// Shown in health for an hour, or until its cause is gone.
   struct refused_one {
     std::string member; ///< ConsensusID whose name was used; empty: one that is not known here

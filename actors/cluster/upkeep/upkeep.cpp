@@ -54,6 +54,7 @@ awaitable<bool> upkeep::look() {
   }
   const auto view = read ? read.value->view : nullptr;
   with_.certificate.show(known_.records); // before anything is waited for, so that these are the newest facts
+  with_.shown.publish();
   const auto seen = co_await node_.status();
   if (known_.closed)
     co_return false;

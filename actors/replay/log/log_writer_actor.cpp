@@ -33,9 +33,9 @@ log_writer_impl::log_writer_impl(caf::actor_config& cfg, runtime::card_ptr card,
 log_writer_impl::behavior_type log_writer_impl::make_behavior() {
   using namespace msg;
   return {
-      [this](attach_atom, const caf::strong_actor_ptr& consensus, const caf::strong_actor_ptr& replay) {
-        consensus_ = caf::actor_cast<consensus_actor>(consensus);
-        replay_ = caf::actor_cast<replay_group_actor>(replay);
+      [this](attach_atom, const group_wiring_ptr& group) {
+        consensus_ = group->consensus;
+        replay_ = group->replay;
         open();
         if (config_.reserve)
           send(this, space_atom::value);
@@ -56,7 +56,7 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
           await_base(index, encoded_config, view);
       },
       [this](chunk_atom, const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
-             const caf::strong_actor_ptr& peer) {
+             const msg::peer_actor& peer) {
         if (!dead_)
           send_chunk(meta, offset, length, peer);
       },
@@ -330,7 +330,7 @@ void log_writer_impl::die(msg::exit_code code, std::string what, std::string adv
   config_.fatal({code, std::move(what), std::move(advice)});
 }
 
-msg::log_writer_actor start_log_writer(caf::actor_system& system, runtime::card_ptr card,
+msg::log_source_actor start_log_writer(caf::actor_system& system, runtime::card_ptr card,
                                        log_writer_config config) {
   return system.spawn<log_writer_impl, caf::detached>(std::move(card), std::move(config));
 }

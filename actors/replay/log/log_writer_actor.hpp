@@ -133,7 +133,7 @@ private:
   void reclaim();
   void read_log(const raft::log_read& wanted);
   void send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
-                  const caf::strong_actor_ptr& peer);
+                  const msg::peer_actor& peer);
   void store_chunk(const msg::snapshot_bytes& chunk);
   void install(const raft::snapshot_meta& meta, bool keep);
   void save_hint();
@@ -170,7 +170,7 @@ private:
 };
 
 /// Starts it on a thread of its own. Any thread.
-[[nodiscard]] msg::log_writer_actor start_log_writer(caf::actor_system& system, runtime::card_ptr card,
+[[nodiscard]] msg::log_source_actor start_log_writer(caf::actor_system& system, runtime::card_ptr card,
                                                      log_writer_config config);
 
 } // namespace holdfast::replay

@@ -55,7 +55,7 @@ void log_writer_impl::begin_next_base() {
   job->pace = config_.pace;
   job->called_off = ended_;
   base_running_ = true;
-  const auto self = caf::actor_cast<log_writer_self>(caf::strong_actor_ptr{ctrl()});
+  const log_writer_self self{this};
   const auto ended = [job, self] { caf::anon_send(self, job_atom::value, job); };
   if (config_.run_job)
     return config_.run_job(*job, ended);
@@ -150,7 +150,7 @@ void log_writer_impl::reclaim() {
 }
 
 void log_writer_impl::send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
-                                 const caf::strong_actor_ptr& peer) {
+                                 const msg::peer_actor& peer) {
   if (const auto rest = config_.pace->wait(clock().now()); rest.count() > 0)
     return delayed_send(this, rest, msg::chunk_atom::value, meta, offset, length, peer);
   auto reader = disk_->log().open_base({meta.id.value});
@@ -166,7 +166,7 @@ void log_writer_impl::send_chunk(const raft::snapshot_meta& meta, std::uint64_t 
   chunk->meta = meta;
   chunk->offset = offset;
   chunk->bytes.assign(reinterpret_cast<const char*>(bytes->data()), bytes->size());
-  send(caf::actor_cast<msg::peer_actor>(peer), msg::chunk_atom::value, msg::snapshot_bytes_ptr(chunk));
+  send(peer, msg::chunk_atom::value, msg::snapshot_bytes_ptr(chunk));
 }
 
 // A chunk without bytes comes from consensus and names the snapshot that the core wants. Chunks of other

@@ -236,8 +236,7 @@ fork_healer::failure_t fork_healer::keep_changes(diverged_head head, std::uint64
       .with("file", path)
       .with("advice", "holdfast ha diverged FILE shows them, --apply writes them again")
       .warn();
-  tell("diverged", config_.ha_state()->consensus_id,
-       msg::json_object().text("File", path).number("Changes", file.changes()).take());
+  tell("diverged", config_.ha_state()->consensus_id, {{"File", path}, {"Changes", file.changes()}});
   state_->next_count = {};
   co_return std::string();
 }

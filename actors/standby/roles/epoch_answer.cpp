@@ -58,45 +58,18 @@ bool is_signed(const epoch_claim& claim, std::string_view public_key) {
   return signature_holds(signed_claim_text(claim), claim.signature, public_key);
 }
 
-std::optional<epoch_question> read_question(std::string_view json) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(json, doc))
-    return std::nullopt;
-  epoch_question out{msg::text_at(doc, "Nonce"), {}};
-  if (out.nonce.size() < shortest_epoch_nonce || out.nonce.size() > longest_epoch_nonce)
-    return std::nullopt;
-  if (const auto found = doc.FindMember("Asker"); found != doc.MemberEnd() && found->value.IsObject()) {
-    const auto& asker = found->value;
-    out.asker = {msg::text_at(asker, "Id"),
-                 {msg::number_at(asker, "Epoch"), msg::text_at(asker, "Node")},
-                 msg::text_at(asker, "ApiUrl"),
-                 msg::text_at(asker, "Signature")};
-  }
-  return out;
+bool has_valid_nonce(const epoch_question& question) {
+  return question.nonce.size() >= shortest_epoch_nonce && question.nonce.size() <= longest_epoch_nonce;
 }
 
-std::string to_question(const epoch_question& question) {
-  const auto& asker = question.asker;
-  const auto claim = msg::json_object()
-                         .text("Id", asker.node)
-                         .number("Epoch", asker.now.number)
-                         .text("Node", asker.now.node)
-                         .text("ApiUrl", asker.api_url)
-                         .text("Signature", asker.signature)
-                         .take();
-  return msg::json_object().text("Nonce", question.nonce).raw("Asker", claim).take();
-}
-
-std::string sign_answer(const heard_epoch& own, std::string_view nonce, const net::private_key& key) {
-  return msg::json_object()
-      .number("Epoch", own.now.number)
-      .text("Node", own.now.node)
-      .text("Role", to_string(own.role))
-      .number("Index", own.index)
-      .text("Signature", signature_of(signed_epoch_text(own, nonce), key))
-      .text("Fingerprint", own.fingerprint)
-      .text("FingerprintSignature", signature_of(signed_fingerprint_text(own, nonce), key))
-      .take();
+msg::signed_epoch sign_answer(const heard_epoch& own, std::string_view nonce, const net::private_key& key) {
+  return {own.now.number,
+          own.now.node,
+          std::string(to_string(own.role)),
+          own.index,
+          signature_of(signed_epoch_text(own, nonce), key),
+          own.fingerprint,
+          signature_of(signed_fingerprint_text(own, nonce), key)};
 }
 
 std::optional<heard_epoch> read_answer(std::string_view json, std::string_view nonce, const std::string& node,

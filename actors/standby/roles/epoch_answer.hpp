@@ -12,6 +12,7 @@
 
 #include "actors/standby/roles/role_plan.hpp"
 #include "crypto/identity.hpp"
+#include "messages/pair_calls.hpp"
 
 #include <optional>
 #include <string>
@@ -19,28 +20,19 @@
 
 namespace holdfast::standby {
 
-struct epoch_claim {
-  std::string node; ///< ConsensusID of whoever asks
-  msg::epoch now;
-  std::string api_url;
-  std::string signature; ///< base64
-};
+using msg::epoch_claim;
+
 /// Throws net::identity_error.
 [[nodiscard]] epoch_claim sign_claim(epoch_claim own, const net::private_key& key);
 /// Whether the holder of that public key (base64) made it.
 [[nodiscard]] bool is_signed(const epoch_claim& claim, std::string_view public_key);
 
-struct epoch_question {
-  std::string nonce;
-  epoch_claim asker; ///< not checked yet; without a node: there is none
-};
-/// Nothing for what is no question.
-[[nodiscard]] std::optional<epoch_question> read_question(std::string_view json);
-[[nodiscard]] std::string to_question(const epoch_question& question);
+using epoch_question = msg::ask_epoch;
+[[nodiscard]] bool has_valid_nonce(const epoch_question& question);
 
 /// Throws net::identity_error.
-[[nodiscard]] std::string sign_answer(const heard_epoch& own, std::string_view nonce,
-                                      const net::private_key& key);
+[[nodiscard]] msg::signed_epoch sign_answer(const heard_epoch& own, std::string_view nonce,
+                                            const net::private_key& key);
 /// Nothing unless the node `node`, whose public key (base64) is known, gave this answer to this nonce.
 [[nodiscard]] std::optional<heard_epoch> read_answer(std::string_view json, std::string_view nonce,
                                                      const std::string& node, std::string_view public_key);

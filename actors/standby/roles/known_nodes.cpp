@@ -4,6 +4,7 @@
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
 #include "util/ip_text.hpp"
+#include "util/json_fields.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 
@@ -178,7 +179,7 @@ awaitable<void> known_nodes::question(std::string node, msg::standby_record reco
   request.method = "POST";
   request.target = "/api/v3/system/standby/fence";
   request.headers.emplace_back("Content-Type", "application/json");
-  request.body = to_question({nonce, own_});
+  request.body = json::encode(epoch_question{nonce, own_});
   const auto where = *url;
   const auto answer = co_await client_->send(where, request, epoch_answer_limit, largest_epoch_answer);
   if (answer.failure || answer.status != 200)

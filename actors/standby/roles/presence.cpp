@@ -4,6 +4,8 @@
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_client.hpp"
+#include "util/json_fields.hpp"
+#include "util/json_texts.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -12,24 +14,21 @@ namespace holdfast::standby {
 
 namespace {
 
-std::string presence_proofs(const std::vector<std::string>& secrets, const std::string& text) {
+std::vector<std::string> presence_proofs(const std::vector<std::string>& secrets, const std::string& text) {
   std::vector<std::string> out;
   for (const auto& secret : secrets) {
     if (!secret.empty())
-      out.push_back(msg::json_string(net::hmac_sha256_hex(secret, text)));
+      out.push_back(net::hmac_sha256_hex(secret, text));
   }
-  return msg::json_list(out);
+  return out;
 }
 
-bool has_presence_proof(const rapidjson::Value& body, const std::vector<std::string>& secrets,
+bool has_presence_proof(const std::vector<std::string>& proofs, const std::vector<std::string>& secrets,
                         const std::string& text) {
-  const auto proofs = body.FindMember("Proofs");
-  if (proofs == body.MemberEnd() || !proofs->value.IsArray())
-    return false;
   for (const auto& secret : secrets) {
     const auto wanted = secret.empty() ? std::string() : net::hmac_sha256_hex(secret, text);
-    for (const auto& proof : proofs->value.GetArray()) {
-      if (!wanted.empty() && proof.IsString() && net::same_secret(wanted, proof.GetString()))
+    for (const auto& proof : proofs) {
+      if (!wanted.empty() && net::same_secret(wanted, proof))
         return true;
     }
   }
@@ -59,7 +58,7 @@ std::optional<probe_result> read_probe_response(const net::client_response& resp
                msg::flag_at(doc, "Active"),
                msg::flag_at(doc, "Established"),
                msg::number_at(doc, "ServingSince")};
-  out.proven = has_presence_proof(body, secrets, presence_text(nonce, json));
+  out.proven = has_presence_proof(json::texts_at(body, "Proofs"), secrets, presence_text(nonce, json));
   out.issued_token = out.proven && msg::flag_at(doc, "Issued");
   return out;
 }
@@ -102,7 +101,7 @@ boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_
                    .text("Token", token.shown)
                    .text("Nonce", nonce)
                    .text("Probe", request.own_url)
-                   .raw("Proofs", presence_proofs(secrets, "probe|" + request.own_url))
+                   .raw("Proofs", json::encode(presence_proofs(secrets, "probe|" + request.own_url)))
                    .take();
   net::http_client_options options;
   options.connect_time = request.connect_time;
@@ -112,8 +111,8 @@ boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_
   co_return read_probe_response(response, nonce, secrets);
 }
 
-std::string probe_response(const presence& own, const std::string& nonce,
-                           const std::vector<std::string>& secrets, bool issued_token) {
+msg::signed_presence probe_response(const presence& own, const std::string& nonce,
+                                    const std::vector<std::string>& secrets, bool issued_token) {
   const auto json = msg::json_object()
                         .text("Process", own.process)
                         .text("Id", own.node)
@@ -124,15 +123,12 @@ std::string probe_response(const presence& own, const std::string& nonce,
                         .number("ServingSince", own.serving_since_ms)
                         .flag("Issued", issued_token)
                         .take();
-  return msg::json_object()
-      .text("Presence", json)
-      .raw("Proofs", presence_proofs(secrets, presence_text(nonce, json)))
-      .take();
+  return {json, presence_proofs(secrets, presence_text(nonce, json))};
 }
 
-std::string proven_caller(const rapidjson::Value& probe, const std::vector<std::string>& secrets) {
-  auto url = msg::text_at(probe, "Probe");
-  return has_presence_proof(probe, secrets, "probe|" + url) ? url : std::string();
+std::string proven_caller(const msg::meet_standby& probe, const std::vector<std::string>& secrets) {
+  auto url = probe.probe.value_or("");
+  return has_presence_proof(probe.proofs, secrets, "probe|" + url) ? url : std::string();
 }
 
 } // namespace holdfast::standby

@@ -7,6 +7,7 @@
 // replayed; a proven request makes the receiver probe the caller. Requirements: SYN-11.
 #pragma once
 
+#include "messages/pair_calls.hpp"
 #include "store/standby_records.hpp"
 #include "util/json_text.hpp"
 
@@ -54,10 +55,10 @@ boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_
                                                                probe_request request);
 
 /// The response to a probe. Empty secrets are skipped.
-[[nodiscard]] std::string probe_response(const presence& own, const std::string& nonce,
-                                         const std::vector<std::string>& secrets, bool issued_token);
+[[nodiscard]] msg::signed_presence probe_response(const presence& own, const std::string& nonce,
+                                                  const std::vector<std::string>& secrets, bool issued_token);
 /// The URL of a caller that has proven one of the secrets; otherwise empty.
-[[nodiscard]] std::string proven_caller(const rapidjson::Value& probe,
+[[nodiscard]] std::string proven_caller(const msg::meet_standby& probe,
                                         const std::vector<std::string>& secrets);
 
 } // namespace holdfast::standby

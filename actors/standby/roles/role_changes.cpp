@@ -27,37 +27,30 @@ constexpr auto lead_limit = 20s;
 constexpr auto between_role_looks = 10ms;
 constexpr auto silent_source = 1s; ///< it speaks four times a second, and is asked as well
 
-msg::cluster_answer refuse_switch(unsigned status, std::string text) {
-  msg::cluster_answer out;
-  out.status = status;
-  out.messages.push_back(std::move(text));
-  return out;
-}
-
 } // namespace
 
-awaitable<msg::cluster_answer> role_keeper::change(msg::change_standby_role wish) {
+awaitable<msg::standby_answer> role_keeper::change(msg::change_standby_role wish) {
   const auto held = state_;
   if (!facts_.paired || !held->known)
-    co_return refuse_switch(409, "Synchronous replication is not set up on this node");
+    co_return refused(outcome::conflict, "Synchronous replication is not set up on this node");
   if (held->asking)
-    co_return refuse_switch(409,
-                            "This node is checking whether another node was promoted: try again in a moment");
+    co_return refused(outcome::conflict,
+                      "This node is checking whether another node was promoted: try again in a moment");
   if (std::exchange(held->changing, true))
-    co_return refuse_switch(
-        409, "A change of role is in progress: check `holdfast system standby` before trying again");
+    co_return refused(outcome::conflict,
+                      "A change of role is in progress: check `holdfast system standby` before trying again");
   const std::shared_ptr<void> leave(nullptr, [held](void*) { held->changing = held->detached = false; });
   if (wish.active && config_.ha_state()->observer)
-    co_return refuse_switch(409, "This node is an observer (--ha-observer) and is never promoted");
+    co_return refused(outcome::conflict, "This node is an observer (--ha-observer) and is never promoted");
   if (wish.active && !facts_.conflict.empty())
-    co_return refuse_switch(409, facts_.conflict);
+    co_return refused(outcome::conflict, facts_.conflict);
   held->planned = false;
   if (wish.active && held->nodes->empty()) // the pair may have been made a moment ago
     co_await read_records();
   if (wish.active && facts_.role.role == standby_role::yielded) {
     const bool known = co_await learn_others();
     if (!known)
-      co_return refuse_switch(409, "This node is still reading its log: try again in a moment");
+      co_return refused(outcome::conflict, "This node is still reading its log: try again in a moment");
   }
   if (wish.active && !wish.force && facts_.role.role == standby_role::passive &&
       !config_.ha_state()->virt_interface.empty())
@@ -148,13 +141,13 @@ std::vector<heard_epoch> role_keeper::heard_and_followed(std::chrono::steady_clo
   return out;
 }
 
-awaitable<msg::cluster_answer> role_keeper::carry_out(const role_answer& plan,
+awaitable<msg::standby_answer> role_keeper::carry_out(const role_answer& plan,
                                                       const msg::change_standby_role& wish) {
   using step = role_answer::step;
   std::string error;
   switch (plan.what) {
   case step::refuse:
-    co_return refuse_switch(409, plan.text);
+    co_return refused(outcome::conflict, plan.text);
   case step::nothing:
     co_return done(plan.text);
   case step::yield:
@@ -174,34 +167,28 @@ awaitable<msg::cluster_answer> role_keeper::carry_out(const role_answer& plan,
   if (!error.empty() && wish.force && plan.what == step::fetch && !facts_.sink.forked)
     co_return co_await take_over(true, error);
   if (!error.empty())
-    co_return refuse_switch(409, error);
+    co_return refused(outcome::conflict, error);
   state_->planned = true;
   std::string nothing_missing; // whatever was asked for
   co_return co_await take_over(false, std::move(nothing_missing));
 }
 
-msg::cluster_answer role_keeper::done(std::string warning) const {
+msg::standby_answer role_keeper::done(std::string warning) const {
   std::vector<std::string> warnings;
   if (!warning.empty())
-    warnings.push_back(msg::json_string(warning));
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .number("Epoch", facts_.role.own.number)
-                 .number("Index", facts_.synced)
-                 .flag("Forced", facts_.role.forced)
-                 .raw("Warnings", msg::json_list(warnings))
-                 .take();
-  return out;
+    warnings.push_back(std::move(warning));
+  return msg::standby_answer::of(
+      msg::changed_role{facts_.role.own.number, facts_.synced, facts_.role.forced, warnings});
 }
 
 /// Whoever is in sync has everything before this node says that it serves no more. Until then it can be taken back.
-awaitable<msg::cluster_answer> role_keeper::give_up(bool force, bool dry_run, std::string warning) {
+awaitable<msg::standby_answer> role_keeper::give_up(bool force, bool dry_run, std::string warning) {
   const auto held = state_;
   held->gate.bar(msg::write_bar::yielding);
   const bool everywhere = co_await held->gate.all_have_all(copies_limit);
   if (!everywhere && !force) {
     held->gate.bar(msg::write_bar::none);
-    co_return refuse_switch(409, "No standby caught up within 5 s: this node remains active");
+    co_return refused(outcome::conflict, "No standby caught up within 5 s: this node remains active");
   }
   if (dry_run) {
     held->gate.bar(msg::write_bar::none);
@@ -213,8 +200,9 @@ awaitable<msg::cluster_answer> role_keeper::give_up(bool force, bool dry_run, st
   const bool off = co_await take_address_off();
   if (!off && !force) {
     serve();
-    co_return refuse_switch(
-        409, "The virtual IP could not be released: this node remains active; see `holdfast vip status`");
+    co_return refused(
+        outcome::conflict,
+        "The virtual IP could not be released: this node remains active; see `holdfast vip status`");
   }
   auto next = facts_.role;
   next.role = standby_role::yielded;
@@ -222,7 +210,7 @@ awaitable<msg::cluster_answer> role_keeper::give_up(bool force, bool dry_run, st
   const bool kept = co_await keep(std::move(next), "yielded");
   if (!kept) {
     serve();
-    co_return refuse_switch(500, "The role could not be written to the disk: this node remains active");
+    co_return refused(outcome::failed, "The role could not be written to the disk: this node remains active");
   }
   const auto end = co_await config_.ask->ask(config_.log_writer, answers_limit, msg::digests_atom::value,
                                              std::uint64_t{0});
@@ -322,21 +310,22 @@ awaitable<std::uint64_t> role_keeper::missing_content() {
 }
 
 /// Nobody hands over. The log may name content that the last active node acknowledged alone.
-awaitable<msg::cluster_answer> role_keeper::take_over_alone(bool force, std::string warning) {
+awaitable<msg::standby_answer> role_keeper::take_over_alone(bool force, std::string warning) {
   const auto held = state_;
   if (facts_.role.role != standby_role::yielded && facts_.role.role != standby_role::promoting) {
     const bool applied = co_await await_store();
     if (!applied && !force)
-      co_return refuse_switch(409, "This node has not applied all received entries, so it cannot determine "
-                                   "whether files are missing. Try again, or add --force");
+      co_return refused(outcome::conflict,
+                        "This node has not applied all received entries, so it cannot determine "
+                        "whether files are missing. Try again, or add --force");
   }
   const auto missing = co_await missing_content();
   if (missing == 0 || facts_.role.role == standby_role::yielded)
     co_return co_await take_over(force, std::move(warning));
   const auto lacks = "The content of " + std::to_string(missing) + " file(s) is missing here";
   if (!force)
-    co_return refuse_switch(
-        409, lacks + ", and the active node does not respond. To continue without it, add --force");
+    co_return refused(outcome::conflict,
+                      lacks + ", and the active node does not respond. To continue without it, add --force");
   auto both = warning + ". " + lacks + ": `holdfast system ha doctor` names them";
   co_return co_await take_over(true, std::move(both));
 }
@@ -374,10 +363,10 @@ awaitable<std::string> role_keeper::fetch_the_rest() {
       " that did not arrive within 30 s: try again, or add --force to continue without them";
 }
 
-awaitable<msg::cluster_answer> role_keeper::take_over(bool force, std::string warning) {
+awaitable<msg::standby_answer> role_keeper::take_over(bool force, std::string warning) {
   auto error = co_await promote(force);
   if (!error.empty())
-    co_return refuse_switch(500, error);
+    co_return refused(outcome::failed, error);
   if (!warning.empty())
     msg::log_line("standby_promoted_warning").with("text", warning).warn();
   co_return done(std::move(warning));
@@ -409,7 +398,7 @@ awaitable<std::string> role_keeper::promote(bool forced) {
   if (overtaken(facts_.role.own, newest_epoch())) // it steps aside at the next look
     co_return "Another node was promoted meanwhile: this one follows it";
   tell("promoted", config_.ha_state()->consensus_id,
-       msg::json_object().number("Epoch", facts_.role.own.number).flag("Forced", facts_.role.forced).take());
+       {{"Epoch", facts_.role.own.number}, {"Forced", facts_.role.forced}});
   serve();
   co_return std::string();
 }
@@ -430,7 +419,7 @@ awaitable<std::string> role_keeper::begin_epoch() {
   const auto held = state_;
   held->detached = true;
   if (held->head_follows)
-    caf::anon_send(config_.head, msg::orders_atom::value, msg::sink_orders_ptr());
+    caf::anon_send(config_.sink, msg::orders_atom::value, msg::sink_orders_ptr());
   if (facts_.role.role == standby_role::promoting && facts_.role.begun != 0)
     co_return std::string();
   const auto end =

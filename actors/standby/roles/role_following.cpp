@@ -54,7 +54,7 @@ void role_keeper::follow() {
   orders->history = facts_.fence;
   orders->promotable = facts_.role.role == standby_role::passive && facts_.role.complete;
   // Repeated, since a new life of the sink knows nobody.
-  caf::anon_send(config_.head, msg::orders_atom::value, msg::sink_orders_ptr(std::move(orders)));
+  caf::anon_send(config_.sink, msg::orders_atom::value, msg::sink_orders_ptr(std::move(orders)));
 }
 
 /// What the sink reached goes into this node's record: from then on it may be promoted, in the epoch of its source.

@@ -30,13 +30,6 @@ constexpr auto between_counter_questions = 20ms; ///< whoever may ask, it costs 
 /// The room looks twice a second. After a longer sleep somebody may have been promoted.
 constexpr auto longest_look_gap = 2s;
 
-msg::cluster_answer refuse_role(unsigned status, std::string text) {
-  msg::cluster_answer out;
-  out.status = status;
-  out.messages.push_back(std::move(text));
-  return out;
-}
-
 std::string epoch_json(const msg::epoch& what) {
   return msg::json_object().number("Epoch", what.number).text("Node", what.node).take();
 }
@@ -84,7 +77,7 @@ void role_keeper::open() {
       wish.force = force;
       wish.principal = node;
       const auto answer = co_await change(wish);
-      if (answer.status >= 400 && !answer.messages.empty())
+      if (!answer.ok() && !answer.messages.empty())
         msg::log_line("standby_not_yielded").with("reason", answer.messages.front()).warn();
     });
   };
@@ -313,8 +306,12 @@ void role_keeper::show_place() {
   if (last && *last == *next)
     return;
   config_.place->set(std::move(next));
-  if (config_.on_place)
-    config_.on_place();
+  // Directly, because a fenced node must give up the address even while `cluster` is suspended or down.
+  if (last && last->carries && !s.carries && !config_.ha_state()->consensus_enabled) {
+    caf::anon_send(config_.vip, msg::setup_atom::value, msg::vip_setup_ptr{});
+    caf::anon_send(config_.cluster, msg::neighbor_atom::value, msg::neighbor_event::vip_lost_setup);
+  }
+  caf::anon_send(config_.cluster, msg::neighbor_atom::value, msg::neighbor_event::pair_place_changed);
 }
 
 msg::epoch role_keeper::newest_epoch() const {
@@ -354,7 +351,7 @@ awaitable<void> role_keeper::step_aside(msg::epoch newer) {
       .with("advice",
             "another node was promoted: this node quarantines its diverged writes, then becomes a standby")
       .warn();
-  tell("fenced", config_.ha_state()->consensus_id, epoch_json(newer));
+  tell("fenced", config_.ha_state()->consensus_id, {{"Epoch", newer.number}, {"Node", newer.node}});
   held->streams.refuse_all(msg::bye_code::fenced, epoch_json(newer));
   auto next = facts_.role;
   next.role = standby_role::diverged;
@@ -396,21 +393,20 @@ awaitable<void> role_keeper::rest(std::chrono::milliseconds span) const {
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 
-awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question) {
-  const auto asked = read_question(question.body);
-  if (!asked)
-    co_return refuse_role(400, "The request needs a Nonce of 16 to 128 characters");
-  state_->nodes->take(asked->asker);
+awaitable<msg::standby_answer> role_keeper::answer_epoch(msg::ask_epoch question) {
+  if (!has_valid_nonce(question))
+    co_return refused(outcome::malformed, "The request needs a Nonce of 16 to 128 characters");
+  state_->nodes->take(question.asker);
   if (facts_.paired && newest_epoch() > facts_.role.seen)
     poke_();
-  if (facts_.paired && follows_another(facts_.role.role) && asked->asker.now > facts_.role.own)
+  if (facts_.paired && follows_another(facts_.role.role) && question.asker.now > facts_.role.own)
     state_->nodes->ask(between_counter_questions);
   const auto node = config_.ha_state();
   if (!facts_.paired && node->consensus_enabled && runtime::clock::now() >= state_->next_reading)
     co_await read_records();
   const bool was_pair = node->consensus_enabled && facts_.fence.now.which.number != 0;
   if (!was_pair && (!facts_.paired || !state_->known))
-    co_return refuse_role(409, "Synchronous replication is not set up on this node");
+    co_return refused(outcome::conflict, "Synchronous replication is not set up on this node");
   const auto& role = facts_.role;
   heard_epoch own{node->consensus_id, std::max(role.own, role.seen), role.role, facts_.synced,
                   question.fingerprint};
@@ -422,9 +418,7 @@ awaitable<msg::cluster_answer> role_keeper::answer_epoch(msg::ask_epoch question
     own.now = facts_.fence.now.which;
     own.role = node->passive ? standby_role::passive : standby_role::active;
   }
-  msg::cluster_answer out;
-  out.json = sign_answer(own, asked->nonce, config_.member_key);
-  co_return out;
+  co_return msg::standby_answer::of(sign_answer(own, question.nonce, config_.member_key));
 }
 
 void role_keeper::show(msg::standby_status& into) const {

@@ -33,9 +33,9 @@ public:
   void open();
   /// Called by the room twice a second and after poke().
   void look();
-  boost::asio::awaitable<msg::cluster_answer> change(msg::change_standby_role wish);
-  boost::asio::awaitable<msg::cluster_answer> answer_epoch(msg::ask_epoch question);
-  boost::asio::awaitable<msg::cluster_answer> confirm_position();
+  boost::asio::awaitable<msg::standby_answer> change(msg::change_standby_role wish);
+  boost::asio::awaitable<msg::standby_answer> answer_epoch(msg::ask_epoch question);
+  boost::asio::awaitable<msg::standby_answer> confirm_position();
   /// Adds the registered nodes that have had no stream since this node serves.
   void show(msg::standby_status& into) const;
   /// This node followed a fork to its end (fork_healer), or had its first copy: its record says so from now on. False: it could
@@ -47,7 +47,7 @@ private:
   using work_t = boost::asio::awaitable<void>;
   /// For people: why it did not work; empty: it did.
   using failure_t = boost::asio::awaitable<std::string>;
-  using answer_t = boost::asio::awaitable<msg::cluster_answer>;
+  using answer_t = boost::asio::awaitable<msg::standby_answer>;
 
   // What this node is.
   work_t start();
@@ -104,7 +104,7 @@ private:
   failure_t lead();
   boost::asio::awaitable<bool> take_address_off();
   work_t rest(std::chrono::milliseconds span) const;
-  [[nodiscard]] msg::cluster_answer done(std::string warning) const;
+  [[nodiscard]] msg::standby_answer done(std::string warning) const;
 
   // Disk and store.
   boost::asio::awaitable<bool> keep(msg::role_record record, const char* step);

@@ -75,7 +75,7 @@ awaitable<void> role_keeper::probe(std::string url) {
   }
 }
 
-awaitable<msg::cluster_answer> role_keeper::confirm_position() {
+awaitable<msg::standby_answer> role_keeper::confirm_position() {
   using namespace std::chrono_literals;
   const auto held = state_;
   const auto asked_at = runtime::clock::now();
@@ -94,17 +94,13 @@ awaitable<msg::cluster_answer> role_keeper::confirm_position() {
         index = one.index;
     }
   }
-  msg::cluster_answer out;
-  if (!index) {
-    out.status = 503;
-    out.messages.emplace_back("This node is not active, and no active node of its pair confirms its log");
-    co_return out;
-  }
+  if (!index)
+    co_return refused(outcome::unavailable,
+                      "This node is not active, and no active node of its pair confirms its log");
   const bool alone = held->serves && std::ranges::any_of(peers, [](const msg::pair_node& one) {
                        return !one.reachable && !one.observer;
                      });
-  out.json = msg::json_object().number("Index", *index).flag("Alone", alone).take();
-  co_return out;
+  co_return msg::standby_answer::of(msg::log_position{*index, alone});
 }
 
 } // namespace holdfast::standby

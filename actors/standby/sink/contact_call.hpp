@@ -9,6 +9,7 @@
 // that has the data of another pair ends the contact there, and keeps its roots. Event loop only. Requirements: CFG-11, TOK-05.
 #pragma once
 
+#include "messages/cluster.hpp"
 #include "store/ha_state.hpp"
 #include "store/standby_records.hpp"
 
@@ -21,11 +22,7 @@
 
 namespace holdfast::standby {
 
-/// What makes two nodes a pair.
-struct pair_trust {
-  std::vector<msg::trust_root> roots; ///< with their keys: secret
-  std::string token;                  ///< secret
-};
+using msg::pair_trust;
 /// Writes it to the node's own state. An empty string, or what failed.
 using keep_trust_call = std::function<boost::asio::awaitable<std::string>(pair_trust)>;
 

@@ -37,13 +37,6 @@ std::int64_t greeting_minute() {
   return std::chrono::duration_cast<std::chrono::minutes>(now).count();
 }
 
-msg::cluster_answer refuse_contact(unsigned status, std::string why) {
-  msg::cluster_answer out;
-  out.status = status;
-  out.messages.push_back(std::move(why));
-  return out;
-}
-
 struct contact_user {
   std::string secret;
   bool superuser = false; ///< by the role of that name; a tenant would still bound him
@@ -131,61 +124,53 @@ awaitable<std::string> contact_host::history() {
   co_return fence ? std::string(fence->json) : std::string();
 }
 
-awaitable<msg::cluster_answer> contact_host::answer(msg::meet_standby call) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(call.body, doc))
-    co_return refuse_contact(400, "The body is not a JSON object");
+awaitable<msg::standby_answer> contact_host::answer(msg::meet_standby call) {
   const auto state = config_.ha_state();
-  if (doc.HasMember("Probe") && (facts_.paired || state->consensus_enabled) &&
-      msg::text_at(doc, "HaID") == state->ha_id)
-    co_return co_await answer_probe(doc);
+  if (call.probe && (facts_.paired || state->consensus_enabled) && call.ha_id == state->ha_id)
+    co_return co_await answer_probe(call);
   const bool leads_cluster = state->consensus_enabled && !state->passive; // SYN-17
   const bool serves_pair = facts_.paired && facts_.role.role == msg::standby_role::active;
   if (!serves_pair && !leads_cluster)
-    co_return refuse_contact(409, "This node is not the active node of a synchronous pair");
-  const auto ha_id = msg::text_at(doc, "HaID");
+    co_return refused(outcome::conflict, "This node is not the active node of a synchronous pair");
+  const auto ha_id = call.ha_id;
   if (ha_id != state->ha_id)
-    co_return refuse_contact(409, "The active node's HaID is not '" + ha_id +
-                                      "': give both nodes the same --ha-id");
-  const auto nonce = msg::text_at(doc, "Nonce");
-  const auto node = msg::text_at(doc, "Node");
+    co_return refused(outcome::conflict,
+                      "The active node's HaID is not '" + ha_id + "': give both nodes the same --ha-id");
+  const auto nonce = call.nonce;
+  const auto node = call.node;
   if (nonce.size() < shortest_nonce || nonce.size() > longest_nonce || !msg::parse_node_uid(node))
-    co_return refuse_contact(400, "Nonce must have 16 to 128 characters, and Node must be a ConsensusID");
+    co_return refused(outcome::malformed,
+                      "Nonce must have 16 to 128 characters, and Node must be a ConsensusID");
   if (node == state->consensus_id)
-    co_return refuse_contact(409, "Both nodes have the ConsensusID " + node +
-                                      ", so one is a clone. Restart the standby while the "
-                                      "active node runs: it then takes a new id");
-  const auto shown = msg::text_at(doc, "Token");
+    co_return refused(outcome::conflict, "Both nodes have the ConsensusID " + node +
+                                             ", so one is a clone. Restart the standby while the "
+                                             "active node runs: it then takes a new id");
+  const auto shown = call.token;
   const auto secret = co_await secret_of(shown);
   if (!secret)
-    co_return refuse_contact(401, "The token of the other node is not valid here, has expired, or is not a "
-                                  "superuser token: give both nodes the same --ha-token");
+    co_return refused(outcome::unauthenticated,
+                      "The token of the other node is not valid here, has expired, or is not a "
+                      "superuser token: give both nodes the same --ha-token");
   contact_facts facts;
   facts.passive_nonce = nonce;
   facts.fingerprint = call.fingerprint;
-  const auto proof = msg::text_at(doc, "Proof");
+  const auto proof = call.proof;
   if (proof.empty()) {
     facts.active_nonce = greeting(nonce, greeting_minute());
     const auto epochs = co_await history();
-    msg::cluster_answer out;
-    out.json = msg::json_object()
-                   .text("Node", state->consensus_id)
-                   .text("Nonce", facts.active_nonce)
-                   .text("Proof", contact_proof(*secret, contact_side::active, facts))
-                   .text("History", epochs)
-                   .take();
-    co_return out;
+    co_return msg::standby_answer::of(msg::pair_greeting{state->consensus_id, facts.active_nonce,
+                                                         contact_proof(*secret, contact_side::active, facts),
+                                                         epochs});
   }
-  facts.active_nonce = msg::text_at(doc, "ActiveNonce");
+  facts.active_nonce = call.active_nonce;
   const bool proven = contact_holds(*secret, contact_side::passive, facts, proof) && redeem(facts);
-  const auto record = doc.FindMember("Record");
-  if (!proven || record == doc.MemberEnd())
-    co_return refuse_contact(401, "The other node was started with another --ha-token");
-  co_return co_await take_in(node, msg::json_of(record->value));
+  if (!proven)
+    co_return refused(outcome::unauthenticated, "The other node was started with another --ha-token");
+  co_return co_await take_in(node, call.record);
 }
 
-awaitable<msg::cluster_answer> contact_host::answer_probe(const rapidjson::Value& probe) {
-  const auto shown = msg::text_at(probe, "Token");
+awaitable<msg::standby_answer> contact_host::answer_probe(const msg::meet_standby& probe) {
+  const auto shown = probe.token;
   const auto accepted = co_await secret_of(shown);
   const std::vector<std::string> secrets{
       accepted.value_or(read_contact_token(config_.options.token).value_or(contact_token{}).secret),
@@ -196,24 +181,22 @@ awaitable<msg::cluster_answer> contact_host::answer_probe(const rapidjson::Value
     facts_.caller_url = std::move(caller);
     poke_();
   }
-  msg::cluster_answer out;
-  out.json = probe_response(own, msg::text_at(probe, "Nonce"), secrets, accepted && !shown.empty());
-  co_return out;
+  co_return msg::standby_answer::of(probe_response(own, probe.nonce, secrets, accepted && !shown.empty()));
 }
 
-awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::string record) {
+awaitable<msg::standby_answer> contact_host::take_in(std::string node,
+                                                     std::optional<msg::standby_record> read) {
   if (!facts_.conflict.empty())
-    co_return refuse_contact(409, facts_.conflict);
-  const auto read = msg::parse_standby(record);
+    co_return refused(outcome::conflict, facts_.conflict);
   if (!read)
-    co_return refuse_contact(400, "The record of the other node cannot be read");
+    co_return refused(outcome::malformed, "The record of the other node cannot be read");
   if (const auto error = co_await found_trust(); !error.empty())
-    co_return refuse_contact(500, "The roots of the pair could not be saved: " + error);
+    co_return refused(outcome::failed, "The roots of the pair could not be saved: " + error);
   poke_(); // the newcomer comes back at once, and wants to be shown a certificate of these roots
   auto tx = std::make_shared<msg::transaction>();
   tx->time = msg::log_time{msg::wall_ms()};
   if (const auto error = co_await put_trust_into_log(*tx); !error.empty())
-    co_return refuse_contact(503, error + ": try again in a moment");
+    co_return refused(outcome::unavailable, error + ": try again in a moment");
   if (facts_.paired) // together: a standby that is in sync knows the node that it may have to replace
     tx->mutations.push_back({std::string(msg::cluster_prefix),
                              std::string(msg::standby_keys) + config_.ha_state()->consensus_id,
@@ -224,8 +207,8 @@ awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::stri
   const auto written =
       co_await config_.ask->ask(config_.replay, registration_limit, msg::write_atom::value, sent);
   if (!written || written.value->status != msg::write_status::applied)
-    co_return refuse_contact(503, "The record of the other node could not be written: " +
-                                      (written ? written.value->reason : written.error));
+    co_return refused(outcome::unavailable, "The record of the other node could not be written: " +
+                                                (written ? written.value->reason : written.error));
   msg::log_line("standby_registered").with("node", node).with("name", read->name).info();
   const auto state = config_.ha_state();
   msg::ha_state given;
@@ -233,12 +216,7 @@ awaitable<msg::cluster_answer> contact_host::take_in(std::string node, std::stri
   given.consensus_id = state->consensus_id;
   given.roots = state->roots;
   given.token = state->token;
-  msg::cluster_answer out;
-  out.json = msg::json_object()
-                 .text("Node", state->consensus_id)
-                 .raw("State", to_json(given, msg::secrets::keep))
-                 .take();
-  co_return out;
+  co_return msg::standby_answer::of(msg::pair_welcome{state->consensus_id, {given, msg::secrets::keep}});
 }
 
 awaitable<std::string> contact_host::found_trust() {
@@ -264,10 +242,8 @@ awaitable<std::string> contact_host::put_trust_into_log(msg::transaction& tx) {
   const std::string key(msg::global_key);
   if (read.value->view->get(prefix, key))
     co_return std::string();
-  const auto group =
-      caf::actor_cast<msg::replay_group_actor>(caf::actor_cast<caf::strong_actor_ptr>(config_.replay));
-  const auto gate =
-      co_await config_.ask->ask(group, registration_limit, msg::gate_atom::value, msg::newest_format);
+  const auto gate = co_await config_.ask->ask(config_.replay, registration_limit, msg::gate_atom::value,
+                                              msg::newest_format);
   if (!gate || gate.value->status != msg::write_status::applied)
     co_return "The log could not be moved to its newest format";
   const auto state = config_.ha_state();

@@ -19,14 +19,15 @@ public:
   explicit contact_host(const standby_tools& with);
 
   /// Open to everybody: whoever does not have the token learns nothing from it.
-  boost::asio::awaitable<msg::cluster_answer> answer(msg::meet_standby call);
+  boost::asio::awaitable<msg::standby_answer> answer(msg::meet_standby call);
 
 private:
   /// What only somebody with the token knows. Nothing: the token is not valid here.
   boost::asio::awaitable<std::optional<std::string>> secret_of(std::string shown);
   /// See presence.hpp.
-  boost::asio::awaitable<msg::cluster_answer> answer_probe(const rapidjson::Value& probe);
-  boost::asio::awaitable<msg::cluster_answer> take_in(std::string node, std::string record);
+  boost::asio::awaitable<msg::standby_answer> answer_probe(const msg::meet_standby& probe);
+  boost::asio::awaitable<msg::standby_answer> take_in(std::string node,
+                                                      std::optional<msg::standby_record> read);
   /// The roots and the token of this pair; made when there are none yet. An empty string, or what failed.
   boost::asio::awaitable<std::string> found_trust();
   /// Adds what the nodes of the pair trust to `tx`, when the log does not have it yet. An empty string, or what failed.

@@ -48,11 +48,10 @@ sink_impl::behavior_type sink_impl::make_behavior() {
   using namespace msg;
   const admin_result refusal{false, sink_refusal, false};
   return {
-      [this](attach_atom, const caf::strong_actor_ptr& writer, const caf::strong_actor_ptr& replay,
-             const caf::strong_actor_ptr& observer) {
-        log_writer_ = caf::actor_cast<log_writer_actor>(writer);
-        replay_ = caf::actor_cast<replay_group_actor>(replay);
-        observer_of_role_ = caf::actor_cast<caf::actor>(observer);
+      [this](attach_atom, const group_wiring_ptr& group) {
+        log_writer_ = group->log_writer;
+        replay_ = group->replay;
+        observer_of_role_ = group->observer;
       },
       [this](recovered_atom, const recovered_ptr& found) { start(found); },
       [this](persisted_atom, std::uint64_t index) { // each request is numbered by its last entry
@@ -78,7 +77,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [this](read_atom, std::uint64_t context) { refuse_read(context); },
       [this](applied_atom, std::uint64_t index, const activation&) { note_applied(index); },
       // Members, votes and leases are a matter of consensus.
-      [](peer_atom, raft::node_id, const caf::strong_actor_ptr&, std::uint8_t) {},
+      [](peer_atom, raft::node_id, const msg::peer_actor&, std::uint8_t) {},
       [](link_atom, raft::node_id, link_state) {},
       [this](frame_atom, const frame_ptr& frame) {
         if (const auto decoded = decode_stream(*frame); decoded && link_)
@@ -435,6 +434,8 @@ void sink_impl::tell_role() {
   auto outside = std::make_shared<msg::members_info>();
   outside->self = found_->self;
   outside->cluster = found_->cluster;
+  config_.snapshot->role.set(role);
+  config_.snapshot->members.set(outside);
   caf::anon_send(observer_of_role_, msg::members_atom::value, msg::members_ptr(std::move(outside)));
 }
 

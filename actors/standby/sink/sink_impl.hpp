@@ -4,6 +4,7 @@
 // Requirements: SYN-05, SYN-06, SYN-19.
 #pragma once
 
+#include "actors/runtime/shared/group_snapshot.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "actors/standby/sink/sink_plan.hpp"
 #include "actors/standby/sink/source_link.hpp"
@@ -45,6 +46,7 @@ struct sink_config {
   keep_trust_call keep_trust;
   /// Fetches the content that entries name from the source. Null: nobody waits for content, and none is promised.
   msg::following_files_actor files{};
+  std::shared_ptr<runtime::group_snapshot> snapshot = std::make_shared<runtime::group_snapshot>();
 };
 
 /// The public interface and what the actor says to itself: a frame came, or the connection is gone and why.
@@ -93,7 +95,7 @@ private:
   std::optional<sink_plan> plan_;
   msg::log_writer_actor log_writer_;
   msg::replay_group_actor replay_;
-  caf::actor observer_of_role_;
+  msg::role_observer_actor observer_of_role_;
   msg::recovered_ptr found_;
   msg::sink_orders_ptr orders_;
   std::optional<raft::snapshot_meta> coming_; ///< the base that is being received

@@ -55,13 +55,14 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life)
-      return done({{503, "The file service of this node is restarting"}, {}});
+      return done({{msg::outcome::unavailable, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, from = from_, at, most, done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
       try {
         out = co_await room->read(from, at, most);
       } catch (const std::exception& failed) {
-        out.why = {503, std::string("This content cannot be read now: ") + failed.what()};
+        out.why = {msg::outcome::unavailable,
+                   std::string("This content cannot be read now: ") + failed.what()};
       }
       done(std::move(out));
     };
@@ -89,7 +90,7 @@ awaitable<msg::source_result> sources::open(msg::blob what) {
   const auto here = co_await worker_.run(work_lane::urgent, std::move(look));
   msg::source_result out;
   if (!here) {
-    out.why = {503, "This member has run out of file descriptors; try again"};
+    out.why = {msg::outcome::unavailable, "This member has run out of file descriptors; try again"};
     co_return out;
   }
   if (here->reader) {
@@ -104,7 +105,7 @@ awaitable<msg::source_result> sources::open(msg::blob what) {
     out.from = std::make_shared<text_source>(std::move(small->bytes));
     co_return out;
   }
-  out.why = {404, "This member does not have the content " + to_string(what.id) + " yet"};
+  out.why = {msg::outcome::not_found, "This member does not have the content " + to_string(what.id) + " yet"};
   co_return out;
 }
 
@@ -112,7 +113,7 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
                                          std::size_t most) {
   msg::file_piece out;
   if (facts_.closed) {
-    out.why = {503, "The file service of this node is restarting"};
+    out.why = {msg::outcome::unavailable, "The file service of this node is restarting"};
     co_return out;
   }
   if (from->doubtful && !from->check)
@@ -128,7 +129,7 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
   if (!got) {
     auto look = [care = &care_, id = from->what.id]() -> awaitable<void> { co_await care->doubt(id); };
     begin("doubt", std::move(look));
-    out.why = {503, "This content cannot be read here: " + got.failure().what};
+    out.why = {msg::outcome::unavailable, "This content cannot be read here: " + got.failure().what};
     co_return out;
   }
   facts_.status.served += got->size();
@@ -183,7 +184,7 @@ awaitable<msg::file_refusal> sources::verdict(std::shared_ptr<open_blob> on) {
     on->doubtful = false;
     co_return msg::file_refusal{};
   }
-  co_return msg::file_refusal{503,
+  co_return msg::file_refusal{msg::outcome::unavailable,
                               "The digest of this content does not match, or is not known yet; try again"};
 }
 

@@ -93,14 +93,15 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life) // it does not keep the room, whose next life waits for the disk
-      return done({{503, "The file service of this node is restarting"}, {}});
+      return done({{msg::outcome::unavailable, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, of = of_, from = from_, at, most,
                  done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
       try {
         out = co_await room->read_followed(of, from, at, most);
       } catch (const std::exception& failed) {
-        out.why = {503, std::string("This upload cannot be read now: ") + failed.what()};
+        out.why = {msg::outcome::unavailable,
+                   std::string("This upload cannot be read now: ") + failed.what()};
       }
       done(std::move(out));
     };
@@ -116,7 +117,7 @@ private:
 
 awaitable<msg::source_result> puller::open_followed(std::string upload) {
   msg::source_result out;
-  out.why = {404, "This member is not copying that upload"};
+  out.why = {msg::outcome::not_found, "This member is not copying that upload"};
   const auto at = follows_.find(upload);
   if (at == follows_.end())
     co_return out;
@@ -146,7 +147,7 @@ awaitable<msg::file_piece> puller::read_followed(copy_ptr of, std::shared_ptr<bl
     co_await of->to->news.changed(to.news.version(), until);
   if (at >= to.bytes) {
     if (!to.all_came)
-      out.why = {503, "The copy of this upload ended before it was complete"};
+      out.why = {msg::outcome::unavailable, "The copy of this upload ended before it was complete"};
     co_return out;
   }
   const auto some = std::min<std::uint64_t>(most, to.bytes - at);
@@ -155,7 +156,7 @@ awaitable<msg::file_piece> puller::read_followed(copy_ptr of, std::shared_ptr<bl
   if (got)
     out.bytes = std::move(*got);
   else
-    out.why = {503, "This upload cannot be read here: " + got.failure().what};
+    out.why = {msg::outcome::unavailable, "This upload cannot be read here: " + got.failure().what};
   facts_.status.served += out.bytes.size();
   co_return out;
 }

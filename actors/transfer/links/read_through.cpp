@@ -35,14 +35,15 @@ public:
   void read(std::uint64_t at, std::size_t most, std::function<void(msg::file_piece)> done) override {
     const auto life = life_.lock();
     if (!life) // it does not keep the room, whose next life waits for the disk
-      return done({{503, "The file service of this node is restarting"}, {}});
+      return done({{msg::outcome::unavailable, "The file service of this node is restarting"}, {}});
     auto work = [room = &room_, of = of_, far = far_, from = from_, at, most,
                  done = std::move(done)]() -> awaitable<void> {
       msg::file_piece out;
       try {
         out = co_await room->read_copied(of, far, from, at, most);
       } catch (const std::exception& failed) {
-        out.why = {503, std::string("This content cannot be read now: ") + failed.what()};
+        out.why = {msg::outcome::unavailable,
+                   std::string("This content cannot be read now: ") + failed.what()};
       }
       done(std::move(out));
     };
@@ -71,7 +72,8 @@ awaitable<msg::file_refusal> puller::bring(msg::blob what) {
     look();
     co_await news_.changed(news_.version(), std::min(until, steady::now() + arrival_interval));
   }
-  co_return msg::file_refusal{503, "The content " + to_string(what.id) + " did not arrive in time"};
+  co_return msg::file_refusal{msg::outcome::unavailable,
+                              "The content " + to_string(what.id) + " did not arrive in time"};
 }
 
 awaitable<msg::source_result> puller::read_through(msg::blob what) {
@@ -107,7 +109,8 @@ awaitable<msg::source_result> puller::read_through(msg::blob what) {
       break;
     co_await news_.changed(news_.version(), std::min(until, steady::now() + arrival_interval));
   }
-  out.why = {503, "No reachable member can provide the content " + to_string(what.id) + " now; try again"};
+  out.why = {msg::outcome::unavailable,
+             "No reachable member can provide the content " + to_string(what.id) + " now; try again"};
   co_return out;
 }
 
@@ -130,7 +133,8 @@ awaitable<msg::file_piece> puller::read_copied(std::shared_ptr<arrival> of, std:
       until = steady::now() + reader_patience;
   }
   if (of->is_wrong || facts_.closed || (at >= readable() && !of->is_whole)) {
-    out.why = {503, "The rest of this content does not arrive from other members; try again"};
+    out.why = {msg::outcome::unavailable,
+               "The rest of this content does not arrive from other members; try again"};
     co_return out;
   }
   const auto some = std::min<std::uint64_t>(most, readable() - std::min(at, readable()));
@@ -139,7 +143,7 @@ awaitable<msg::file_piece> puller::read_copied(std::shared_ptr<arrival> of, std:
   if (got)
     out.bytes = std::move(*got);
   else
-    out.why = {503, "This content cannot be read here: " + got.failure().what};
+    out.why = {msg::outcome::unavailable, "This content cannot be read here: " + got.failure().what};
   facts_.status.served += out.bytes.size();
   co_return out;
 }
@@ -171,7 +175,8 @@ awaitable<msg::file_piece> puller::read_far(std::shared_ptr<far_reader> far, std
   }
   if (out.bytes.empty()) {
     far->stream.reset();
-    out.why = {503, "No reachable member can provide this part of the content now; try again"};
+    out.why = {msg::outcome::unavailable,
+               "No reachable member can provide this part of the content now; try again"};
   }
   far->at += out.bytes.size();
   facts_.status.served += out.bytes.size();

@@ -288,20 +288,21 @@ awaitable<std::string> transfer_links::spread(std::vector<msg::blob> what) {
 msg::file_refusal transfer_links::why_not() const {
   const auto& setup = *facts_.setup;
   if (setup.self.empty())
-    return {503, "This node does not know its cluster yet; try again in a moment"};
+    return {msg::outcome::unavailable, "This node does not know its cluster yet; try again in a moment"};
   if (setup.alone)
     return {};
   std::vector<std::string> linked;
   for (const auto& member : setup.members) {
     if (member.linked && !member.able)
-      return {501, "Member " + member.consensus_id +
-                       " runs a version that does not store files: upgrade it, then files can be stored"};
+      return {msg::outcome::unsupported,
+              "Member " + member.consensus_id +
+                  " runs a version that does not store files: upgrade it, then files can be stored"};
     if (member.linked)
       linked.push_back(member.raft_id);
   }
   if (!is_majority(linked, setup))
-    return {503, setup.joint ? "The members are changing; try again in a moment"
-                             : "This member cannot reach a majority of the cluster"};
+    return {msg::outcome::unavailable, setup.joint ? "The members are changing; try again in a moment"
+                                                   : "This member cannot reach a majority of the cluster"};
   return {};
 }
 

@@ -33,7 +33,7 @@ public:
   /// Has others copy what is whole here and has no name yet, as at the end of an upload, until a majority holds it.
   /// Empty, or why it does not.
   boost::asio::awaitable<std::string> spread(std::vector<msg::blob> what);
-  /// Why no upload is taken now: a member is too old (501, named), or no majority is linked (503).
+  /// Why no upload is taken now: a member is too old (it is named), or no majority is linked.
   [[nodiscard]] msg::file_refusal why_not() const;
   /// Members in reach that said lately that they hold it.
   [[nodiscard]] std::vector<std::string> holders_of(const msg::blob_id& id) const;

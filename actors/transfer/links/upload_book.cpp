@@ -53,7 +53,7 @@ known_part find_part(blob_store& blobs, const std::string& id, const std::string
 }
 
 msg::file_refusal unknown_upload() {
-  return {404, "There is no such upload here, or it has ended"};
+  return {msg::outcome::not_found, "There is no such upload here, or it has ended"};
 }
 
 } // namespace
@@ -64,7 +64,7 @@ awaitable<msg::landing_result> upload_book::receive(msg::upload_wish_ptr wish) {
   const auto until = steady::now() + links_patience;
   runtime::timer pause(config_.executor);
   out.why = links_.why_not();
-  while (out.why.status == 503 && steady::now() < until && !facts_.closed) {
+  while (out.why.status == msg::outcome::unavailable && steady::now() < until && !facts_.closed) {
     pause.expires_after(links_interval);
     co_await pause.async_wait(boost::asio::use_awaitable);
     out.why = links_.why_not();
@@ -94,14 +94,15 @@ awaitable<msg::landing_result> upload_book::receive(msg::upload_wish_ptr wish) {
 
 msg::file_refusal upload_book::no_place(const msg::upload_wish& wish) const {
   if (uploads_.size() >= most)
-    return {503,
+    return {msg::outcome::unavailable,
             "This member is receiving " + std::to_string(most) + " uploads already; try again in a moment"};
   const auto own = std::ranges::count_if(
       uploads_, [&](const auto& one) { return one.second->wish.principal == wish.principal; });
   if (static_cast<std::size_t>(own) < most_of_a_user)
     return {};
-  return {503, "This member is receiving " + std::to_string(own) + " uploads of " + wish.principal +
-                   " already; end one of them, or try again in a moment"};
+  return {msg::outcome::unavailable, "This member is receiving " + std::to_string(own) + " uploads of " +
+                                         wish.principal +
+                                         " already; end one of them, or try again in a moment"};
 }
 
 /// Another member told that it has this upload whole, and may have died since: then what counts is the part that is here.
@@ -127,8 +128,8 @@ msg::file_refusal upload_book::go_on_with(upload& one, const finished& known) {
 msg::file_refusal upload_book::wrong_offset(const upload& one) {
   if (one.arrived == one.wish.offset)
     return {};
-  return {409, "This upload resumes at byte " + std::to_string(one.arrived) + " and not at " +
-                   std::to_string(one.wish.offset)};
+  return {msg::outcome::conflict, "This upload resumes at byte " + std::to_string(one.arrived) +
+                                      " and not at " + std::to_string(one.wish.offset)};
 }
 
 /// Opens its part on the disk. What came so far must be what the client goes on from.
@@ -156,9 +157,10 @@ awaitable<msg::file_refusal> upload_book::begin_part(upload_ptr one) {
     }
     if (!known.facts && (known.others >= most_kept || known.of_user >= most_kept_of_a_user)) {
       const bool own = known.of_user >= most_kept_of_a_user;
-      out.why = {503, "This member keeps " + std::to_string(own ? known.of_user : known.others) +
-                          " incomplete uploads" + (own ? " of " + wish.principal : "") +
-                          ": resume or delete them"};
+      out.why = {msg::outcome::unavailable, "This member keeps " +
+                                                std::to_string(own ? known.of_user : known.others) +
+                                                " incomplete uploads" + (own ? " of " + wish.principal : "") +
+                                                ": resume or delete them"};
       return out;
     }
     part_facts facts = known.facts.value_or(part_facts{wish.id, wish, 0});
@@ -343,7 +345,7 @@ msg::file_refusal upload_book::no_room(std::uint64_t needed) const {
     if (member.raft_id != facts_.setup->self && said != facts_.heard.end())
       text += ", " + member.consensus_id + " " + std::to_string(said->second.free_bytes);
   }
-  return {507, text + ". Delete files, or make the disks larger"};
+  return {msg::outcome::no_space, text + ". Delete files, or make the disks larger"};
 }
 
 void upload_book::look() {

@@ -31,11 +31,12 @@ private:
 };
 
 msg::file_refusal failed_here(const std::exception& failed) {
-  return {503, std::string("This upload cannot be resumed here: ") + failed.what()};
+  return {msg::outcome::unavailable, std::string("This upload cannot be resumed here: ") + failed.what()};
 }
 
 msg::file_refusal upload_restarting() {
-  return {503, "The file service of this node is restarting; resume the upload in a moment"};
+  return {msg::outcome::unavailable,
+          "The file service of this node is restarting; resume the upload in a moment"};
 }
 
 } // namespace
@@ -145,7 +146,7 @@ msg::file_refusal upload_book::end_of(const upload& one) const {
   if (facts_.closed)
     return upload_restarting();
   if (one.ended || (!one.writer && !one.what))
-    return {409, "Another request has resumed this upload"};
+    return {msg::outcome::conflict, "Another request has resumed this upload"};
   return {};
 }
 
@@ -153,8 +154,9 @@ msg::file_refusal upload_book::refusal_of(const wal::error& error, const upload&
   if (error.kind == wal::error_kind::no_space)
     return no_room(one.wish.length ? *one.wish.length - std::min(*one.wish.length, one.arrived) : 0);
   if (error.kind == wal::error_kind::corrupt)
-    return {422, "The received content does not match the supplied SHA-256; nothing was stored"};
-  return {503, "This content cannot be stored here: " + error.what};
+    return {msg::outcome::invalid,
+            "The received content does not match the supplied SHA-256; nothing was stored"};
+  return {msg::outcome::unavailable, "This content cannot be stored here: " + error.what};
 }
 
 void upload_book::offer(upload& one) {
@@ -201,8 +203,9 @@ awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std:
     if (!fits_majority(0)) // they said so after the upload had begun
       co_return no_room(one->wish.length ? *one->wish.length - std::min(*one->wish.length, one->arrived) : 0);
     if (one->window.is_hopeless(*facts_.setup, one->arrived, now))
-      co_return msg::file_refusal{503, "No majority of the members accepts this content: " +
-                                           std::to_string(one->arrived) + " bytes arrived here"};
+      co_return msg::file_refusal{msg::outcome::unavailable,
+                                  "No majority of the members accepts this content: " +
+                                      std::to_string(one->arrived) + " bytes arrived here"};
     co_await one->busy.changed(one->busy.version(), now + offer_interval);
   }
 }
@@ -214,10 +217,11 @@ awaitable<msg::file_refusal> upload_book::write(upload_ptr one, std::string piec
   const in_use mark(one->busy);
   const auto size = piece.size();
   if (one->what)
-    co_return msg::file_refusal{422, "This upload is already complete"};
+    co_return msg::file_refusal{msg::outcome::invalid, "This upload is already complete"};
   if (one->wish.length && one->arrived + size > *one->wish.length)
-    co_return msg::file_refusal{422, "More than the announced " + std::to_string(*one->wish.length) +
-                                         " bytes were received"};
+    co_return msg::file_refusal{msg::outcome::invalid, "More than the announced " +
+                                                           std::to_string(*one->wish.length) +
+                                                           " bytes were received"};
   why = co_await let_others_follow(one, one->arrived);
   if (why)
     co_return why;
@@ -265,8 +269,8 @@ awaitable<msg::landed> upload_book::finish(upload_ptr one) {
   msg::landed out;
   out.why = end_of(*one);
   if (!out.why && one->wish.length && one->arrived != *one->wish.length)
-    out.why = {422, std::to_string(one->arrived) + " of " + std::to_string(*one->wish.length) +
-                        " bytes were received"};
+    out.why = {msg::outcome::invalid, std::to_string(one->arrived) + " of " +
+                                          std::to_string(*one->wish.length) + " bytes were received"};
   if (out.why)
     co_return out;
   const in_use mark(one->busy);
@@ -294,7 +298,7 @@ awaitable<msg::landed> upload_book::finish(upload_ptr one) {
     else
       finished_.erase(one->wish.id);
     if (fits_majority(0))
-      out.why = {503,
+      out.why = {msg::outcome::unavailable,
                  "No majority of the members has this content, so the file was not committed. Try again"};
     else // they said so after the upload had begun
       out.why = no_room(out.what.size);
@@ -308,7 +312,7 @@ awaitable<msg::source_result> upload_book::open(std::string id) {
   msg::source_result out;
   const auto at = uploads_.find(id);
   if (at == uploads_.end()) {
-    out.why = {404, "This member is not receiving that upload"};
+    out.why = {msg::outcome::not_found, "This member is not receiving that upload"};
     co_return out;
   }
   const auto one = at->second;
@@ -320,7 +324,7 @@ awaitable<msg::source_result> upload_book::open(std::string id) {
   };
   auto reader = co_await worker_.run(work_lane::urgent, std::move(work));
   if (!reader) {
-    out.why = {404, "This upload has ended: " + reader.failure().what};
+    out.why = {msg::outcome::not_found, "This upload has ended: " + reader.failure().what};
     co_return out;
   }
   out.size = one->wish.length;
@@ -339,14 +343,14 @@ awaitable<msg::file_piece> upload_book::read_growing(upload_ptr one, std::shared
     co_await one->busy.changed(one->busy.version(), until);
   if (at >= one->arrived) {
     if (!one->what)
-      out.why = {503, "This upload ended before it was complete"};
+      out.why = {msg::outcome::unavailable, "This upload ended before it was complete"};
     co_return out;
   }
   const auto some = std::min<std::uint64_t>(room, one->arrived - at);
   auto work = [from, at, some] { return from->read(at, static_cast<std::size_t>(some)); };
   auto got = co_await worker_.run(work_lane::bulk, std::move(work));
   if (!got) {
-    out.why = {503, "This upload cannot be read: " + got.failure().what};
+    out.why = {msg::outcome::unavailable, "This upload cannot be read: " + got.failure().what};
     co_return out;
   }
   facts_.status.served += got->size();

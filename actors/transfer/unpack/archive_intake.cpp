@@ -42,7 +42,7 @@ void archive_intake::step() {
     if (next.entry)
       take_entry(std::move(*next.entry));
     else if (next.malformed)
-      refuse(422, "The archive cannot be read: its reader failed");
+      refuse(msg::outcome::invalid, "The archive cannot be read: its reader failed");
     else
       read_more();
   }
@@ -54,7 +54,7 @@ bool archive_intake::read_more() {
   at_ = 0;
   const auto more = from_();
   if (more.empty()) {
-    refuse(422, "The archive cannot be read: its reader ended early");
+    refuse(msg::outcome::invalid, "The archive cannot be read: its reader ended early");
     return false;
   }
   buffer_ += more;
@@ -65,7 +65,7 @@ void archive_intake::take_entry(archive_entry entry) {
   if (entry.what == entry_kind::data) {
     data_left_ = entry.size;
     if (key_.empty())
-      refuse(422, "The archive cannot be read: its reader failed");
+      refuse(msg::outcome::invalid, "The archive cannot be read: its reader failed");
     return;
   }
   end_file();
@@ -74,16 +74,17 @@ void archive_intake::take_entry(archive_entry entry) {
   if (entry.what == entry_kind::end)
     return finish();
   if (entry.what == entry_kind::failure)
-    return refuse(422, "The archive cannot be read: " + entry.target);
+    return refuse(msg::outcome::invalid, "The archive cannot be read: " + entry.target);
   if (++entries_ > most_archive_entries)
-    return refuse(422, "The archive has more than " + std::to_string(most_archive_entries) + " entries");
+    return refuse(msg::outcome::invalid,
+                  "The archive has more than " + std::to_string(most_archive_entries) + " entries");
   name_bytes_ += entry.path.size() + entry.target.size();
   if (name_bytes_ > most_archive_names)
-    return refuse(422, "The names in the archive have more than " + std::to_string(most_archive_names) +
-                           " bytes together");
+    return refuse(msg::outcome::invalid, "The names in the archive have more than " +
+                                             std::to_string(most_archive_names) + " bytes together");
   auto key = entry_key(entry.path);
   if (!key || (key->ends_with('/') != (entry.what == entry_kind::directory) && !key->empty()))
-    return refuse(422, "The archive contains an invalid file name: " + entry.path);
+    return refuse(msg::outcome::invalid, "The archive contains an invalid file name: " + entry.path);
   if (key->empty())
     return; // its own folder
   if (entry.what == entry_kind::directory)
@@ -172,14 +173,14 @@ void archive_intake::finish() {
     return;
   const auto cut = image_bytes_ > 0 ? size_defect(image_bytes_, unpacked_) : std::string();
   if (!cut.empty())
-    return refuse(422, cut);
+    return refuse(msg::outcome::invalid, cut);
   result_.why = names_.finish(result_.files, &result_.warnings);
   if (result_.why)
     result_.files.clear();
   from_ = nullptr;
 }
 
-void archive_intake::refuse(unsigned status, std::string text) {
+void archive_intake::refuse(msg::outcome status, std::string text) {
   result_.files.clear();
   result_.why = {status, std::move(text)};
   long_.reset();
@@ -191,9 +192,10 @@ void archive_intake::refuse(unsigned status, std::string text) {
 
 void archive_intake::refuse(const wal::error& failed) {
   if (failed.kind == wal::error_kind::no_space)
-    return refuse(507, "There is no disk space for the archive's contents: " + std::to_string(unpacked_) +
-                           " bytes were extracted before the disk was full. " + failed.what);
-  refuse(500, "The archive's contents cannot be written: " + failed.what);
+    return refuse(msg::outcome::no_space,
+                  "There is no disk space for the archive's contents: " + std::to_string(unpacked_) +
+                      " bytes were extracted before the disk was full. " + failed.what);
+  refuse(msg::outcome::failed, "The archive's contents cannot be written: " + failed.what);
 }
 
 } // namespace holdfast::transfer

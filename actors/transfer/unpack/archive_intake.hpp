@@ -32,7 +32,7 @@ public:
 
   void step();
   [[nodiscard]] bool ended() const { return from_ == nullptr; }
-  /// Once it ended: what came out, synced and pinned here, or why not (422, 507).
+  /// Once it ended: what came out, synced and pinned here, or why not.
   [[nodiscard]] msg::unpacked take() { return std::move(result_); }
 
   /// The content that came out, and how often this intake pinned each.
@@ -46,7 +46,7 @@ private:
   void end_file();
   void settle();
   void finish();
-  void refuse(unsigned status, std::string text);
+  void refuse(msg::outcome status, std::string text);
   void refuse(const wal::error& failed);
 
   blob_store& into_;

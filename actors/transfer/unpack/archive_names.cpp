@@ -152,7 +152,8 @@ msg::file_refusal archive_names::finish(std::vector<msg::unpacked_file>& out,
   try {
     tree.copy_directory("", "");
   } catch (const std::length_error& error) {
-    return {422, std::string("The links of the archive cannot be expanded: ") + error.what()};
+    return {msg::outcome::invalid,
+            std::string("The links of the archive cannot be expanded: ") + error.what()};
   }
   if (warnings) {
     for (auto at = tree.skipped.begin(); at != tree.skipped.end() && warnings->size() < most_warnings; ++at)
@@ -179,7 +180,7 @@ msg::file_refusal archive_names::finish(std::vector<msg::unpacked_file>& out,
     // A directory must not be a file itself either, so it is asked for something inside.
     const auto file = blocked(one.path.ends_with('/') ? one.path + "x" : one.path);
     if (!file.empty())
-      return {422, "The archive has " + file + " as a file and as a directory"};
+      return {msg::outcome::invalid, "The archive has " + file + " as a file and as a directory"};
   }
   return {};
 }

@@ -23,7 +23,7 @@ public:
   void add_skipped(const std::string& key, std::string cause);
 
   /// All files and directories by key, with links replaced by what they lead to. `warnings` gets what is left out.
-  /// 422 when a file is where a directory must be, or the links expand beyond the limits of an archive.
+  /// Refuses when a file is where a directory must be, or the links expand beyond the limits of an archive.
   [[nodiscard]] msg::file_refusal finish(std::vector<msg::unpacked_file>& out,
                                          std::vector<std::string>* warnings = nullptr) const;
 

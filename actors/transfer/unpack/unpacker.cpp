@@ -41,7 +41,7 @@ struct begun_intake {
   msg::file_refusal why;
 };
 
-begun_intake refuse_archive(unsigned status, std::string text) {
+begun_intake refuse_archive(msg::outcome status, std::string text) {
   return {nullptr, {status, std::move(text)}};
 }
 
@@ -50,15 +50,15 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
   auto opened = blobs.open(archive.id);
   const auto path = blobs.path_of(archive.id);
   if (!opened || path.empty())
-    return refuse_archive(503, "The archive is not complete on this member yet");
+    return refuse_archive(msg::outcome::unavailable, "The archive is not complete on this member yet");
   const auto start = (*opened)->read(0, image_start);
   if (!start)
-    return refuse_archive(500, "The archive cannot be read: " + start.failure().what);
+    return refuse_archive(msg::outcome::failed, "The archive cannot be read: " + start.failure().what);
   if (auto defect = image_defect(*start); !defect.empty())
-    return refuse_archive(422, std::move(defect));
+    return refuse_archive(msg::outcome::invalid, std::move(defect));
   const net::unique_fd file(::open((root + "/" + path).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   if (!file.valid())
-    return refuse_archive(503, "The archive cannot be opened on this member");
+    return refuse_archive(msg::outcome::unavailable, "The archive cannot be opened on this member");
   const std::shared_ptr<blob_reader> held = std::move(*opened);
   const auto child = std::make_shared<explode_child>(file);
   auto read = [held, child] { return child->read(); };
@@ -81,7 +81,8 @@ awaitable<msg::unpacked> unpacker::unpack(msg::unpack_wish_ptr wish) {
   msg::unpacked out;
   out.why = links_.why_not();
   if (!can_read_archives())
-    out.why = {501, "This server was built without libarchive, and unpacks no archives"};
+    out.why = {msg::outcome::unsupported,
+               "This server was built without libarchive, and unpacks no archives"};
   if (out.why)
     co_return out;
   const auto began = steady::now();
@@ -102,7 +103,7 @@ awaitable<msg::unpacked> unpacker::unpack(msg::unpack_wish_ptr wish) {
   out.holders = co_await links_.majority_of(std::move(ids), until);
   if (out.holders.empty()) {
     out.files.clear();
-    out.why = {503,
+    out.why = {msg::outcome::unavailable,
                wish->name + ": the archive's contents did not reach a majority of the members; try again"};
   }
   co_return out;
@@ -113,8 +114,9 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
   while (busy_ && !facts_.closed && steady::now() < until)
     co_await rest(unpack_pause);
   if (busy_ || facts_.closed) {
-    out.why = {503, facts_.closed ? "The file service of this node is restarting"
-                                  : "Other archives are being unpacked; try again later"};
+    out.why = {msg::outcome::unavailable, facts_.closed
+                                              ? "The file service of this node is restarting"
+                                              : "Other archives are being unpacked; try again later"};
     co_return out;
   }
   busy_ = true;
@@ -134,14 +136,15 @@ awaitable<msg::unpacked> unpacker::take_apart(msg::blob archive, instant until) 
     if (begun.work && begun.work->ended())
       out = begun.work->take();
     else if (begun.work && facts_.closed)
-      out.why = {503, "The file service of this node is restarting"};
+      out.why = {msg::outcome::unavailable, "The file service of this node is restarting"};
     else if (begun.work)
-      out.why = {422, "The archive was not unpacked within 30 minutes: unpack it and upload its directory"};
+      out.why = {msg::outcome::invalid,
+                 "The archive was not unpacked within 30 minutes: unpack it and upload its directory"};
     if (out.why && begun.work && facts_.status.shares_tree_with.empty())
       co_await withdraw(begun.work->added());
   } catch (const std::exception& failure) {
     runtime::rethrow_cancellation(failure);
-    out.why = {500, std::string("The archive cannot be unpacked: ") + failure.what()};
+    out.why = {msg::outcome::failed, std::string("The archive cannot be unpacked: ") + failure.what()};
   }
   if (!out.why)
     co_await note_held(out.files);

@@ -1,6 +1,7 @@
 #include "nodefiles/join_file.hpp"
 
 #include "nodefiles/log_backup.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/uuid.hpp"
 
@@ -76,23 +77,15 @@ bool read_state(const rapidjson::Value& object, const char* name, msg::ha_state&
 
 std::string to_json(const std::vector<join_member>& members) {
   std::vector<std::string> items;
-  for (const auto& member : members) {
-    items.push_back(msg::json_object()
-                        .text("RaftID", member.raft_id)
-                        .text("ConsensusID", member.consensus_id)
-                        .text("ConsensusAddr", member.consensus_addr)
-                        .text("ApiUrl", member.api_url)
-                        .number("Starts", member.starts)
-                        .text("PublicKey", member.public_key)
-                        .take());
-  }
+  for (const auto& member : members)
+    items.push_back(json::encode(member));
   return msg::json_list(items);
 }
 
 join_member parse_join_member(const rapidjson::Value& object) {
-  return {msg::text_at(object, "RaftID"),      msg::text_at(object, "ConsensusAddr"),
-          msg::text_at(object, "ApiUrl"),      msg::number_at(object, "Starts"),
-          msg::text_at(object, "ConsensusID"), msg::text_at(object, "PublicKey")};
+  join_member out;
+  json::read_value(object, out);
+  return out;
 }
 
 std::string to_json(const join_intent& intent) {

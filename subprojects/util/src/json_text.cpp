@@ -54,6 +54,10 @@ void object_writer::text(std::string_view name, std::string_view value) {
   key(name);
   write_as_utf8(out_, value);
 }
+void object_writer::string(std::string_view value) {
+  write_as_utf8(out_, value);
+}
+
 void object_writer::flag(std::string_view name, bool value) {
   key(name);
   out_.Bool(value);

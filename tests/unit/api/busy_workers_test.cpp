@@ -29,7 +29,7 @@ TEST_CASE("an account without rights that changes its password all the time keep
 
 TEST_CASE("the node goes on looking whether the well-known password stands when its worker was busy") {
   system_world world;
-  world.node->cluster_says.json = "{}";
+  world.node->cluster_says = {};
   const auto says = [&world](std::string_view what) {
     return world.get("system/consensus/health").body.find(what) != std::string::npos;
   };
@@ -39,9 +39,12 @@ TEST_CASE("the node goes on looking whether the well-known password stands when 
   int done = 0;
   int refused = 0;
   for (int n = 0; n < 70; ++n) {
-    auto piece = [released] { released.wait(); };
+    auto piece = [released] {
+      released.wait();
+      return true;
+    };
     asio::co_spawn(world.loop, world.instance->auth().run_blocking(std::move(piece)),
-                   [&](const std::exception_ptr& thrown) { ++(thrown ? refused : done); });
+                   [&](const std::exception_ptr& thrown, bool) { ++(thrown ? refused : done); });
   }
   world.until([&] { return refused == 5; });
   CHECK(world.call("PUT", "users/rocketskates/password", R"({"Password":"a new one"})").status == 200);

@@ -57,7 +57,7 @@ TEST_CASE("contract 2, 4: what cannot be done with a file is refused in the word
   CHECK(w.ask("GET", "files").body == R"(["foo"])");
   for (const char* path : {"files/.holdfast/x", "files/a/", "files/a//b"})
     CHECK_MESSAGE(w.ask("POST", path, "x").status == 422, path);
-  w.files.refusal = {507, "no room"};
+  w.files.refusal = {msg::outcome::no_space, "no room"};
   CHECK(w.ask("POST", "files/large", std::string(100'000, 'y')).status == 507);
   CHECK(w.ask("GET", "files/large").status == 404);
 }

@@ -19,8 +19,10 @@ public:
   asio::awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish) override { co_return nullptr; }
   asio::awaitable<bool> drawn(std::uint64_t) override { co_return true; }
   asio::awaitable<msg::files_status_ptr> status() override { co_return says; }
-  asio::awaitable<std::string> control(std::string verb, std::string path) override {
-    orders.push_back(verb + " " + path);
+  asio::awaitable<std::string> control(msg::file_operation verb, std::string path) override {
+    orders.push_back(std::string(std::array{"verify", "adopt", "look", "reload", "held"}.at(
+                         static_cast<std::size_t>(verb))) +
+                     " " + path);
     co_return refusal;
   }
   msg::files_status_ptr says;

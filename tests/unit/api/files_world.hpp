@@ -44,7 +44,7 @@ public:
     if (refusal)
       out.why = refusal;
     else if (wish.offset != one.bytes.size())
-      out.why = {409, "the upload is elsewhere"};
+      out.why = {msg::outcome::conflict, "the upload is elsewhere"};
     else
       out.to = std::make_shared<into_memory>(*this, wish.id);
     one.wish = std::move(wish);
@@ -54,7 +54,7 @@ public:
     msg::upload_state out;
     const auto found = parts.find(id);
     if (found == parts.end()) {
-      out.why = {404, "Not Found"};
+      out.why = {msg::outcome::not_found, "Not Found"};
       co_return out;
     }
     out.wish = found->second.wish;
@@ -70,7 +70,7 @@ public:
     msg::source_result out;
     const auto found = blobs.find(to_string(what.id));
     if (found == blobs.end())
-      out.why = {404, "no member has it"};
+      out.why = {msg::outcome::not_found, "no member has it"};
     else
       out.from = std::make_shared<from_memory>(found->second);
     co_return out;
@@ -86,9 +86,11 @@ public:
   }
   asio::awaitable<msg::files_status_ptr> status() override { co_return told; }
   msg::files_status_ptr told;
-  asio::awaitable<std::string> control(std::string verb, std::string path) override {
-    controls.push_back(verb + ' ' + path);
-    co_return verb == "held" ? not_held : "";
+  asio::awaitable<std::string> control(msg::file_operation verb, std::string path) override {
+    controls.push_back(std::string(std::array{"verify", "adopt", "look", "reload", "held"}.at(
+                           static_cast<std::size_t>(verb))) +
+                       ' ' + path);
+    co_return verb == msg::file_operation::held ? not_held : "";
   }
 
 private:

@@ -29,7 +29,7 @@ public:
     if (const auto found = content.find(what.id); found != content.end())
       out.from = std::make_shared<text_source>(found->second);
     else
-      out.why = {503, "nobody has it"};
+      out.why = {msg::outcome::unavailable, "nobody has it"};
     co_return out;
   }
   awaitable<msg::landing_result> receive(msg::upload_wish) override {
@@ -42,7 +42,7 @@ public:
   awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish) override { co_return nullptr; }
   awaitable<bool> drawn(std::uint64_t) override { co_return true; }
   awaitable<msg::files_status_ptr> status() override { co_return nullptr; }
-  awaitable<std::string> control(std::string, std::string) override { co_return std::string(); }
+  awaitable<std::string> control(msg::file_operation, std::string) override { co_return std::string(); }
 
 private:
   struct text_source final : msg::source {

@@ -181,7 +181,7 @@ TEST_CASE("C-06, STA-05, STA-06 secrets are told in the introduction alone, and 
     CHECK(body.find("the-cluster-token") == std::string::npos);
     CHECK(body.find("the-root-key") == std::string::npos);
   }
-  world.node->cluster_says.json = msg::to_json(*world.node->state, msg::secrets::keep);
+  world.node->cluster_says.body = msg::node_settings{*world.node->state, msg::secrets::keep};
   const auto intro = world.get("system/consensus/introduction").body;
   CHECK(intro.find("\"Token\":\"the-cluster-token\"") != std::string::npos);
   CHECK(intro.find("\"Key\":\"the-root-key\"") != std::string::npos);
@@ -211,7 +211,7 @@ TEST_CASE("a new certificate is the cluster's, or the node's where there is no c
   CHECK(post(good.cert).status == 200);
   CHECK(world.node->cluster_calls == std::vector<std::string>{"certificate"});
   CHECK(world.node->own_certificate.empty());
-  world.node->cluster_says = {503, "", {"The certificate was not replaced"}};
+  world.node->cluster_says = {msg::outcome::unavailable, {"The certificate was not replaced"}};
   CHECK(post(good.cert).status == 503);
 }
 
@@ -225,7 +225,7 @@ TEST_CASE("STA-08, B-04 failOverSafe waits between 50 ms and 5 s and refuses the
 
 TEST_CASE("REM-04, C-05 a refusal of the cluster reaches raw HTTP in the contract's shape") {
   system_world world;
-  world.node->cluster_says = {409, "", {"This is the active node; hand over first"}};
+  world.node->cluster_says = {msg::outcome::conflict, {"This is the active node; hand over first"}};
   const auto refused = world.call("DELETE", "system/consensus/node/01234567-89ab-cdef-0123-456789abcdef");
   CHECK(refused.status == 409);
   CHECK(refused.body.find("\"Messages\":[\"This is the active node; hand over first\"],\"Code\":409") !=

@@ -124,12 +124,14 @@ public:
   msg::trust_status trust_says;
   msg::member_trust_status member_trust() const override { return own_trust; }
   msg::member_trust_status own_trust;
-  asio::awaitable<std::string> control(std::string verb, std::string name) override {
-    controlled.emplace_back(verb, name);
+  asio::awaitable<std::string> control(msg::actor_command verb, std::string name) override {
+    controlled.emplace_back(msg::actor_command_names.at(static_cast<std::size_t>(verb)), name);
     co_return name == "replay" ? "" : "there is no actor " + name;
   }
   msg::ha_state_ptr ha_state() const override { return state; }
-  std::optional<msg::license_facts> license(const msg::object_view&) const override { return entitlement; }
+  asio::awaitable<std::optional<msg::license_facts>> license(msg::view_ptr) override {
+    co_return entitlement;
+  }
   std::optional<msg::license_facts> entitlement;
   net::http_server_stats http() const override { return {}; }
   net::pem_pair certificate() const override { return {"cert", "key"}; }

@@ -3,8 +3,10 @@
 #pragma once
 
 #include "actors/cluster/trust_exchange.hpp"
+#include "actors/protocol/outcome_status.hpp"
 #include "crypto/trust_roots.hpp"
 #include "util/base64.hpp"
+#include "util/json_fields.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -19,6 +21,13 @@ namespace holdfast::cluster::test {
 inline const std::string shown_fingerprint(64, 'a');
 inline constexpr raft::node_id asked_id{1, 1};
 inline constexpr raft::node_id asking_id{1, 2};
+
+/// As the API sends it.
+struct wire_answer {
+  unsigned status = 0;
+  std::string json;
+  std::vector<std::string> messages;
+};
 
 class asked_member {
 public:
@@ -42,10 +51,9 @@ public:
   /// As a member that has just been started.
   void forget() { exchange_ = std::make_unique<trust_exchange>(tools_); }
 
-  msg::cluster_answer ask(std::string body, std::string from = "192.0.2.7") {
+  wire_answer ask(std::string body, std::string from = "192.0.2.7") {
     msg::cluster_answer out;
-    msg::exchange_trust call;
-    call.body = std::move(body);
+    auto call = json::decode<msg::exchange_trust>(body).value_or(msg::exchange_trust{});
     call.from = std::move(from);
     auto work = exchange_->answer(std::move(call));
     boost::asio::co_spawn(io_, std::move(work),
@@ -56,7 +64,7 @@ public:
                           });
     io_.restart();
     io_.run();
-    return out;
+    return {protocol::to_status(out.status), json::encode(out.body), out.messages};
   }
 
   /// The other one is taken out of the cluster.

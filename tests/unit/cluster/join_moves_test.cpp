@@ -20,7 +20,7 @@ TEST_CASE("SYN-18 the log stays where it is, under the new raft id, and gets its
   std::ofstream(root / "wal" / "log.1") << "entries";
 
   std::string now = "22222222-2222-4222-8222-222222222222";
-  cluster_config config;
+  data_locations config;
   config.base_root = root;
   config.wal = root / "wal";
   config.rename_log = [&now](const std::string& raft_id, const std::string&) {

@@ -9,7 +9,7 @@ namespace {
 
 using test::asked_member;
 
-std::string challenge_of(const msg::cluster_answer& answer) {
+std::string challenge_of(const cluster::test::wire_answer& answer) {
   rapidjson::Document doc;
   REQUIRE(msg::parse_object(answer.json, doc));
   return msg::text_at(doc, "Challenge");

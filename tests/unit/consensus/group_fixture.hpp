@@ -127,12 +127,10 @@ public:
 
 private:
   void wire(const msg::log_writer_actor& disk) {
-    const auto writer_ptr = caf::actor_cast<caf::strong_actor_ptr>(disk);
-    const auto replay_ptr = caf::actor_cast<caf::strong_actor_ptr>(replay);
-    const auto consensus_ptr = caf::actor_cast<caf::strong_actor_ptr>(consensus);
-    caf::anon_send(replay, msg::attach_atom::value, consensus_ptr, writer_ptr);
-    caf::anon_send(consensus, msg::attach_atom::value, writer_ptr, replay_ptr, caf::strong_actor_ptr{});
-    caf::anon_send(disk, msg::attach_atom::value, consensus_ptr, replay_ptr);
+    const auto wiring = runtime::test_wiring(consensus, replay, disk);
+    caf::anon_send(replay, msg::attach_atom::value, wiring);
+    caf::anon_send(consensus, msg::attach_atom::value, wiring);
+    caf::anon_send(disk, msg::attach_atom::value, wiring);
   }
 
   std::filesystem::path root_;

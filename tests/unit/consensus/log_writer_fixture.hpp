@@ -142,8 +142,7 @@ public:
 private:
   void start() {
     writer = world.system().spawn<replay::log_writer_impl>(directory_.open("log_writer", "node"), config_);
-    tell(msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(consensus_),
-         caf::actor_cast<caf::strong_actor_ptr>(replay_));
+    tell(msg::attach_atom::value, runtime::test_wiring(consensus_, replay_, caf::actor{}));
   }
 
   static raft::config members() {

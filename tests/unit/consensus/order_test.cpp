@@ -25,8 +25,9 @@ public:
   behavior_type make_behavior() override {
     using namespace msg;
     return {
-        [this](attach_atom, const caf::strong_actor_ptr& consensus, const caf::strong_actor_ptr& replay) {
-          disk_->consensus = caf::actor_cast<consensus_actor>(consensus);
+        [this](attach_atom, const group_wiring_ptr& group) {
+          disk_->consensus = group->consensus;
+          const auto& replay = group->replay;
           auto found = std::make_shared<recovered_log>();
           found->self = *raft::parse_node_id("11111111-2222-4333-8444-555555555555");
           found->cluster = *raft::parse_cluster_id("aaaaaaaa-2222-4333-8444-555555555555");
@@ -44,8 +45,7 @@ public:
         [](commit_atom, std::uint64_t, std::uint64_t) {},
         [](readlog_atom, const raft::log_read&) {},
         [](snapshot_atom, std::uint64_t, const frame_ptr&, const view_ptr&) {},
-        [](chunk_atom, const raft::snapshot_meta&, std::uint64_t, std::uint64_t,
-           const caf::strong_actor_ptr&) {},
+        [](chunk_atom, const raft::snapshot_meta&, std::uint64_t, std::uint64_t, const peer_actor&) {},
         [this](chunk_atom, const snapshot_bytes_ptr& chunk) { disk_->chunks.push_back(chunk); },
         [](install_atom, const raft::snapshot_meta&, bool) {},
         [](digests_atom, std::uint64_t) { return log_digest{}; },
@@ -76,12 +76,10 @@ struct paper_group {
     core.fatal = die;
     core.limits.max_uncommitted_entries = 8;
     consensus = world.system().spawn<consensus::consensus_impl>(directory.open("consensus", "node"), core);
-    const auto w = caf::actor_cast<caf::strong_actor_ptr>(writer);
-    const auto r = caf::actor_cast<caf::strong_actor_ptr>(replay);
-    const auto c = caf::actor_cast<caf::strong_actor_ptr>(consensus);
-    caf::anon_send(replay, msg::attach_atom::value, c, w);
-    caf::anon_send(consensus, msg::attach_atom::value, w, r, caf::strong_actor_ptr{});
-    caf::anon_send(writer, msg::attach_atom::value, c, r);
+    const auto wiring = runtime::test_wiring(consensus, replay, writer);
+    caf::anon_send(replay, msg::attach_atom::value, wiring);
+    caf::anon_send(consensus, msg::attach_atom::value, wiring);
+    caf::anon_send(writer, msg::attach_atom::value, wiring);
     world.settle();
   }
   ~paper_group() {
@@ -224,8 +222,7 @@ TEST_CASE("a read waits a millisecond at most for its round, and no earlier roun
     return caf::behavior{[rounds](msg::read_atom, std::uint64_t context) { rounds->push_back(context); },
                          [](msg::applied_atom, std::uint64_t, const msg::activation&) {}};
   });
-  caf::anon_send(store, msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(distant),
-                 caf::strong_actor_ptr{});
+  caf::anon_send(store, msg::attach_atom::value, runtime::test_wiring(distant, store, caf::actor{}));
   caf::anon_send(store, msg::snapshot_atom::value, msg::state_image_ptr{}, std::uint64_t{0},
                  std::uint64_t{0});
   const auto read = [&] {

@@ -1,9 +1,10 @@
 // What a member keeps of its own health over time: hold times of findings, trends, history, and the journal.
 // Requirements: LOG-05, C-23.
 #include "actors/health/journal.hpp"
+#include "actors/health/sample_history.hpp"
 #include "actors/health/trends.hpp"
-#include "actors/protocol/sample.hpp"
 #include "findings/finding_book.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
 #include <doctest/doctest.h>
@@ -81,7 +82,7 @@ TEST_CASE("trends: an actor that stands still, one that falls behind, and restar
   auto now = health_began;
   const auto look = [&](const msg::actor_row& row) {
     seen.look({row}, 0, now += 1s, 0);
-    return seen.json();
+    return json::encode(seen.current());
   };
   for (int idle = 0; idle < 9; ++idle)
     CHECK_FALSE(has_words(look(running_actor(5, 0)), "replay"));
@@ -104,22 +105,24 @@ TEST_CASE("trends: a disk that fills steadily has its time, one large upload giv
     steady.look({}, 360'000'000 - minute * 1'000'000, now, 0);
     once.look({}, minute < 50 ? 360'000'000 : 60'000'000, now, 0);
   }
-  CHECK(has_words(steady.json(), R"("DiskFullInS":1800)")); // 18,000 s, rounded
-  CHECK(has_words(once.json(), R"("DiskFullInS":0)"));
+  CHECK(has_words(json::encode(steady.current()), R"("DiskFullInS":1800)")); // 18,000 s, rounded
+  CHECK(has_words(json::encode(once.current()), R"("DiskFullInS":0)"));
 }
 
 TEST_CASE("the history has a rate every five seconds, for half an hour") {
-  rapidjson::Document health;
-  REQUIRE(msg::parse_object(R"({"ConsensusID":"a","Active":"a"})", health));
+  msg::member_health health;
+  health.consensus_id = health.consensus.active_id = "a";
   node::sample_history history;
-  node::member_counters now;
+  msg::member_counters now;
   for (std::uint64_t second = 1; second < 3600; ++second) {
     now.at = health_began + std::chrono::seconds(second);
     now.applied = second * 7;
     history.offer(health, now, 0);
   }
   rapidjson::Document line;
-  REQUIRE(msg::parse_object(history.line().json, line));
+  msg::health_answer answer;
+  answer.history = history.kept();
+  REQUIRE(msg::parse_object(protocol::event_lines(answer).front().json, line));
   REQUIRE(line["Writes"].Size() == 360);
   CHECK(line["Writes"][359].GetDouble() == 7);
   CHECK(line["Active"][0].GetDouble() == 1);
@@ -141,7 +144,7 @@ TEST_CASE("the journal goes on over a restart and a torn line, by the leader's c
   node::journal reader(folder.path);
   const auto all = read_all(reader);
   REQUIRE(all.size() == 2);
-  CHECK(to_json(all[1]) ==
+  CHECK(node::to_json(all[1]) ==
         R"({"Entry":2,"AtMs":2500,"Event":"test","Text":"two","Term":3,"Index":7,"Principal":"anna"})");
   CHECK(read_all(reader, 2000).size() == 1);
 }

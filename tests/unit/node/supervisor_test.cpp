@@ -76,7 +76,7 @@ struct tree {
     world.advance(1s);
   }
 
-  std::string control(const std::string& verb, const std::string& name) {
+  std::string control(msg::actor_command verb, const std::string& name) {
     return world.ask<std::string>(root, msg::control_atom::value, verb, name).value_or("no answer");
   }
   msg::actor_row row(const std::string& name) { return directory->find(name)->row(); }
@@ -87,7 +87,7 @@ struct tree {
 TEST_CASE("killing one child of a group restarts the whole group and nobody else") {
   tree nodes;
   const auto before = nodes.row("d").id;
-  CHECK(nodes.control("kill", "b").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "b").empty());
   nodes.world.advance(1s);
   CHECK(nodes.log == std::vector<std::string>{"start trio", "start solo", "stopped trio", "start trio"});
   for (const auto* name : {"a", "b", "c"}) {
@@ -102,7 +102,7 @@ TEST_CASE("a new life that was planned is no failure: no restart is counted and 
   tree nodes;
   const auto before = nodes.row("b").id;
   for (int i = 0; i < 10; ++i) { // more than a failing group may
-    CHECK(nodes.control("renew", "b").empty());
+    CHECK(nodes.control(msg::actor_command::renew, "b").empty());
     nodes.world.advance(100ms);
   }
   for (const auto* name : {"a", "b", "c"}) {
@@ -112,7 +112,7 @@ TEST_CASE("a new life that was planned is no failure: no restart is counted and 
   }
   CHECK(nodes.row("b").id != before);
   CHECK(nodes.verdict == "none");
-  CHECK(nodes.control("kill", "b").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "b").empty());
   nodes.world.advance(1s);
   CHECK(nodes.row("b").restarts == 1);
 }
@@ -129,18 +129,18 @@ TEST_CASE("the live tree names every actor with its parent, state and counters")
 TEST_CASE("a critical group that keeps failing is given up: failed in the tree, and the verdict says so") {
   tree nodes;
   for (int i = 0; i < 5; ++i) {
-    CHECK(nodes.control("kill", "a").empty());
+    CHECK(nodes.control(msg::actor_command::kill, "a").empty());
     nodes.world.advance(2500ms);
     CHECK(nodes.row("a").state == "running");
   }
   CHECK(nodes.verdict == "none");
-  CHECK(nodes.control("kill", "a").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "a").empty());
   nodes.world.advance(60s);
   CHECK(nodes.row("a").state == "failed");
   CHECK(nodes.row("c").state == "failed");
   CHECK(nodes.verdict == "trio failed permanently");
   CHECK(nodes.row("d").state == "running");
-  CHECK_FALSE(nodes.control("kill", "a").empty());
+  CHECK_FALSE(nodes.control(msg::actor_command::kill, "a").empty());
 }
 
 TEST_CASE("a vital group that failed for good ends the process, and no other one does") {
@@ -148,7 +148,7 @@ TEST_CASE("a vital group that failed for good ends the process, and no other one
     tree nodes(vital);
     for (int i = 0; i < 6; ++i) {
       CHECK(nodes.fatal.empty());
-      CHECK(nodes.control("kill", "a").empty());
+      CHECK(nodes.control(msg::actor_command::kill, "a").empty());
       nodes.world.advance(2500ms);
     }
     REQUIRE(nodes.fatal.size() == (vital ? 1 : 0));
@@ -160,13 +160,13 @@ TEST_CASE("a vital group that failed for good ends the process, and no other one
 TEST_CASE("a group that starts after another failed for good hears the verdict too") {
   tree nodes;
   for (int i = 0; i < 6; ++i) {
-    CHECK(nodes.control("kill", "a").empty());
+    CHECK(nodes.control(msg::actor_command::kill, "a").empty());
     nodes.world.advance(2500ms);
   }
   nodes.world.advance(60s);
   REQUIRE(nodes.verdict == "trio failed permanently");
   nodes.verdict = "none";
-  CHECK(nodes.control("kill", "d").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "d").empty());
   nodes.world.advance(1s);
   CHECK(nodes.row("d").state == "running");
   CHECK(nodes.verdict == "trio failed permanently");
@@ -175,7 +175,7 @@ TEST_CASE("a group that starts after another failed for good hears the verdict t
 TEST_CASE("a child that cannot be started counts as one that ended, and comes back") {
   tree nodes;
   nodes.refuse_starts = 2;
-  CHECK(nodes.control("kill", "d").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "d").empty());
   nodes.world.advance(2s);
   CHECK(nodes.row("d").state == "running");
   CHECK(nodes.row("d").restarts == 3);
@@ -184,23 +184,22 @@ TEST_CASE("a child that cannot be started counts as one that ended, and comes ba
 TEST_CASE(
     "suspend keeps a child's messages until resume; unknown names and verbs are refused with the reason") {
   tree nodes;
-  CHECK(nodes.control("suspend", "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
   CHECK(nodes.row("d").state == "suspended");
-  CHECK(nodes.control("resume", "d").empty());
+  CHECK(nodes.control(msg::actor_command::resume, "d").empty());
   nodes.world.settle();
   CHECK(nodes.row("d").state == "running");
-  CHECK(nodes.control("poison", "d").find("unknown verb") == 0);
-  CHECK(nodes.control("kill", "nobody") == "no actor of that name");
-  CHECK(nodes.control("kill", "node").find("stop the daemon") != std::string::npos);
+  CHECK(nodes.control(msg::actor_command::kill, "nobody") == "no actor of that name");
+  CHECK(nodes.control(msg::actor_command::kill, "node").find("stop the daemon") != std::string::npos);
   CHECK(nodes.row("node").state == "running");
 }
 
 TEST_CASE("a suspended child goes on by itself after a minute, each suspension counted for itself") {
   tree nodes;
-  CHECK(nodes.control("suspend", "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
   nodes.world.advance(40s);
-  CHECK(nodes.control("resume", "d").empty());
-  CHECK(nodes.control("suspend", "d").empty());
+  CHECK(nodes.control(msg::actor_command::resume, "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
   nodes.world.advance(40s); // the time of the first is over
   CHECK(nodes.row("d").state == "suspended");
   nodes.world.advance(21s);
@@ -209,8 +208,8 @@ TEST_CASE("a suspended child goes on by itself after a minute, each suspension c
 
 TEST_CASE("a critical child that leaves its messages alone makes the verdict bad until it moves again") {
   tree nodes;
-  CHECK(nodes.control("suspend", "b").empty());
-  CHECK(nodes.control("suspend", "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "b").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
   nodes.world.advance(20s);
   CHECK(nodes.verdict == "none"); // nobody wants anything of them
   caf::anon_send(nodes.actors.at("b"), poke_atom::value);
@@ -219,7 +218,7 @@ TEST_CASE("a critical child that leaves its messages alone makes the verdict bad
   CHECK(nodes.verdict == "none");
   nodes.world.advance(4s);
   CHECK(nodes.verdict == "b is not processing messages"); // d is not critical
-  CHECK(nodes.control("resume", "b").empty());
+  CHECK(nodes.control(msg::actor_command::resume, "b").empty());
   nodes.world.advance(2s);
   CHECK(nodes.verdict.empty());
 }
@@ -239,15 +238,15 @@ TEST_CASE(
   const auto kill_six_times = [&](const char* name) {
     for (int i = 0; i < 6; ++i) {
       nodes.world.advance(2500ms);
-      CHECK(nodes.control("kill", name).empty());
+      CHECK(nodes.control(msg::actor_command::kill, name).empty());
     }
     nodes.world.settle();
   };
-  CHECK_FALSE(nodes.control("revive", "d").empty());
+  CHECK_FALSE(nodes.control(msg::actor_command::revive, "d").empty());
   for (int round = 0; round < 2; ++round) { // each time it has all its restarts
     kill_six_times("d");
     CHECK(nodes.row("d").state == "failed");
-    CHECK(nodes.control("revive", "d").empty());
+    CHECK(nodes.control(msg::actor_command::revive, "d").empty());
     CHECK(nodes.row("d").state == "running");
   }
   kill_six_times("a");
@@ -259,7 +258,7 @@ TEST_CASE(
 
 TEST_CASE("R2: an actor that writes depend on is stuck after two seconds") {
   tree nodes;
-  CHECK(nodes.control("suspend", "c").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "c").empty());
   nodes.world.advance(1s);
   caf::anon_send(nodes.actors.at("c"), poke_atom::value);
   nodes.world.advance(1750ms);
@@ -271,12 +270,12 @@ TEST_CASE("R2: an actor that writes depend on is stuck after two seconds") {
 TEST_CASE("R3: a suspended root is silent, and goes on when it is told or after a minute") {
   tree nodes;
   for (const bool told : {true, false}) {
-    CHECK(nodes.control("suspend", "node").empty());
+    CHECK(nodes.control(msg::actor_command::suspend, "node").empty());
     nodes.pulses = 0;
     nodes.world.advance(59s);
     CHECK(nodes.pulses == 0);
     if (told)
-      CHECK(nodes.control("resume", "node").empty());
+      CHECK(nodes.control(msg::actor_command::resume, "node").empty());
     nodes.world.advance(2s);
     CHECK(nodes.pulses >= 4);
   }

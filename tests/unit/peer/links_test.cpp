@@ -25,7 +25,7 @@ constexpr const char* second_id = "22222222-2222-4333-8444-555555555555";
 /// Takes the place of consensus: monitors the faces it is told of and writes everything down.
 struct paper_notes {
   std::mutex guard;
-  caf::strong_actor_ptr face;
+  msg::peer_actor face;
   std::uint8_t version = 0;       ///< of raft messages, that may be sent to it
   std::vector<std::string> ended; ///< reasons of the faces that ended
   std::vector<std::string> frames;
@@ -45,7 +45,7 @@ caf::behavior paper_consensus(caf::event_based_actor* self, std::shared_ptr<pape
     });
   });
   return {
-      [self, notes](msg::peer_atom, raft::node_id, const caf::strong_actor_ptr& face, std::uint8_t version) {
+      [self, notes](msg::peer_atom, raft::node_id, const msg::peer_actor& face, std::uint8_t version) {
         if (face)
           self->monitor(caf::actor_cast<caf::actor>(face));
         notes->with([&](auto& n) {

@@ -2,6 +2,8 @@
 // Requirements: TLS-04, TLS-12.
 #include "actors/rotation/rotation_news.hpp"
 
+#include "actors/protocol/health_json.hpp"
+
 #include <doctest/doctest.h>
 
 #include <utility>
@@ -18,7 +20,7 @@ struct told_world {
   std::vector<std::string> objects;
   rotation_news news{[this](const msg::notice& one) {
     events.push_back(one.type + "." + one.action + "." + one.key);
-    objects.push_back(one.object);
+    objects.push_back(holdfast::protocol::to_json(one.object));
   }};
   rotation_news::steady_time at{1000h};
 };

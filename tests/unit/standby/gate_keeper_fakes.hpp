@@ -36,7 +36,7 @@ public:
         return msg::read_result{store_.view(), {}};
       }};
     }));
-    config.replay = as<msg::replay_actor>(actors_.back());
+    config.replay = as<msg::replay_group_actor>(actors_.back());
     actors_.push_back(runtime::spawn_function(system, [this](caf::event_based_actor*) {
       return caf::behavior{[](msg::ceiling_atom) {},
                            [this](msg::status_atom) {

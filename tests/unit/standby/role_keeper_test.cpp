@@ -8,6 +8,7 @@
 #include "actors/standby/streams/stream_list.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
 #include "util/base64.hpp"
+#include "util/json_fields.hpp"
 
 #include <doctest/doctest.h>
 
@@ -62,8 +63,8 @@ struct keeper_room {
     auto read = [this]() -> boost::asio::awaitable<msg::standby_place> { co_return *config.place->get(); };
     return loop.run(read());
   }
-  msg::cluster_answer change(bool active, bool force) {
-    auto work = [this, active, force]() -> boost::asio::awaitable<msg::cluster_answer> {
+  msg::standby_answer change(bool active, bool force) {
+    auto work = [this, active, force]() -> boost::asio::awaitable<msg::standby_answer> {
       msg::change_standby_role wish;
       wish.active = active;
       wish.force = force;
@@ -95,9 +96,9 @@ TEST_CASE("an answer about an epoch counts from its node alone, and once") {
   const auto shown = net::to_base64(key.public_raw());
   const heard_epoch own{"a", {4, "b"}, msg::standby_role::yielded, 812};
   const std::string nonce = "0123456789abcdef";
-  CHECK(read_question(to_question({nonce, {}}))->nonce == nonce);
-  CHECK_FALSE(read_question(to_question({"short", {}})));
-  const auto json = sign_answer(own, nonce, key);
+  CHECK(has_valid_nonce({nonce}));
+  CHECK_FALSE(has_valid_nonce({"short"}));
+  const auto json = json::encode(sign_answer(own, nonce, key));
   const auto read = read_answer(json, nonce, "a", shown);
   REQUIRE(read);
   CHECK(read->now == own.now);
@@ -122,7 +123,9 @@ TEST_CASE("SYN-11 what an asker says of its epoch and address counts when a know
   nodes.take(changed);
   CHECK(nodes.newest() == msg::epoch{});
   CHECK(nodes.url_of("b") == "https://old/");
-  nodes.take(read_question(to_question({"0123456789abcdef", sign_claim(claim, key)}))->asker);
+  nodes.take(
+      json::decode<epoch_question>(json::encode(epoch_question{"0123456789abcdef", sign_claim(claim, key)}))
+          ->asker);
   CHECK(nodes.newest() == claim.now);
   CHECK(nodes.url_of("b") == "https://new/");
 }
@@ -132,10 +135,10 @@ TEST_CASE("SYN-09 a passive node stays one, and says what a promotion would cost
   REQUIRE(
       runtime::loop_fixture::eventually([&] { return room.config.gate->bar() == msg::write_bar::passive; }));
   const auto refused = room.change(true, false);
-  CHECK(refused.status == 409);
+  CHECK(refused.status == msg::outcome::conflict);
   REQUIRE_FALSE(refused.messages.empty());
   CHECK(refused.messages.front().find("--force") != std::string::npos);
-  CHECK(room.change(false, false).status == 200); // it is passive already
+  CHECK(room.change(false, false).status == msg::outcome::done); // it is passive already
   CHECK_FALSE(room.place().serves);
   CHECK(room.place().passive);
 }
@@ -145,7 +148,7 @@ TEST_CASE("a room that alone was started again goes on serving") {
   REQUIRE(runtime::loop_fixture::eventually([&] { return room.place().serves; }));
   CHECK(room.config.gate->bar() == msg::write_bar::none);
   const auto refused = room.change(false, false); // nobody could take over
-  CHECK(refused.status == 409);
+  CHECK(refused.status == msg::outcome::conflict);
   CHECK(room.place().serves);
 }
 

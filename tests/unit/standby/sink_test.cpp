@@ -60,8 +60,7 @@ struct played_group {
               [](msg::role_atom, const msg::role_info&) {},
           };
         });
-    caf::anon_send(sink, msg::attach_atom::value, caf::actor_cast<caf::strong_actor_ptr>(writer),
-                   caf::actor_cast<caf::strong_actor_ptr>(replay), caf::strong_actor_ptr{});
+    caf::anon_send(sink, msg::attach_atom::value, runtime::test_wiring(sink, replay, writer));
     auto found = std::make_shared<msg::recovered_log>();
     found->applied = {2};
     for (std::uint64_t index = 1; index <= 4; ++index)

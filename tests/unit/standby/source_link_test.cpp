@@ -1,4 +1,5 @@
 // The first contact between its two ends, over TLS. Requirements: CFG-05, CFG-11, TOK-05, D-16.
+#include "actors/protocol/outcome_status.hpp"
 #include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/sink/contact_call.hpp"
 #include "actors/standby/sink/contact_host.hpp"
@@ -10,6 +11,7 @@
 #include "store/object_store.hpp"
 #include "store/system_secrets.hpp"
 #include "tests/unit/runtime/loop_fixture.hpp"
+#include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
 #include <doctest/doctest.h>
@@ -43,7 +45,7 @@ public:
     });
     config_.executor = loop_.io.get_executor();
     config_.ask = &loop_.host.ask();
-    config_.replay = caf::actor_cast<msg::replay_actor>(store);
+    config_.replay = caf::actor_cast<msg::replay_group_actor>(store);
     config_.options.token = shared_text;
     config_.ha_state = [this] { return std::make_shared<const msg::ha_state>(state); };
     config_.keep_trust = [this](pair_trust trust) { return keep(std::move(trust)); };
@@ -121,12 +123,13 @@ private:
   }
   awaitable<void> serve(std::shared_ptr<net::http_exchange> exchange) {
     const auto body = co_await exchange->read_body(std::size_t{1} << 20);
-    msg::meet_standby call{body.value_or(""), shown_instead.empty() ? fingerprint_ : shown_instead};
+    auto call = json::decode<msg::meet_standby>(body.value_or("")).value();
+    call.fingerprint = shown_instead.empty() ? fingerprint_ : shown_instead;
     const auto answer = co_await host_->answer(std::move(call));
     net::http_response response;
-    response.status = answer.status;
-    response.body =
-        answer.messages.empty() ? answer.json : R"({"Messages":[")" + answer.messages.front() + "\"]}";
+    response.status = protocol::to_status(answer.status);
+    response.body = answer.messages.empty() ? json::encode(answer.body)
+                                            : R"({"Messages":[")" + answer.messages.front() + "\"]}";
     co_await exchange->respond(std::move(response));
   }
 

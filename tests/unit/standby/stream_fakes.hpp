@@ -123,7 +123,7 @@ public:
     });
     config.log_writer =
         caf::actor_cast<msg::log_source_actor>(caf::actor_cast<caf::strong_actor_ptr>(writer_));
-    config.replay = caf::actor_cast<msg::replay_actor>(caf::actor_cast<caf::strong_actor_ptr>(replay_));
+    config.replay = caf::actor_cast<msg::replay_group_actor>(caf::actor_cast<caf::strong_actor_ptr>(replay_));
     streams.emplace(standby_tools{config, facts, [] {}, life_});
   }
   ~source() {

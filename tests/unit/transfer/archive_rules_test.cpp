@@ -93,7 +93,7 @@ TEST_CASE("a file where a directory must be refuses the archive") {
   names.add_file("a", numbered(1));
   names.add_file("a/b", numbered(2));
   std::vector<msg::unpacked_file> files;
-  CHECK(names.finish(files).status == 422);
+  CHECK(names.finish(files).status == msg::outcome::invalid);
 }
 
 TEST_CASE("images that would come out cut are refused") {

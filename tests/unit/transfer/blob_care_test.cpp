@@ -108,7 +108,7 @@ TEST_CASE("PRE-07 content that a program wrote into is given out only once its d
     REQUIRE(found.from);
     CHECK(read(found.from, 0).bytes == (now == "holdfast" ? "hold" : ""));
     const auto end = read(found.from, 4);
-    CHECK(end.why.status == (now == "holdfast" ? 0 : 503));
+    CHECK(end.why.status == (now == "holdfast" ? msg::outcome::done : msg::outcome::unavailable));
     CHECK(end.bytes == (now == "holdfast" ? "fast" : ""));
   }
 }

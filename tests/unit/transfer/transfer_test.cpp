@@ -202,7 +202,7 @@ TEST_CASE("content that somebody deleted below .holdfast counts as missing once 
   CHECK(state().missing == 0);
   const auto hex = to_string(what.id);
   REQUIRE(std::filesystem::remove(here.root / ".holdfast/blobs" / hex.substr(0, 2) / hex));
-  CHECK(here.loop.run(here.room->open(what, false)).why.status == 404);
+  CHECK(here.loop.run(here.room->open(what, false)).why.status == msg::outcome::not_found);
   CHECK(state().missing == 1);
   CHECK(runtime::loop_fixture::eventually([&] { // there is nobody to get it from
     (void)state();

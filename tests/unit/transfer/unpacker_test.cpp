@@ -138,12 +138,12 @@ TEST_CASE("an archive is refused as a whole, whatever is wrong with it") {
     return out.why;
   };
   const auto file = encode_entry({kind::file, "a", "", 0}) + data_of("hello");
-  CHECK(refusal(file).status == 422); // it has no end
-  CHECK(refusal("").status == 422);
+  CHECK(refusal(file).status == msg::outcome::invalid); // it has no end
+  CHECK(refusal("").status == msg::outcome::invalid);
   CHECK(refusal(file + encode_entry({kind::failure, "", "torn", 0})).text.find("torn") != std::string::npos);
-  CHECK(refusal(data_of("hello")).status == 422);
+  CHECK(refusal(data_of("hello")).status == msg::outcome::invalid);
   const auto outside = refusal(encode_entry({kind::file, "../../etc/passwd", "", 0}));
-  CHECK(outside.status == 422);
+  CHECK(outside.status == msg::outcome::invalid);
   CHECK(outside.text.find("../../etc/passwd") != std::string::npos);
   std::string links; // few entries, and much that each member would keep in memory
   for (std::size_t i = 0; i <= most_archive_names / 4000; ++i)
@@ -169,6 +169,6 @@ TEST_CASE("a tar archive comes out of the shut-in reader, and garbage is refused
   CHECK(out.files[2].content == out.files[1].content);
 
   CHECK(unpack_file(blobs, "this is no archive, but a text that is long enough to be looked at").why.status ==
-        422);
-  CHECK(unpack_file(blobs, archive.substr(0, 100'000)).why.status == 422);
+        msg::outcome::invalid);
+  CHECK(unpack_file(blobs, archive.substr(0, 100'000)).why.status == msg::outcome::invalid);
 }

@@ -114,7 +114,7 @@ TEST_CASE("content with another digest than the one sent along is refused, and n
   auto to = here.begin("one", 0, false, blob_of("something else").id);
   REQUIRE(to.to);
   CHECK_FALSE(desk::write(*to.to, "holdfast"));
-  CHECK(desk::finish(*to.to).why.status == 422);
+  CHECK(desk::finish(*to.to).why.status == msg::outcome::invalid);
   CHECK(here.blobs.all().empty());
   CHECK(here.blobs.parts().empty());
 }
@@ -128,13 +128,13 @@ TEST_CASE("an upload goes on where it was left, and nowhere else") {
   }
   CHECK(here.loop.run(here.book.state_of("one")).offset == 4);
   const auto wrong = here.begin("one", 3, true);
-  CHECK(wrong.why.status == 409);
+  CHECK(wrong.why.status == msg::outcome::conflict);
   CHECK(wrong.offset == 4);
   auto right = here.begin("one", 4, true);
   REQUIRE(right.to);
   CHECK_FALSE(desk::write(*right.to, "fast"));
   CHECK(desk::finish(*right.to).what == blob_of("holdfast"));
-  CHECK(here.begin("unknown", 4, true).why.status == 404);
+  CHECK(here.begin("unknown", 4, true).why.status == msg::outcome::not_found);
 }
 
 TEST_CASE("an upload that another member received whole can be ended here, by whoever began it") {
@@ -146,7 +146,7 @@ TEST_CASE("an upload that another member received whole can be ended here, by wh
     here.links.take("c", frames::held{{blob_of("holdfast").id}});
   });
   CHECK(here.loop.run(here.book.state_of("one")).offset == 8);
-  CHECK(here.begin("one", 0, true).why.status == 409);
+  CHECK(here.begin("one", 0, true).why.status == msg::outcome::conflict);
   auto to = here.begin("one", 8, true);
   REQUIRE(to.to);
   const auto got = desk::finish(*to.to);
@@ -176,7 +176,7 @@ TEST_CASE("a second request for an upload ends the first") {
   CHECK_FALSE(desk::write(*first.to, "hold"));
   auto second = here.begin("one", 4, true);
   REQUIRE(second.to);
-  CHECK(desk::write(*first.to, "more").status == 409);
+  CHECK(desk::write(*first.to, "more").status == msg::outcome::conflict);
   first.to.reset();
   CHECK_FALSE(desk::write(*second.to, "fast"));
   CHECK(desk::finish(*second.to).what == blob_of("holdfast"));
@@ -189,7 +189,7 @@ TEST_CASE("one user cannot take the places of everybody") {
     taken.push_back(here.begin("upload-" + std::to_string(i)));
     REQUIRE(taken.back().to);
   }
-  CHECK(here.begin("more").why.status == 503);
+  CHECK(here.begin("more").why.status == msg::outcome::unavailable);
   CHECK(here.begin("others", 0, false, std::nullopt, "somebody").to);
 }
 
@@ -218,7 +218,7 @@ TEST_CASE("a client that is slow does not keep the room from its next life") {
   const std::weak_ptr<void> room = here.life;
   here.life.reset();
   CHECK(runtime::loop_fixture::eventually([&] { return room.expired(); }));
-  CHECK(desk::write(*to.to, "hold").status == 503);
+  CHECK(desk::write(*to.to, "hold").status == msg::outcome::unavailable);
 }
 
 TEST_CASE("in a cluster the end of an upload waits until a majority holds it") {
@@ -250,7 +250,7 @@ TEST_CASE("a client that was lost while its upload waited for a majority need no
   CHECK_FALSE(state.why);
   CHECK(state.offset == 8);
   REQUIRE(first.wait_for(holdfast::timing::deadline) == std::future_status::ready);
-  CHECK(first.get().why.status == 409);
+  CHECK(first.get().why.status == msg::outcome::conflict);
   auto again = here.begin("one", 8, true);
   REQUIRE(again.to);
   boost::asio::post(here.loop.io, [&] { here.links.take("c", frames::held{{blob_of("holdfast").id}}); });
@@ -263,7 +263,7 @@ TEST_CASE("a member that is too old keeps files away, and is named") {
   setup->members[1].able = false;
   here.facts.setup = setup;
   const auto refused = here.begin("one");
-  CHECK(refused.why.status == 501);
+  CHECK(refused.why.status == msg::outcome::unsupported);
   CHECK(refused.why.text.find("Member b") != std::string::npos);
 }
 

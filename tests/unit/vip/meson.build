@@ -1,5 +1,5 @@
 test('unit: vip', executable('unit_vip', 'ticket_book_test.cpp', 'vip_actor_test.cpp', 'vip_crossing_test.cpp', 'vip_lease_test.cpp',
-  'vip_notice_test.cpp', 'vip_rules_test.cpp', dependencies: [unit_dep, vip_dep],
+  'vip_notice_test.cpp', 'vip_rules_test.cpp', dependencies: [protocol_dep, unit_dep, vip_dep],
   override_options: unit_options),
   suite: ['unit', 'pure', 'sanitize'], timeout: 60)
 test('vip: the guard on a real interface', executable('unit_vip_guard', 'guard_kernel_test.cpp',

@@ -1,5 +1,7 @@
 #include "actors/vip/vip_notice.hpp"
 
+#include "actors/protocol/health_json.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace holdfast::vip;
@@ -36,6 +38,7 @@ TEST_CASE("an event names the member where it happened, and is JSON whatever a s
   CHECK(event.action == "conflict");
   CHECK(event.key == "the-member");
   CHECK(event.time.ms == notice.time_ms);
-  CHECK(event.object == R"({"ConsensusID":"the-member","Address":"10.0.0.9/24","Interface":"eth0","Epoch":7,)"
-                        R"("Detail":"caf? \"quoted\""})");
+  CHECK(holdfast::protocol::to_json(event.object) ==
+        R"({"ConsensusID":"the-member","Address":"10.0.0.9/24","Interface":"eth0","Epoch":7,)"
+        R"("Detail":"caf? \"quoted\""})");
 }

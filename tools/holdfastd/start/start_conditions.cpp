@@ -159,7 +159,7 @@ std::string record_mounts(const base_layout& layout) {
     }
   }
   auto& files = cluster::real_files();
-  return lines.view().empty() ? remove_state_file(files, layout.raft + "/mounts")
+  return lines.view().empty() ? cluster::remove_state_file(files, layout.raft + "/mounts")
                               : cluster::write_atomically(files, layout.raft, "mounts", lines.view());
 }
 

@@ -83,7 +83,7 @@ boost::asio::awaitable<api_instance::log_step> api_instance::move_next_log(log_r
   wish.length = due->text.size();
   const auto kept = co_await keep_text(*parts_.files, std::move(wish), due->text);
   if (kept.why) {
-    if (kept.why.status != http_status::not_implemented)
+    if (kept.why.status != msg::outcome::unsupported)
       msg::log_line("job_log_stays").with("job", due->job).with("reason", kept.why.text).warn();
     co_return log_step::refused;
   }

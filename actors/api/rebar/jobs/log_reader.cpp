@@ -1,6 +1,7 @@
 #include "actors/api/rebar/jobs/log_reader.hpp"
 
 #include "actors/api/http/error_body.hpp"
+#include "actors/protocol/outcome_status.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -12,8 +13,11 @@ namespace {
 constexpr std::size_t most_of_part = std::size_t{256} << 10;
 
 [[noreturn]] void refuse_part(const std::string& job, const msg::file_refusal& why) {
-  throw api_error(
-      {"jobs", job, "GET", {"A part of the job's log cannot be read now: " + why.text}, why.status});
+  throw api_error({"jobs",
+                   job,
+                   "GET",
+                   {"A part of the job's log cannot be read now: " + why.text},
+                   protocol::to_status(why.status)});
 }
 
 } // namespace
@@ -62,7 +66,7 @@ boost::asio::awaitable<std::string> log_reader::next_of_parts() {
     const auto most = static_cast<std::size_t>(std::min<std::uint64_t>(most_of_part, part.size - at_));
     auto piece = co_await read_piece(*open_, at_, most);
     if (!piece.why && piece.bytes.empty())
-      piece.why = {http_status::internal_server_error, "it is truncated"};
+      piece.why = {msg::outcome::failed, "it is truncated"};
     if (piece.why)
       refuse_part(job_, piece.why);
     at_ += piece.bytes.size();

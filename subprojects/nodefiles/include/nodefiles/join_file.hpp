@@ -36,6 +36,11 @@ struct join_member {
   std::uint64_t starts = 0;   ///< of that member, as far as it told (msg::member_record::starts)
   std::string consensus_id{}; ///< by which people know it; empty: not known
   std::string public_key{};   ///< msg::member_record::public_key; empty: not known
+
+  static void fields(auto& self, auto&& map) {
+    map("RaftID", self.raft_id, "ConsensusID", self.consensus_id, "ConsensusAddr", self.consensus_addr,
+        "ApiUrl", self.api_url, "Starts", self.starts, "PublicKey", self.public_key);
+  }
 };
 
 struct join_intent {

@@ -80,6 +80,11 @@ struct standby_record {
 };
 [[nodiscard]] std::string to_json(const standby_record& record);
 [[nodiscard]] std::optional<standby_record> parse_standby(std::string_view json);
+[[nodiscard]] inline bool parse_record(std::string_view json, standby_record& out) {
+  const auto parsed = parse_standby(json);
+  out = parsed.value_or(out);
+  return parsed.has_value();
+}
 
 enum class standby_role : std::uint8_t {
   waiting,   ///< a passive that never had a whole copy: serves its status alone

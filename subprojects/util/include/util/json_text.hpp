@@ -37,6 +37,7 @@ public:
   using json_writer = rapidjson::Writer<rapidjson::StringBuffer>;
 
   void key(std::string_view name);
+  void string(std::string_view value);
   void text(std::string_view name, std::string_view value);
   void flag(std::string_view name, bool value);
   void number(std::string_view name, std::uint64_t value);
@@ -68,6 +69,7 @@ public:
   }
   /// `json` is taken as it is.
   json_object& raw(std::string_view name, const std::string& json);
+  [[nodiscard]] object_writer& writer() { return out_; }
   /// Ends the object; once.
   [[nodiscard]] std::string take();
 

@@ -94,3 +94,7 @@ void set_member(value& object, std::string_view name, value&& v, allocator& memo
 }
 
 } // namespace holdfast::json
+
+namespace holdfast::api {
+namespace json = holdfast::json;
+} // namespace holdfast::api

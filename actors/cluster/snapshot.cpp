@@ -1,0 +1,89 @@
+#include "actors/cluster/routing.hpp"
+
+#include "actors/cluster/own_record.hpp"
+
+namespace holdfast::cluster {
+
+msg::member_row routing::row_of(const msg::member_info& member) const {
+  const auto raft_id = to_string(member.id);
+  const bool own = raft_id == known_.own_raft_id();
+  msg::member_row row;
+  row.consensus_id = known_.to_consensus_id(raft_id);
+  row.name = name_of_member(row.consensus_id, known_, config_);
+  if (const auto found = known_.records.members.find(row.consensus_id);
+      found != known_.records.members.end()) {
+    const auto& record = found->second;
+    row.virt_interface = record.virt_interface;
+    row.virt_interface_script = record.virt_interface_script;
+    row.consensus_addr = record.consensus_addr;
+    row.api_url = record.api_url;
+    row.api_fingerprint = record.api_fingerprint;
+    row.observer = record.observer;
+  } else if (row.consensus_id == known_.state->consensus_id) {
+    row.virt_interface = known_.state->virt_interface;
+    row.virt_interface_script = known_.state->virt_interface_script;
+    row.consensus_addr = known_.state->consensus_addr;
+    row.api_url = without_inferred_url(*known_.state, config_).api_url;
+    row.api_fingerprint = config_.api_fingerprint();
+    row.observer = known_.state->observer;
+  }
+  if (known_.records.global)
+    row.cluster_fingerprint = known_.records.global->api_fingerprint;
+  row.learner = !member.votes;
+  if (own) {
+    row.handled = known_.own_handled;
+  } else if (const auto link = known_.link_up.find(raft_id);
+             known_.link_up.empty() || link == known_.link_up.end()) {
+    row.offline = true;
+  } else {
+    row.offline = !link->second;
+  }
+  if (const auto said = known_.handled.find(raft_id); said != known_.handled.end() && !own)
+    row.handled = said->second;
+  return row;
+}
+
+void routing::publish() const {
+  if (known_.closed)
+    return;
+  const auto previous = config_.snapshot->get();
+  auto next = std::make_shared<msg::cluster_snapshot>();
+  for (const auto& node : pair_nodes(known_, config_)) {
+    auto& row = next->rows.emplace_back().second;
+    row.consensus_id = node.id;
+    row.name = node.name;
+    row.api_url = node.api_url;
+    row.api_fingerprint = node.api_fingerprint;
+    row.observer = node.observer;
+    row.offline = !node.reachable;
+    row.passive = !node.active;
+    if (node.id != known_.state->consensus_id)
+      continue;
+    row.virt_interface = known_.state->virt_interface;
+    row.virt_interface_script = known_.state->virt_interface_script;
+    row.handled = known_.own_handled;
+  }
+  const auto add_id = [&](const std::string& raft_id) {
+    next->consensus_ids[raft_id] = known_.to_consensus_id(raft_id);
+  };
+  if (known_.members()) {
+    add_id(known_.own_raft_id());
+    next->removed = known_.members()->removed;
+  }
+  if (known_.members() && next->rows.empty()) {
+    for (const auto& member : known_.members()->members)
+      next->rows.emplace_back(to_string(member.id), row_of(member));
+  }
+  for (const auto& [id, record] : known_.records.members)
+    add_id(record.raft_id);
+  for (const auto& member : known_.noted_members())
+    add_id(member.raft_id);
+  next->trust = trust_.status();
+  next->backup_bytes = backups_.bytes();
+  next->format = known_.records.format();
+  next->counted_term = known_.role.leader.is_nil() ? previous->counted_term : known_.role.term.value;
+  next->elections = previous->elections + (next->counted_term != previous->counted_term ? 1 : 0);
+  config_.snapshot->set(std::move(next));
+}
+
+} // namespace holdfast::cluster

@@ -1,0 +1,155 @@
+// What the actor `cluster` replies to calls. The keys are part of the API and of the protocol between members.
+#pragma once
+
+#include "messages/outcome.hpp"
+#include "nodefiles/join_file.hpp"
+#include "store/cluster_records.hpp"
+
+namespace holdfast::msg {
+
+struct node_settings {
+  ha_state state{};
+  secrets shown{};
+};
+
+[[nodiscard]] inline std::string to_json(const node_settings& settings) {
+  return to_json(settings.state, settings.shown);
+}
+
+struct introduction {
+  bool load_balanced = false;
+  bool enabled = false;
+  bool consensus_enabled = false;
+  std::string consensus_join{};
+  std::string virt_addr{};
+  std::string hostname{};
+  std::string active_uri{};
+  std::string token{};
+  std::string ha_id{};
+  bool valid = false;
+  std::vector<trust_root> roots{};
+  static void fields(auto& self, auto&& map) {
+    map("LoadBalanced", self.load_balanced, "Enabled", self.enabled, "ConsensusEnabled",
+        self.consensus_enabled, "ConsensusJoin", self.consensus_join, "VirtAddr", self.virt_addr,
+        "ServerHostname", self.hostname, "ActiveUri", self.active_uri, "Token", self.token, "HaID",
+        self.ha_id, "Valid", self.valid, "Roots", self.roots);
+  }
+};
+
+struct join_ticket {
+  std::string url{};
+  std::string fingerprint{};
+  std::string id{};
+  std::string secret{};
+  std::uint64_t expires_ms = 0;
+  static void fields(auto& self, auto&& map) {
+    map("Url", self.url, "Fingerprint", self.fingerprint, "Id", self.id, "Secret", self.secret, "Expires",
+        self.expires_ms);
+  }
+};
+
+struct cluster_proof {
+  std::string signature{};
+  std::string root{};
+  static void fields(auto& self, auto&& map) { map("Signature", self.signature, "Root", self.root); }
+};
+
+/// Each step of the exchange sets some of these.
+struct trust_reply {
+  std::optional<std::string> challenge{};
+  std::optional<std::string> raft_id{};
+  std::optional<bool> removed{};
+  std::optional<std::vector<trust_root>> roots{};
+  std::optional<std::string> signature{};
+  static void fields(auto& self, auto&& map) {
+    map("Challenge", self.challenge, "RaftID", self.raft_id, "Removed", self.removed, "Roots", self.roots,
+        "Signature", self.signature);
+  }
+};
+
+struct admission_offer {
+  std::string cluster_id{};
+  std::string raft_id{};
+  std::uint64_t incarnation = 0;
+  bool keeps_log = false;
+  std::vector<cluster::join_member> members{};
+  static void fields(auto& self, auto&& map) {
+    map("ClusterID", self.cluster_id, "RaftID", self.raft_id, "Incarnation", self.incarnation, "KeepsLog",
+        self.keeps_log, "Members", self.members);
+  }
+};
+
+struct removed_member {
+  std::string consensus_id{};
+  std::optional<std::string> consensus_addr{};
+  std::optional<std::string> warning{};
+  static void fields(auto& self, auto&& map) {
+    map("ConsensusID", self.consensus_id, "ConsensusAddr", self.consensus_addr, "Warning", self.warning);
+  }
+};
+
+struct finished_upgrade {
+  std::uint64_t format = 0;
+  static void fields(auto& self, auto&& map) { map("Format", self.format); }
+};
+
+struct accepted_restart {
+  std::string consensus_id{};
+  std::string version{};
+  std::string installed{};
+  static void fields(auto& self, auto&& map) {
+    map("ConsensusID", self.consensus_id, "Version", self.version, "Installed", self.installed);
+  }
+};
+
+struct changed_address {
+  std::string address{};
+  std::string before{};
+  static void fields(auto& self, auto&& map) { map("VirtAddr", self.address, "Before", self.before); }
+};
+
+struct backup_assignment {
+  bool named = false;
+  std::string member{};
+  static void fields(auto& self, auto&& map) { map("Named", self.named, "Member", self.member); }
+};
+
+struct membership_reply {
+  bool active = false; ///< the member that responds
+  bool member = false;
+  std::uint64_t starts = 0;
+  std::uint64_t acknowledged = 0;
+  static void fields(auto& self, auto&& map) {
+    map("Active", self.active, "Member", self.member, "Starts", self.starts, "Acknowledged",
+        self.acknowledged);
+  }
+};
+
+struct digest_reply {
+  bool known = false;
+  std::uint64_t commands = 0;
+  std::uint64_t contents = 0;
+  static void fields(auto& self, auto&& map) {
+    map("Known", self.known, "Commands", self.commands, "Contents", self.contents);
+  }
+};
+
+struct copy_reply {
+  bool votes = false;
+  bool copied = false;
+  bool leader = false;
+  std::uint64_t last_term = 0;
+  std::uint64_t last_index = 0;
+  static void fields(auto& self, auto&& map) {
+    map("Votes", self.votes, "Copied", self.copied, "Leader", self.leader, "LastTerm", self.last_term,
+        "LastIndex", self.last_index);
+  }
+};
+
+using consensus_id = std::string;
+using cluster_answer =
+    call_result<bool, consensus_id, node_settings, introduction, join_ticket, cluster_proof, trust_reply,
+                admission_offer, removed_member, finished_upgrade, accepted_restart, changed_address,
+                backup_assignment, membership_reply, digest_reply, copy_reply>;
+
+} // namespace holdfast::msg
