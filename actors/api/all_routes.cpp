@@ -2,30 +2,20 @@
 
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/object_routes.hpp"
-#include "actors/api/rebar/absent_routes.hpp"
-#include "actors/api/rebar/content/content_routes.hpp"
-#include "actors/api/rebar/jobs/job_routes.hpp"
-#include "actors/api/rebar/machines/machine_routes.hpp"
-#include "actors/api/rebar/params/param_routes.hpp"
-#include "actors/api/rebar/validation_routes.hpp"
 #include "actors/api/system/interfaces.hpp"
 
 namespace holdfast::api {
 
 void add_all_routes(router& routes, event_hub& hub, std::shared_ptr<log_ring> ring) {
   add_event_routes(routes, hub, std::move(ring));
-  add_content_routes(routes);
   add_interface_routes(routes);
-  add_absent_routes(routes);
-  add_validation_routes(routes);
   add_file_routes(routes);
   add_upload_routes(routes);
   add_provider_routes(routes);
   add_member_file_routes(routes);
-  add_job_routes(routes);
-  add_machine_routes(routes);
-  add_param_routes(routes);
+  installed_model().add_routes(routes);
   add_object_routes(routes);
 }
 

@@ -7,9 +7,8 @@
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/object_routes.hpp"
-#include "actors/api/rebar/content/builtin_objects.hpp"
-#include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
 #include "actors/protocol/health_json.hpp"
@@ -65,7 +64,7 @@ api_instance::api_instance(instance_parts parts)
     return ask_active(for_whom, std::move(request));
   };
   add_user_routes(router_, system_);
-  add_pref_routes(router_, system_);
+  installed_model().add_system_routes(router_, system_);
   add_status_routes(router_, system_);
   add_consensus_routes(router_, system_);
   add_verify_routes(router_, system_);
@@ -86,13 +85,14 @@ api_instance::api_instance(instance_parts parts)
   // Events that are no changes of objects come from the active alone: a stream that stayed would miss them.
   forwarder_->on_role_changed([this](bool active) {
     constexpr std::uint16_t restarting = 1012;
-    active_ = active;
+    end_term();
     fast_.end_sessions();
     if (active) {
       events_.hear_own_events(true);
-      runtime::spawn(loop_, "api_instance.add_missing_flags", add_missing_flags());
-      runtime::spawn(loop_, "api_instance.purge_jobs", purge_jobs());
-      runtime::spawn(loop_, "api_instance.move_job_logs", move_job_logs());
+      const auto term = std::make_shared<active_term>(
+          active_term{shared_from_this(), shared_, auth_, loop_, parts_.purge_look});
+      term_ = term;
+      installed_model().activate(term);
     } else {
       events_.close_all(restarting, "this node is no longer active: reconnect");
     }
@@ -104,8 +104,7 @@ api_instance::~api_instance() = default;
 void api_instance::open(const boost::asio::any_io_executor& loop) {
   loop_ = loop;
   alarm_.emplace(loop);
-  purge_alarm_.emplace(loop);
-  log_alarm_.emplace(loop);
+
   forwarder_->open(loop);
   events_.open(loop);
   if (parts_.ring)
@@ -233,6 +232,11 @@ void api_instance::on_notice(const msg::notice& notice) {
     events_.keep(std::move(out));
 }
 
+void api_instance::end_term() {
+  if (const auto term = term_.lock())
+    term->ended.set(true);
+}
+
 void api_instance::close() {
   if (closed_)
     return;
@@ -243,10 +247,7 @@ void api_instance::close() {
   forwarder_->close();
   if (alarm_)
     alarm_->cancel();
-  if (purge_alarm_)
-    purge_alarm_->cancel();
-  if (log_alarm_)
-    log_alarm_->cancel();
+  end_term();
   if (parts_.ring && loop_) {
     parts_.ring->notify({});
     // Lines already on their way refer to the hub: stay until they have passed.
@@ -267,14 +268,6 @@ awaitable<void> api_instance::rest(std::chrono::milliseconds span) {
   boost::system::error_code woken;
   alarm_->expires_after(span);
   co_await alarm_->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
-}
-
-awaitable<bool> api_instance::write(msg::transaction tx) {
-  tx.principal = "system";
-  tx.time = shared_.now();
-  const auto result = co_await shared_.store.write(std::make_shared<const msg::transaction>(std::move(tx)));
-  // After any other result the caller tries again over a newer view. The preconditions make that safe.
-  co_return result.status == msg::write_status::applied;
 }
 
 namespace {
@@ -342,7 +335,7 @@ awaitable<bool> api_instance::fill_store() {
     return plan_bootstrap(*view, password);
   };
   auto tx = co_await auth_.run_blocking(std::move(first_fill));
-  auto builtins = plan_builtins(read.view);
+  auto builtins = installed_model().plan_builtins(read.view);
   if (!tx && !builtins)
     co_return true;
   if (tx && builtins) {
@@ -353,27 +346,8 @@ awaitable<bool> api_instance::fill_store() {
     append(tx->mutations, builtins->mutations);
   }
   msg::transaction& next = tx ? *tx : *builtins;
-  co_await write(std::move(next));
+  co_await write_as_system(shared_, std::move(next));
   co_return false; // The next round looks again, so that the store itself says that it is full.
-}
-
-/// Runs each time this node becomes active, because a member of an earlier release may have been active
-/// before.
-awaitable<void> api_instance::add_missing_flags() {
-  const auto self = shared_from_this();
-  runtime::timer pause(loop_);
-  for (flag_sweep sweep; active_ && !closed_ && !sweep.done();) {
-    const auto read = co_await shared_.store.read(msg::consistency::linear);
-    auto next = sweep;
-    auto tx = read.view ? plan_missing_flags(*read.view, next) : std::nullopt;
-    if (read.view && (!tx || co_await write(std::move(*tx)))) {
-      sweep = std::move(next);
-      co_await boost::asio::post(loop_, boost::asio::use_awaitable); // lets other work on the loop run first
-      continue;
-    }
-    pause.expires_after(std::chrono::milliseconds(100));
-    co_await pause.async_wait(boost::asio::use_awaitable);
-  }
 }
 
 /// Checks whether the default password, which everybody knows, is still in use. Then rests until there is

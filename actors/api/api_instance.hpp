@@ -15,6 +15,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/http/work_pool.hpp"
+#include "actors/api/system/active_term.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/runtime/clock.hpp"
@@ -87,21 +88,10 @@ private:
   void look_at_password_again();
   boost::asio::awaitable<void> rest(std::chrono::milliseconds span);
   boost::asio::awaitable<bool> fill_store();
-  boost::asio::awaitable<void> add_missing_flags();
-  boost::asio::awaitable<bool> write(msg::transaction tx);
+  void end_term();
   /// See services::ask_active.
   boost::asio::awaitable<net::http_response> ask_active(const net::http_head& for_whom,
                                                         inner_request request);
-
-  // job_purging.cpp: old jobs go by themselves
-  boost::asio::awaitable<void> purge_jobs();
-  boost::asio::awaitable<std::optional<std::size_t>> purge_some_jobs();
-
-  // job_log_moving.cpp: long logs of jobs become files
-  struct log_round;
-  enum class log_step : std::uint8_t { idle, moved, refused };
-  boost::asio::awaitable<void> move_job_logs();
-  boost::asio::awaitable<log_step> move_next_log(log_round& round);
 
   instance_parts parts_;
   change_hub changes_;
@@ -118,11 +108,7 @@ private:
   std::optional<event_relay> relay_;
   boost::asio::any_io_executor loop_;
   std::optional<runtime::timer> alarm_;
-  std::optional<runtime::timer> purge_alarm_;
-  std::uint64_t purge_turn_ = 0; ///< number of the loop that runs; an earlier loop ends when it wakes
-  std::optional<runtime::timer> log_alarm_;
-  std::uint64_t log_turn_ = 0; ///< as purge_turn_
-  bool active_ = false;
+  std::weak_ptr<active_term> term_; ///< its tasks own it
   bool closed_ = false;
   bool filled_ = false;
   std::uint64_t password_changes_ = 0; ///< how often the default password changed

@@ -1,4 +1,5 @@
 // holdfastd: the daemon. --help and --version touch nothing (CFG-18).
+#include "actors/api/rebar/rebar.hpp"
 #include "actors/transfer/unpack/explode_child.hpp"
 #include "actors/vip/guard/guard_keeper.hpp"
 #include "daemon.hpp"
@@ -39,6 +40,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   daemon::set_up_log(parsed.value->log_level, parsed.value->log_json);
+  api::install_model(api::rebar_model());
   const int code = daemon::run_daemon(*parsed.value, parsed.warnings, std::move(*guard));
   spdlog::default_logger()->flush();
   return code;

@@ -3,6 +3,7 @@
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
@@ -78,8 +79,8 @@ namespace {
 
 /// A machine's tokens end with the machine and with its secret. Its other changes are frequent and change no
 /// right.
-bool ends_machine_tokens(const msg::change& one) {
-  if (one.prefix != "machines" || one.what == msg::change::action::create)
+bool ends_agent_tokens(const msg::change& one) {
+  if (one.prefix != installed_model().agents.kind || one.what == msg::change::action::create)
     return false;
   if (one.what == msg::change::action::remove)
     return true;
@@ -95,11 +96,11 @@ bool signs_tokens(const msg::change& one) {
          (one.key == msg::base_token_secret || one.key == msg::system_grantor_secret);
 }
 
-void note_change(rights_change& out, const msg::change& one, bool machines) {
+void note_change(rights_change& out, const msg::change& one, bool agents) {
   if (one.prefix == users_prefix || one.prefix == passwords_prefix)
     out.names.push_back(one.key);
-  else if (machines && ends_machine_tokens(one))
-    out.names.push_back(std::string(machine_holder) + one.key);
+  else if (agents && ends_agent_tokens(one))
+    out.names.push_back(std::string(installed_model().agents.name_prefix) + one.key);
   else if (one.prefix == secrets_prefix && one.key == msg::token_key)
     out.names.emplace_back(net::cluster_holder);
   out.by_roles = out.by_roles || one.prefix == "roles";
@@ -113,16 +114,16 @@ bool rights_change::touches(const identity& who) const {
          std::find(names.begin(), names.end(), who.name()) != names.end();
 }
 
-rights_change rights_changed(const std::vector<msg::change>& batch, bool machines) {
+rights_change rights_changed(const std::vector<msg::change>& batch, bool agents) {
   rights_change out;
   for (const auto& one : batch)
-    note_change(out, one, machines);
+    note_change(out, one, agents);
   return out;
 }
 
 bool changes_rights(const msg::mutation& put, const msg::object_view& before) {
   msg::change made{msg::change::action::update, put.prefix, put.key, {}, {}, nullptr, nullptr};
-  if (put.prefix == "machines") { // nothing else is judged by its content
+  if (put.prefix == installed_model().agents.kind) { // nothing else is judged by its content
     made.object = msg::object_ref(put.json.value(), {});
     made.original = before.get(put.prefix, put.key);
   }
@@ -132,9 +133,9 @@ bool changes_rights(const msg::mutation& put, const msg::object_view& before) {
 }
 
 rights_change api_auth::on_changes(const std::vector<msg::change>& batch) {
-  auto changed = rights_changed(batch, machines_known_);
-  if (!machines_known_ &&
-      std::ranges::any_of(batch, [](const auto& one) { return one.prefix == "machines"; }))
+  auto changed = rights_changed(batch, agents_known_);
+  if (!agents_known_ &&
+      std::ranges::any_of(batch, [](const auto& one) { return one.prefix == installed_model().agents.kind; }))
     ++uncounted_batches_;
   if (!changed.none())
     forget();
@@ -179,8 +180,8 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   else
     who = co_await bearer(head, std::get<bearer_credential>(*given), made);
   made.who = who;
-  if (who->name().starts_with(machine_holder)) {
-    machines_known_ = true;
+  if (who->name().starts_with(installed_model().agents.name_prefix)) {
+    agents_known_ = true;
     if (uncounted != uncounted_batches_) // it may have been of this machine
       ++shared_.rights_changes;
   }

@@ -30,9 +30,9 @@ struct rights_change {
   [[nodiscard]] bool none() const { return !everybody && !by_roles && names.empty(); }
   [[nodiscard]] bool touches(const identity& who) const;
 };
-/// `machines`: looks also at machines that were deleted or got a new secret. Their other changes are frequent
+/// `agents`: looks also at machines that were deleted or got a new secret. Their other changes are frequent
 /// and change no right.
-[[nodiscard]] rights_change rights_changed(const std::vector<msg::change>& batch, bool machines);
+[[nodiscard]] rights_change rights_changed(const std::vector<msg::change>& batch, bool agents);
 /// The same for one put that is planned over `before`.
 [[nodiscard]] bool changes_rights(const msg::mutation& put, const msg::object_view& before);
 
@@ -112,7 +112,7 @@ private:
   recent_table<net::sha256_digest, entry, digest_hash> large_identities_{msg::limit("large-identities")};
   recent_table<net::sha256_digest, std::monostate, digest_hash> verified_{msg::limit("checked-passwords")};
   /// A machine has used its token here. Its streams may live as long as this object, so this stays true.
-  bool machines_known_ = false;
+  bool agents_known_ = false;
   std::uint64_t uncounted_batches_ = 0; ///< that changed machines before that
   login_gate gate_;
   counters counters_;

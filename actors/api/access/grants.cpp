@@ -1,6 +1,7 @@
 #include "actors/api/access/grants.hpp"
 
 #include "actors/api/access/identity.hpp"
+#include "actors/api/model/model.hpp"
 #include "util/json_value.hpp"
 
 #include <algorithm>
@@ -166,8 +167,9 @@ private:
 } // namespace
 
 bool gives_rights(std::string_view prefix) {
-  return prefix == "users" || prefix == "roles" || prefix == "tenants" || prefix == "tasks" ||
-         prefix == "jobs" || prefix == passwords_prefix || prefix == secrets_prefix;
+  return prefix == "users" || prefix == "roles" || prefix == "tenants" ||
+         prefix == installed_model().claim_kind || prefix == installed_model().agents.owned_kind ||
+         prefix == passwords_prefix || prefix == secrets_prefix;
 }
 
 lack_or_none overreach(const msg::object_view& before, const identity& asker, const msg::transaction& tx) {
@@ -175,7 +177,7 @@ lack_or_none overreach(const msg::object_view& before, const identity& asker, co
     // Agents write jobs all the time, hardly ever with claims. A search in the text finds those that have
     // some.
     return gives_rights(change.prefix) &&
-           (change.prefix != "jobs" ||
+           (change.prefix != installed_model().agents.owned_kind ||
             (change.json && change.json->find("\"ExtraClaims\"") != std::string::npos));
   };
   if (asker.superuser() || std::none_of(tx.mutations.begin(), tx.mutations.end(), may_give))

@@ -1,9 +1,11 @@
 #include "actors/api/access/identity.hpp"
 
 #include "actors/api/access/grants.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/digest.hpp"
 #include "store/cluster_records.hpp"
+#include "store/param_secret.hpp"
 
 #include <algorithm>
 
@@ -40,13 +42,13 @@ std::optional<user_record> read_user(const msg::object_view& view, std::string_v
   return out;
 }
 
-std::optional<user_record> read_machine_holder(const msg::object_view& view, std::string_view uuid) {
+std::optional<user_record> read_agent(const msg::object_view& view, std::string_view uuid) {
   user_record out;
-  out.object = view.get("machines", uuid);
+  out.object = view.get(installed_model().agents.kind, uuid);
   const auto doc = json::parse_stored(out.object);
   if (!doc || !doc->IsObject())
     return std::nullopt;
-  out.name = std::string(machine_holder) + std::string(uuid);
+  out.name = std::string(installed_model().agents.name_prefix) + std::string(uuid);
   out.secret = json::text_at(*doc, "Secret");
   return out.secret.empty() ? std::nullopt : std::optional(std::move(out));
 }
@@ -60,16 +62,6 @@ std::optional<user_record> read_cluster_holder(const msg::object_view& view) {
   out.name = net::cluster_holder;
   out.secret = token.holder;
   return out;
-}
-
-std::vector<claim> machine_claims(std::string_view uuid) {
-  return {
-      make_claim("machines", "get,update,actions,action,token,getSecure,updateSecure,updateTaskList", uuid),
-      make_claim("jobs", "get,create,update,actions,log", "*"),
-      make_claim("bootenvs,contexts,params,profiles,stages,tasks,templates,workflows", "list,get", "*"),
-      make_claim("files,isos", "list,get", "*"),
-      make_claim("info", "get", "*"),
-      make_claim("events", "post", "*")};
 }
 
 std::string read_password_hash(const msg::object_view& view, std::string_view name) {
@@ -231,8 +223,8 @@ msg::result<identity_ptr> identity_of(const msg::object_view& view, const msg::s
   const auto holder = [&view](const std::string& name) {
     if (name == net::cluster_holder)
       return read_cluster_holder(view);
-    return name.starts_with(machine_holder)
-               ? read_machine_holder(view, std::string_view(name).substr(machine_holder.size()))
+    return name.starts_with(installed_model().agents.name_prefix)
+               ? read_agent(view, std::string_view(name).substr(installed_model().agents.name_prefix.size()))
                : read_user(view, name);
   };
   const auto user = holder(claims.user);
@@ -246,13 +238,19 @@ msg::result<identity_ptr> identity_of(const msg::object_view& view, const msg::s
   if (!good)
     return msg::failure(dead);
   restriction limits{claims.scope, claims.action, claims.specific, claims.roles};
-  if (claims.user.starts_with(machine_holder))
+  if (claims.user.starts_with(installed_model().agents.name_prefix))
     return identity_ptr(std::make_shared<const user_identity>(
-        user->name, machine_claims(std::string_view(claims.user).substr(machine_holder.size())),
+        user->name,
+        installed_model().agents.claims(
+            std::string_view(claims.user).substr(installed_model().agents.name_prefix.size())),
         std::move(limits)));
   if (claims.user == net::cluster_holder)
     return identity_ptr(std::make_shared<const user_identity>(user->name, all_claims(), std::move(limits)));
   return identity_ptr(std::make_shared<const user_identity>(view, *user, std::move(limits)));
+}
+
+std::string read_param_secret(const msg::object_view& view) {
+  return read_value(view, secrets_prefix, msg::secure_param_secret, "Val");
 }
 
 } // namespace holdfast::api

@@ -7,6 +7,7 @@
 
 #include "actors/api/access/claims.hpp"
 #include "actors/api/http/request_context.hpp"
+#include "actors/api/model/model.hpp"
 #include "net/api_token.hpp"
 #include "store/object_view.hpp"
 #include "store/system_secrets.hpp"
@@ -37,15 +38,10 @@ struct user_record {
 };
 
 [[nodiscard]] std::optional<user_record> read_user(const msg::object_view& view, std::string_view name);
-/// A machine as the holder of a token (contract §1.2): its name is "machines/<uuid>", which no user can have.
-/// Nothing when there is no such machine or it has no secret.
-[[nodiscard]] std::optional<user_record> read_machine_holder(const msg::object_view& view,
-                                                             std::string_view uuid);
+/// An agent as the holder of a token (contract §1.2). Nothing when there is no such agent or it has no secret.
+[[nodiscard]] std::optional<user_record> read_agent(const msg::object_view& view, std::string_view uuid);
 /// The members of the cluster as the holder of its token (TOK-01). Nothing while that has no secret.
 [[nodiscard]] std::optional<user_record> read_cluster_holder(const msg::object_view& view);
-inline constexpr std::string_view machine_holder = "machines/";
-/// What the agent on a machine needs: itself, its jobs, and what they refer to.
-[[nodiscard]] std::vector<claim> machine_claims(std::string_view uuid);
 
 /// The scrypt text; empty when the user has no password.
 [[nodiscard]] std::string read_password_hash(const msg::object_view& view, std::string_view name);
@@ -112,5 +108,8 @@ private:
 [[nodiscard]] msg::result<identity_ptr> identity_of(const msg::object_view& view,
                                                     const msg::system_secrets& secrets,
                                                     const net::token_claims& claims);
+
+/// The secret of secure params; empty when there is none, or when this node cannot open the cluster's secrets.
+[[nodiscard]] std::string read_param_secret(const msg::object_view& view);
 
 } // namespace holdfast::api

@@ -1,22 +1,25 @@
 #include "actors/api/access/ownership.hpp"
 
+#include "actors/api/model/model.hpp"
+
 namespace holdfast::api {
 
-bool is_foreign_job(const identity* asker, std::string_view machine) {
-  return asker != nullptr && asker->name().starts_with(machine_holder) &&
-         !asker->may("machines", "update", machine);
+bool is_foreign_object(const identity* asker, std::string_view agent) {
+  return asker != nullptr && asker->name().starts_with(installed_model().agents.name_prefix) &&
+         !asker->may(installed_model().agents.kind, "update", agent);
 }
 
-void refuse_foreign_job(const identity* asker, std::string_view machine) {
-  if (is_foreign_job(asker, machine))
-    throw api_error(claim_missing("jobs of another machine", "machines", "update", machine));
+void refuse_foreign_object(const identity* asker, std::string_view agent) {
+  if (is_foreign_object(asker, agent))
+    throw api_error(claim_missing(installed_model().agents.foreign_label, installed_model().agents.kind,
+                                  "update", agent));
 }
 
-void refuse_foreign_job(const identity* asker, const msg::object_record& job) {
-  if (asker == nullptr || !asker->name().starts_with(machine_holder))
+void refuse_foreign_object(const identity* asker, const msg::object_record& owned) {
+  if (asker == nullptr || !asker->name().starts_with(installed_model().agents.name_prefix))
     return;
-  if (const auto doc = json::parse(job.json))
-    refuse_foreign_job(asker, json::text_at(*doc, "Machine"));
+  if (const auto doc = json::parse(owned.json))
+    refuse_foreign_object(asker, json::text_at(*doc, installed_model().agents.owner_field));
 }
 
 } // namespace holdfast::api

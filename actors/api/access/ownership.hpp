@@ -10,10 +10,10 @@
 namespace holdfast::api {
 
 /// True when the token of one machine meets the job of another. `asker` may be null: nobody.
-[[nodiscard]] bool is_foreign_job(const identity* asker, std::string_view machine);
+[[nodiscard]] bool is_foreign_object(const identity* asker, std::string_view agent);
 /// Throws the AUTH error when the job is foreign.
-void refuse_foreign_job(const identity* asker, std::string_view machine);
+void refuse_foreign_object(const identity* asker, std::string_view agent);
 /// The same for a job as it is stored.
-void refuse_foreign_job(const identity* asker, const msg::object_record& job);
+void refuse_foreign_object(const identity* asker, const msg::object_record& owned);
 
 } // namespace holdfast::api

@@ -2,6 +2,7 @@
 
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/files/file_lists.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "util/json_value.hpp"
@@ -89,14 +90,16 @@ event_hub::session_ptr event_hub::open(std::shared_ptr<net::websocket> socket, i
   return made;
 }
 
-bool event_hub::is_hidden_job(news& one, const identity* from) {
-  if (one.job == nullptr || from == nullptr || !from->name().starts_with(machine_holder))
+bool event_hub::is_foreign(news& one, const identity* from) {
+  if (one.owned == nullptr || from == nullptr ||
+      !from->name().starts_with(installed_model().agents.name_prefix))
     return false;
-  if (!one.machine) {
-    const auto doc = json::parse(one.job->json);
-    one.machine = std::string(doc ? json::text_at(*doc, "Machine") : std::string_view());
+  if (!one.agent) {
+    const auto doc = json::parse(one.owned->json);
+    one.agent =
+        std::string(doc ? json::text_at(*doc, installed_model().agents.owner_field) : std::string_view());
   }
-  return is_foreign_job(from, *one.machine);
+  return is_foreign_object(from, *one.agent);
 }
 
 bool event_hub::hand_out(news& one, std::size_t& left) {
@@ -112,7 +115,7 @@ bool event_hub::hand_out(news& one, std::size_t& left) {
       continue;
     if (one.judged != to->who_.get() || one.judged == nullptr) {
       one.judged = to->who_.get();
-      one.allowed = to->may_get(one.type, one.key) && !is_hidden_job(one, one.judged);
+      one.allowed = to->may_get(one.type, one.key) && !is_foreign(one, one.judged);
       one.blank = hides_secret(one.judged, one.type, one.key);
     }
     if (!one.allowed || !to->registered_.wants(one.number, one.type, one.action, one.key))
@@ -219,7 +222,7 @@ void event_hub::publish_changes(const msg::changes_ptr& batch) {
             .key = change.key,
             .source = batch,
             .make_text = [of = &change](bool blank) { return to_json(*of, blank); },
-            .job = change.prefix == "jobs" ? change.object.get() : nullptr,
+            .owned = change.prefix == installed_model().agents.owned_kind ? change.object.get() : nullptr,
             .applied = true});
   }
 }

@@ -101,8 +101,8 @@ private:
     std::string_view key;
     std::shared_ptr<const void> source; ///< what the views and make_text refer to
     std::function<std::string(bool blank)> make_text;
-    const msg::object_record* job = nullptr; ///< the changed job; `source` keeps it alive
-    std::optional<std::string> machine = {}; ///< the job's machine; read when a machine's token listens
+    const msg::object_record* owned = nullptr; ///< the changed job; `source` keeps it alive
+    std::optional<std::string> agent = {};     ///< the job's machine; read when a machine's token listens
     bool applied = false;                    ///< a change of the store
     std::uint64_t number = 0;
     registration_table::event_slots slots = {};
@@ -115,7 +115,7 @@ private:
   };
 
   /// True when a machine's token listens and this is a job of another machine.
-  static bool is_hidden_job(news& one, const identity* from);
+  static bool is_foreign(news& one, const identity* from);
   void publish_changes(const msg::changes_ptr& batch);
   void publish_file(const msg::change& change);
   void take(const event& e, bool applied);

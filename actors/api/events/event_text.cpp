@@ -2,7 +2,6 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
-#include "actors/api/rebar/newer_kinds.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "util/json_value.hpp"
 
@@ -66,10 +65,9 @@ std::string to_json(const msg::change& change, bool blank) {
 bool is_server_event(std::string_view type) {
   constexpr std::array<std::string_view, 6> own = {"log",      "vip", "files", "isos", "plugin_providers",
                                                    "websocket"};
-  // Types that the server began to use after 0.1.0 may already have been the users' own.
-  static const auto newer = newer_kinds();
-  return (find_kind(type) != nullptr && std::ranges::find(newer, type, &kind::name) == newer.end()) ||
-         is_hidden_prefix(type) || std::find(own.begin(), own.end(), type) != own.end();
+  const auto* desc = find_kind(type);
+  return (desc != nullptr && !desc->open_events) || is_hidden_prefix(type) ||
+         std::find(own.begin(), own.end(), type) != own.end();
 }
 
 msg::result<event> parse_event(std::string_view body, msg::log_time now) {

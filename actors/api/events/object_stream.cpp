@@ -1,6 +1,7 @@
 #include "actors/api/events/object_stream.hpp"
 
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/runtime/clock.hpp"
@@ -151,10 +152,11 @@ bool object_stream::may_list(const kind& desc, std::string_view key, std::string
     return true;
   if (!asker_->may(desc.name, "list", key) || asker_->hidden(desc.name, key))
     return false;
-  if (!desc.of_machine)
+  if (!desc.of_agent)
     return true;
   const auto doc = json::parse(stored);
-  return !is_foreign_job(asker_.get(), doc ? json::text_at(*doc, "Machine") : std::string_view());
+  return !is_foreign_object(asker_.get(), doc ? json::text_at(*doc, installed_model().agents.owner_field)
+                                              : std::string_view());
 }
 
 /// Changes reach the API a little later than the store: those that the first view held already come once more.
@@ -241,10 +243,10 @@ awaitable<std::optional<missed_keys>> object_stream::find_missed(std::uint64_t f
   missed_keys out(from, std::min(last, begun_at_));
   const bool found = co_await log_.find_missed(ctx_, out);
   // Whose job it was is not known of one that is gone.
-  const auto of_unknown_machine = [this](const auto& one) {
-    return find_kind(one.first)->of_machine && !begun_with_->get(one.first, one.second);
+  const auto of_unknown_agent = [this](const auto& one) {
+    return find_kind(one.first)->of_agent && !begun_with_->get(one.first, one.second);
   };
-  if (!found || (is_foreign_job(asker_.get(), "") && std::ranges::any_of(out.keys(), of_unknown_machine)))
+  if (!found || (is_foreign_object(asker_.get(), "") && std::ranges::any_of(out.keys(), of_unknown_agent)))
     co_return std::nullopt;
   co_return out;
 }

@@ -12,11 +12,6 @@
 namespace holdfast::api {
 namespace {
 
-[[noreturn]] void in_use(const kind& desc, std::string_view key, std::vector<std::string> messages) {
-  throw api_error({std::string(desc.name), std::string(key), "StillInUseError", std::move(messages),
-                   http_status::conflict});
-}
-
 bool lists(const json::value& object, std::string_view field, std::string_view name) {
   const auto* found = json::member(object, field);
   if (found && found->IsArray())
@@ -24,18 +19,6 @@ bool lists(const json::value& object, std::string_view field, std::string_view n
       if (json::text(item) == name)
         return true;
   return false;
-}
-
-/// `prefs` are those that may name an object of this kind.
-void refuse_preferred(const transaction_draft& draft, const kind& desc, std::string_view key,
-                      std::initializer_list<std::string_view> prefs) {
-  for (const auto pref : prefs) {
-    const auto doc = json::parse_stored(draft.get("preferences", pref));
-    if (doc && json::text_at(*doc, "Val") == key)
-      in_use(desc, key,
-             {std::string(desc.singular) + " " + std::string(key) + " is the active " + std::string(pref) +
-              ", cannot remove it"});
-  }
 }
 
 /// Takes the users out of their tenants. A tenant of a content pack stays as the pack has it.
@@ -60,6 +43,11 @@ void leave_tenants(transaction_draft& draft, const std::vector<std::string>& sor
 
 } // namespace
 
+[[noreturn]] void in_use(const kind& desc, std::string_view key, std::vector<std::string> messages) {
+  throw api_error({std::string(desc.name), std::string(key), "StillInUseError", std::move(messages),
+                   http_status::conflict});
+}
+
 void refuse_used_role(const transaction_draft& draft, const kind& desc, std::string_view key,
                       const json::value&) {
   std::vector<std::string> messages;
@@ -83,21 +71,6 @@ void refuse_used_tenant(const transaction_draft& draft, const kind& desc, std::s
       names += (names.empty() ? "" : " ") + std::string(json::text(user));
   if (!names.empty())
     in_use(desc, key, {"Constraining Users: [" + names + "]"});
-}
-
-void refuse_preferred_boot_env(const transaction_draft& draft, const kind& desc, std::string_view key,
-                               const json::value&) {
-  refuse_preferred(draft, desc, key, {"defaultBootEnv", "unknownBootEnv"});
-}
-
-void refuse_preferred_stage(const transaction_draft& draft, const kind& desc, std::string_view key,
-                            const json::value&) {
-  refuse_preferred(draft, desc, key, {"defaultStage"});
-}
-
-void refuse_preferred_workflow(const transaction_draft& draft, const kind& desc, std::string_view key,
-                               const json::value&) {
-  refuse_preferred(draft, desc, key, {"defaultWorkflow"});
 }
 
 void settle_users(transaction_draft& draft) {

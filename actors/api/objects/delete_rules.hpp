@@ -11,12 +11,6 @@ namespace holdfast::api {
 
 // kind_rules::check_delete of the kinds that others name: each throws the StillInUseError (409) of the
 // contract when the object must stay.
-void refuse_preferred_boot_env(const transaction_draft& draft, const kind& desc, std::string_view key,
-                               const json::value& object);
-void refuse_preferred_stage(const transaction_draft& draft, const kind& desc, std::string_view key,
-                            const json::value& object);
-void refuse_preferred_workflow(const transaction_draft& draft, const kind& desc, std::string_view key,
-                               const json::value& object);
 void refuse_used_role(const transaction_draft& draft, const kind& desc, std::string_view key,
                       const json::value& object);
 void refuse_used_tenant(const transaction_draft& draft, const kind& desc, std::string_view key,
@@ -26,5 +20,8 @@ void refuse_used_tenant(const transaction_draft& draft, const kind& desc, std::s
 /// StillInUseError when no user would be left.
 /// Call it when all else is in the draft, because a content pack deletes users too.
 void settle_users(transaction_draft& draft);
+
+/// Throws the StillInUseError.
+[[noreturn]] void in_use(const kind& desc, std::string_view key, std::vector<std::string> messages);
 
 } // namespace holdfast::api

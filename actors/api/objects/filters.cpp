@@ -1,8 +1,9 @@
 #include "actors/api/objects/filters.hpp"
 
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
-#include "actors/api/rebar/network/network_rules.hpp"
+#include "actors/api/text/ipv4_range.hpp"
 #include "net/http/http_status.hpp"
 #include "util/limits.hpp"
 #include "util/timestamp.hpp"
@@ -391,7 +392,7 @@ void refuse_misspelled_filters(const kind& desc, const std::vector<filter>& filt
                                const msg::object_view& view, std::string_view method) {
   const auto stop = [](const kind&, std::string_view, json::document&) { return false; };
   for (const auto& one : filters)
-    if (one.may_be_misspelled && negative(one.op) && !view.get("params", one.param) &&
+    if (one.may_be_misspelled && negative(one.op) && !installed_model().params.is_defined(view, one.param) &&
         each_param_holder(view, one.param, stop))
       throw api_error(
           refused(desc, method,

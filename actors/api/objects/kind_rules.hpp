@@ -1,6 +1,5 @@
 // What a kind of object brings beyond its row in kinds.hpp: functions that every write calls at fixed
-// points. Null: nothing special. The rules are gathered in actors/api/rebar/rules_of_kinds.cpp, where all folders
-// of the API are visible. Pure: any thread, no clock.
+// points. Null: nothing special.  Pure: any thread, no clock.
 #pragma once
 
 #include "store/transaction.hpp"
@@ -72,8 +71,5 @@ struct kind_rules {
   /// What roles and tokens may allow for this kind, beyond what all kinds have (objects/scopes.hpp).
   std::vector<std::string_view> actions = {};
 };
-
-/// The rules of that kind; static data. Generic code finds them in kind::rules.
-[[nodiscard]] const kind_rules& rules_of(std::string_view kind);
 
 } // namespace holdfast::api

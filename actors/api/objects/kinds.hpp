@@ -74,13 +74,15 @@ struct kind {
   bool generic = true;           ///< served by the generic routes
   std::string_view name_field{}; ///< holds a name that people give, where the key is a drawn uuid
   bool has_secret = false;       ///< has a `Secret`, which tokens depend on
-  bool of_machine = false;       ///< belongs to the machine in its field `Machine` (access/foreign_jobs.hpp)
+  bool of_agent = false;         ///< belongs to an agent (access/ownership.hpp)
   bool agent_templates = false;  ///< its templates need no path: all of them name an OS, or none
   /// The write is refused when an object that it refers to is missing. Objects of other kinds are saved then,
   /// but not Available.
   bool strict = false;
   /// Its objects order work that this server does not do. They are kept, and never Available.
   bool never_run = false;
+  bool open_events =
+      false; ///< clients may post events of this type, because it was theirs in an earlier release
   std::string_view actions = "actions"; ///< where its plugin actions are; those of a job are its task list
   const kind_rules* rules = nullptr;    ///< never null in the table
 

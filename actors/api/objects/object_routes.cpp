@@ -2,6 +2,7 @@
 
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/http/etag.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/long_poll.hpp"
 #include "actors/api/objects/name_rules.hpp"
@@ -11,7 +12,6 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "actors/api/rebar/params/secure_values.hpp"
 #include "net/http/http_status.hpp"
 #include "util/values.hpp"
 
@@ -37,11 +37,11 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
     throw api_error(decoded.error());
   refuse_misspelled_filters(desc, decoded->filters, view, ctx.head().method_name);
   if (desc.has_params && ctx.query_flag("decode"))
-    decoded->decode = [&desc, who = ctx.who, opener = value_opener(view)](json::value& object,
-                                                                          json::allocator& memory) {
+    decoded->decode = [&desc, who = ctx.who, decrypt = installed_model().params.decryptor(desc, view)](
+                          json::value& object, json::allocator& memory) {
       // The right to list an object gives no right to its secrets.
       if (const auto key = key_of(desc, object); who->may(desc.name, "getSecure", key))
-        opener.open_all(desc, object, memory);
+        decrypt(object, memory);
     };
   return std::move(*decoded);
 }
@@ -129,8 +129,8 @@ awaitable<http_response> get_object(request_context& ctx) {
   ctx.require(desc.name, "get", state.key); // by now the index may name another object
   if (desc.has_params && ctx.query_flag("decode"))
     ctx.require(desc.name, "getSecure", state.key);
-  if (desc.of_machine)
-    refuse_foreign_job(ctx.who.get(), *state.object);
+  if (desc.of_agent)
+    refuse_foreign_object(ctx.who.get(), *state.object);
   const auto etag = etag_of(state.object->rev);
   http_response answer;
   if (state.unchanged) {

@@ -1,5 +1,6 @@
 #include "actors/api/objects/scopes.hpp"
 
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/kinds.hpp"
 
@@ -19,8 +20,9 @@ scope_map build_scopes() {
       actions.insert({"getSecure", "updateSecure"});
     actions.insert(desc.rules->actions.begin(), desc.rules->actions.end());
   }
-  out["plugin_providers"] = out["plugins"];
-  out["contents"] = {"list", "get", "create", "update", "delete"};
+  out["plugin_providers"] = {"list",   "get",    "create",    "delete",      "actions",
+                             "update", "action", "getSecure", "updateSecure"};
+  out[std::string(installed_model().pack_scope)] = {"list", "get", "create", "update", "delete"};
   out["files"] = out["isos"] = {"list", "get", "post", "delete"};
   out["interfaces"] = {"list", "get"};
   out["info"] = {"get"};

@@ -1,9 +1,9 @@
 #include "actors/api/objects/validation.hpp"
 
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/scopes.hpp"
-#include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "store/file_records.hpp"
 #include "util/json_texts.hpp"
@@ -46,7 +46,8 @@ public:
     // Without a valid key no other text could name the object.
     if (!out_.refused.empty())
       return std::move(out_);
-    check_templates();
+    for (auto& text : installed_model().defects(desc_, object_))
+      refuse(std::move(text));
     check_claims();
     if (desc_.rules->defects)
       for (auto& text : desc_.rules->defects(key_, object_, draft_))
@@ -72,32 +73,6 @@ private:
         (!named || valid_name(desc_.rule, key_)))
       return;
     refuse("Invalid " + std::string(field) + " `" + std::string(name) + "`");
-  }
-
-  void check_templates() {
-    const auto* templates = list_at(object_, "Templates");
-    if (!templates)
-      return;
-    std::set<std::string_view> seen;
-    std::size_t at = 0, with_os = 0;
-    for (const auto& entry : templates->GetArray()) {
-      const std::string label = "Template[" + std::to_string(at++) + "]";
-      const auto name = json::text_at(entry, "Name");
-      const int sources = !json::text_at(entry, "ID").empty() + !json::text_at(entry, "Contents").empty() +
-                          !json::text_at(entry, "Link").empty();
-      if (name.empty())
-        refuse(label + ": No Name");
-      else if (!seen.insert(name).second)
-        refuse(label + ": Duplicate Name " + std::string(name));
-      if (sources != 1)
-        refuse(label + ": Must have exactly one of ID or Contents");
-      if (!desc_.agent_templates && json::text_at(entry, "Path").empty())
-        refuse(label + ": No Path");
-      if (const auto* meta = json::member(entry, "Meta"))
-        with_os += !json::text_at(*meta, "OS").empty();
-    }
-    if (desc_.agent_templates && with_os != 0 && with_os != templates->Size())
-      refuse("Either all templates or none must have Meta OS");
   }
 
   void check_claims() {
@@ -242,24 +217,6 @@ verdict validate_change(const kind& desc, std::string_view key, const value& obj
   return out;
 }
 
-std::vector<std::string> changed_param_violations(const value* before, const value* after,
-                                                  const transaction_draft& draft, bool allow_null) {
-  std::vector<std::string> out;
-  if (!after || !after->IsObject())
-    return out;
-  for (const auto& [key, v] : after->GetObject()) {
-    const auto name = json::text(key);
-    msg::work_meter::spend(8);
-    if ((allow_null && v.IsNull()) || !draft.exists("params", name))
-      continue;
-    if (const auto* was = before ? json::member(*before, name) : nullptr; was && json::equal(*was, v))
-      continue;
-    if (auto text = param_violation(name, v, draft); !text.empty())
-      out.push_back(std::move(text));
-  }
-  return out;
-}
-
 std::vector<std::string> referred(const reference& ref, const value& object) {
   std::vector<std::string> names;
   const auto* found = json::member(object, ref.path);
@@ -276,16 +233,6 @@ std::vector<std::string> referred(const reference& ref, const value& object) {
       names.emplace_back(id);
   }
   return names;
-}
-
-std::string param_violation(std::string_view name, const value& v, const transaction_draft& draft) {
-  const auto param = json::parse_stored(draft.get("params", name));
-  // A secure value is sealed, and no error may show it: check_secure_values() judges it.
-  const auto* schema = param && !json::flag_at(*param, "Secure") ? json::member(*param, "Schema") : nullptr;
-  const auto why = schema ? schema_violation(*schema, v) : std::nullopt;
-  if (!why)
-    return {};
-  return "Key '" + std::string(name) + "': invalid val '" + json::compact(v) + "': : " + *why;
 }
 
 } // namespace holdfast::api

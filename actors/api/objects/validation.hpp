@@ -43,18 +43,7 @@ struct verdict {
 /// Removes one occurrence from `texts` for each element of `known`.
 void subtract_texts(std::vector<std::string>& texts, const std::vector<std::string>& known);
 
-/// param_violation() of each value in the map `after` that differs from the one in `before`. Either map may be null.
-/// `allow_null`: clients that send whole objects use null for a value that is not set.
-[[nodiscard]] std::vector<std::string> changed_param_violations(const json::value* before,
-                                                                const json::value* after,
-                                                                const transaction_draft& draft,
-                                                                bool allow_null);
-
 /// Names of the target's objects that `object` refers to by `ref`.
 [[nodiscard]] std::vector<std::string> referred(const reference& ref, const json::value& object);
-
-/// The first `Params` entry that breaks its param's schema, as the contract words it; empty when none does.
-[[nodiscard]] std::string param_violation(std::string_view name, const json::value& v,
-                                          const transaction_draft& draft);
 
 } // namespace holdfast::api

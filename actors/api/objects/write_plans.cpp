@@ -1,6 +1,7 @@
 #include "actors/api/objects/write_plans.hpp"
 
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
@@ -9,7 +10,6 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/validation.hpp"
-#include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
@@ -39,8 +39,8 @@ found_object fetch(const transaction_draft& draft, const write_request& request,
   if (!stored)
     refuse(request, *key, request.method, {"stored object cannot be read"},
            http_status::internal_server_error);
-  if (request.desc->of_machine)
-    refuse_foreign_job(request.asker, json::text_at(*stored, "Machine"));
+  if (request.desc->of_agent)
+    refuse_foreign_object(request.asker, json::text_at(*stored, installed_model().agents.owner_field));
   auto server = get_server_fields(*stored);
   return {std::move(*key), std::move(*stored), std::move(server)};
 }
@@ -83,8 +83,8 @@ write_plan put_changed(transaction_draft& draft, const write_request& request, c
     refuse(request, found.key, "ValidationError", {found.key + ": Key cannot be changed to `" + key + "`"},
            http_status::unprocessable_content);
   refuse_locked(request, found, &object);
-  if (desc.of_machine)
-    refuse_foreign_job(request.asker, json::text_at(object, "Machine"));
+  if (desc.of_agent)
+    refuse_foreign_object(request.asker, json::text_at(object, installed_model().agents.owner_field));
   follow_write(draft, request, key, &found.doc, object, memory);
   put_over(draft, desc, key, object, memory, found.server.bundle, found.doc);
   draft.forget_if_unchanged(desc.name, key);
@@ -114,8 +114,7 @@ void follow_write(transaction_draft& draft, const write_request& request, std::s
   if (desc.has_params) {
     const auto* old_params = before ? json::member(*before, "Params") : nullptr;
     const auto* params = json::member(after, "Params");
-    check_secure_values(draft, request, key, old_params, params);
-    refuse_invalid(desc, key, changed_param_violations(old_params, params, draft, true));
+    installed_model().params.check(draft, request, key, old_params, params);
   }
   if (desc.rules->written)
     desc.rules->written(draft, request, before, after, memory);

@@ -1,4 +1,4 @@
-#include "actors/api/objects/kinds.hpp"
+#include "actors/api/rebar/kind_table.hpp"
 
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/rebar/newer_kinds.hpp"
@@ -162,7 +162,7 @@ std::vector<kind> build() {
        .groups = vamob,
        .fields = f::jobs,
        .indexes = job_indexes(),
-       .of_machine = true,
+       .of_agent = true,
        .actions = "plugin_actions"},
       {.name = "leases",
        .singular = "Lease",
@@ -316,8 +316,10 @@ std::vector<kind> build() {
        .indexes = {key_index("Name"), list_index("Stages")},
        .references = workflow_refs},
   };
-  for (auto& desc : newer_kinds())
+  for (auto& desc : newer_kinds()) {
+    desc.open_events = true;
     table.push_back(std::move(desc));
+  }
   std::sort(table.begin(), table.end(), [](const kind& a, const kind& b) { return a.name < b.name; });
   for (auto& desc : table) {
     desc = with_common_indexes(std::move(desc));
@@ -328,30 +330,9 @@ std::vector<kind> build() {
 
 } // namespace
 
-const index_desc* kind::index(std::string_view index_name) const {
-  const auto found =
-      std::find_if(indexes.begin(), indexes.end(), [&](const index_desc& i) { return i.name == index_name; });
-  return found == indexes.end() ? nullptr : &*found;
-}
-
-const std::vector<kind>& all_kinds() {
+const std::vector<kind>& rebar_kinds() {
   static const std::vector<kind> table = build();
   return table;
-}
-
-const kind* find_kind(std::string_view name) {
-  const auto& table = all_kinds();
-  const auto found = std::lower_bound(table.begin(), table.end(), name,
-                                      [](const kind& d, std::string_view n) { return d.name < n; });
-  return found != table.end() && found->name == name ? &*found : nullptr;
-}
-
-std::vector<std::string_view> listed_kinds() {
-  std::vector<std::string_view> names;
-  for (const auto& desc : all_kinds())
-    if (desc.listed)
-      names.push_back(desc.name);
-  return names;
 }
 
 } // namespace holdfast::api

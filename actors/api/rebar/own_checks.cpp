@@ -186,4 +186,30 @@ texts tenant_defects(std::string_view key, const json::value& object, const tran
   return out;
 }
 
+std::vector<std::string> template_defects(const kind& desc, const json::value& object) {
+  const auto templates = json::array_at(object, "Templates");
+  std::vector<std::string> out;
+  std::set<std::string_view> seen;
+  std::size_t at = 0, with_os = 0;
+  for (const auto& entry : templates) {
+    const std::string label = "Template[" + std::to_string(at++) + "]";
+    const auto name = json::text_at(entry, "Name");
+    const int sources = !json::text_at(entry, "ID").empty() + !json::text_at(entry, "Contents").empty() +
+                        !json::text_at(entry, "Link").empty();
+    if (name.empty())
+      out.emplace_back(label + ": No Name");
+    else if (!seen.insert(name).second)
+      out.emplace_back(label + ": Duplicate Name " + std::string(name));
+    if (sources != 1)
+      out.emplace_back(label + ": Must have exactly one of ID or Contents");
+    if (!desc.agent_templates && json::text_at(entry, "Path").empty())
+      out.emplace_back(label + ": No Path");
+    if (const auto* meta = json::member(entry, "Meta"))
+      with_os += !json::text_at(*meta, "OS").empty();
+  }
+  if (desc.agent_templates && with_os != 0 && with_os != templates.size())
+    out.emplace_back("Either all templates or none must have Meta OS");
+  return out;
+}
+
 } // namespace holdfast::api

@@ -31,4 +31,7 @@ namespace holdfast::api {
 [[nodiscard]] std::vector<std::string> tenant_defects(std::string_view key, const json::value& object,
                                                       const transaction_draft& draft);
 
+/// The `Templates` of an object of any kind.
+[[nodiscard]] std::vector<std::string> template_defects(const kind& desc, const json::value& object);
+
 } // namespace holdfast::api

@@ -4,6 +4,7 @@
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
@@ -48,7 +49,7 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from) {
     report("prefs", "defaultWorkflow", "Workflow " + workflow + " does not exist");
   std::string next;
   for (const auto& desc : all_kinds()) {
-    if (!desc.generic || desc.of_machine || desc.name < first_kind || !next.empty())
+    if (!desc.generic || desc.of_agent || desc.name < first_kind || !next.empty())
       continue;
     const auto first_key =
         desc.name == first_kind ? from.substr(std::min(first_kind.size() + 1, from.size())) : "";

@@ -1,7 +1,7 @@
 // system/backup: the position that a current backup must reach, and the recovery key. In a cluster the active member responds.
 #include "actors/api/system/system_services.hpp"
 
-#include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/model/model.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
@@ -129,14 +129,15 @@ std::string unprotected_secrets(const msg::object_view& view, system_services& w
   // A standalone node's log holds the secret unencrypted, so its backup restores secure params without a key.
   const bool encrypted =
       !with.node.ha_state()->roots.empty() && view.get(msg::cluster_secrets_prefix, msg::secure_param_secret);
-  if (encrypted &&
-      std::exchange(with.params_read, view.last_change("params")) != view.last_change("params")) {
+  if (encrypted && std::exchange(with.params_read, view.last_change(installed_model().params.definitions)) !=
+                       view.last_change(installed_model().params.definitions)) {
     with.has_secure_params = false;
-    view.scan("params", {}, [&with](std::string_view, const msg::object_ref& param) {
-      with.has_secure_params =
-          std::string_view(param->json).find(R"("Secure":true)") != std::string_view::npos;
-      return !with.has_secure_params;
-    });
+    view.scan(installed_model().params.definitions, {},
+              [&with](std::string_view, const msg::object_ref& param) {
+                with.has_secure_params =
+                    std::string_view(param->json).find(R"("Secure":true)") != std::string_view::npos;
+                return !with.has_secure_params;
+              });
   }
   if (encrypted && with.has_secure_params)
     return with.operator_certificate ? "all secure param values and the installed API certificate"

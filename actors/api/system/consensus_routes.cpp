@@ -1,7 +1,7 @@
 // system/consensus/*: what a member knows of its cluster, and the calls that change the cluster.
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
 #include "actors/api/access/bootstrap.hpp"
-#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
@@ -423,8 +423,8 @@ awaitable<msg::api_health> health_of_api(system_services& with) {
   out.certificate_ends_s = with.certificate_ends_s;
   const auto read = co_await with.shared.store.read(msg::consistency::local);
   if (read.view) {
-    out.log_bytes = job_log_room(*read.view);
-    out.log_limit_bytes = most_logged_by_all;
+    out.log_bytes = installed_model().log_bytes(*read.view);
+    out.log_limit_bytes = installed_model().log_limit_bytes;
   }
   if (const auto lost = read.view ? unprotected_secrets(*read.view, with) : ""; !lost.empty())
     out.not_in_backups = lost;

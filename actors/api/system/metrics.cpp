@@ -1,7 +1,7 @@
 #include "actors/api/system/metrics.hpp"
 
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
-#include "actors/api/rebar/jobs/job_log.hpp"
 #include "store/backup_record.hpp"
 #include "util/wall_clock.hpp"
 
@@ -146,8 +146,10 @@ void write_store(text_writer& out, const msg::object_view& view) {
   out.head("holdfast_objects", "gauge", "Objects in the store.");
   for (const auto& desc : all_kinds())
     out.value("holdfast_objects", "prefix", desc.name, std::to_string(view.count(desc.name)));
-  out.single("holdfast_job_log_bytes", "gauge", "Total size of all job logs.", job_log_room(view));
-  out.single("holdfast_job_log_limit_bytes", "gauge", "Size limit for all job logs.", most_logged_by_all);
+  out.single("holdfast_job_log_bytes", "gauge", "Total size of all job logs.",
+             installed_model().log_bytes(view));
+  out.single("holdfast_job_log_limit_bytes", "gauge", "Size limit for all job logs.",
+             installed_model().log_limit_bytes);
   if (const auto made_ms = static_cast<std::int64_t>(msg::read_backup_record(view).made_ms); made_ms != 0) {
     out.head("holdfast_backup_age_seconds", "gauge", "Time since the backup timer last completed a backup.");
     out.value("holdfast_backup_age_seconds", {},

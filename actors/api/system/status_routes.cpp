@@ -1,5 +1,5 @@
 #include "actors/api/files/file_client.hpp"
-#include "actors/api/rebar/content/builtin_objects.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/openapi_text.hpp"
 #include "actors/api/system/system_json.hpp"
@@ -36,7 +36,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   const auto view = co_await local_view(with);
   const auto status = co_await with.node.status();
   // A fresh node is not ready before there is a user who could log in, and what every endpoint starts with.
-  const bool filled = view != nullptr && view->count("users") > 0 && has_builtins(*view);
+  const bool filled = view != nullptr && view->count("users") > 0 && installed_model().has_builtins(*view);
   // A leader becomes active a moment after it was elected, and takes no writes before.
   const bool led = status.has_value() && !status->leader_id.empty();
   bool ready = filled && led && (status->leader_id != status->node_id || !status->active_id.empty());

@@ -1,7 +1,7 @@
 #include "actors/api/system/system_json.hpp"
 
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/scopes.hpp"
-#include "actors/api/rebar/content/features.hpp"
 #include "net/tls/signature.hpp"
 #include "store/fault_tolerance.hpp"
 #include "util/json_text.hpp"
@@ -147,7 +147,7 @@ void write_active_part(object_writer& out, bool active, const msg::object_view* 
   out.key("stats");
   out.raw().StartArray();
   if (active && view != nullptr) {
-    for (const char* prefix : {"machines", "subnets", "contexts"}) {
+    for (const auto prefix : installed_model().counted_kinds) {
       out.raw().StartObject();
       out.text("name", std::string(prefix) + ".count");
       out.number("count", view->count(prefix));
@@ -340,7 +340,7 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   write_license(out, active ? license : std::nullopt);
   out.key("features");
   out.raw().StartArray();
-  for (const auto flag : claimed_features())
+  for (const auto flag : installed_model().features)
     out.raw().String(flag.data(), static_cast<rapidjson::SizeType>(flag.size()));
   out.raw().EndArray();
   auto errors = warnings_of(state, status);

@@ -26,8 +26,7 @@ struct system_services {
 
 /// users/<name>/token and /password (contract §1.2).
 void add_user_routes(router& into, system_services& with);
-/// prefs (contract §7.3).
-void add_pref_routes(router& into, system_services& with);
+
 /// info (contract §7.1), health/ready, health/active, metrics.
 void add_status_routes(router& into, system_services& with);
 /// system/consensus/*, system/active, system/passive (contract §8.2).

@@ -2,11 +2,12 @@
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/files/file_lists.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/conditions/conditional_write.hpp"
+#include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "actors/api/rebar/prefs.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/go_time.hpp"
@@ -47,7 +48,7 @@ std::int64_t life_seconds(const request_context& ctx, const msg::object_view& vi
   const auto given = ctx.head().query_value("ttl");
   if (!given || given->empty()) {
     constexpr std::int64_t hour = 3600;
-    const auto pref = read_prefs(view).at("knownTokenTimeout");
+    const auto pref = pref_value(view, "knownTokenTimeout", "");
     std::int64_t seconds = hour;
     std::from_chars(pref.data(), pref.data() + pref.size(), seconds);
     return seconds;
@@ -100,9 +101,11 @@ awaitable<void> require_rights_of(request_context& ctx, const msg::object_view& 
   if (ctx.who->superuser() || ctx.who->name() == holder.name)
     co_return;
   auto compare = [&] {
-    const bool machine = holder.name.starts_with(machine_holder);
-    const auto claims = machine ? machine_claims(std::string_view(holder.name).substr(machine_holder.size()))
-                                : user_identity(view, holder, limits).claims();
+    const bool agent = holder.name.starts_with(installed_model().agents.name_prefix);
+    const auto claims =
+        agent ? installed_model().agents.claims(
+                    std::string_view(holder.name).substr(installed_model().agents.name_prefix.size()))
+              : user_identity(view, holder, limits).claims();
     return overreach(view, *ctx.who, holder.name, claims);
   };
   if (const auto lack = co_await ctx.made(std::move(compare)))
@@ -116,9 +119,10 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   const auto seconds = life_seconds(ctx, *view);
   const auto secrets = msg::read_system_secrets(*view);
   const auto& asker = ctx.who->name();
-  const auto grantor = asker.starts_with(machine_holder)
-                           ? read_machine_holder(*view, std::string_view(asker).substr(machine_holder.size()))
-                           : read_user(*view, asker);
+  const auto grantor =
+      asker.starts_with(installed_model().agents.name_prefix)
+          ? read_agent(*view, std::string_view(asker).substr(installed_model().agents.name_prefix.size()))
+          : read_user(*view, asker);
   if (secrets.base_token.empty() || !grantor)
     throw api_error(unavailable(ctx.head().method_name, "Not serving: no token secret yet"));
   net::token_claims claims;
@@ -159,15 +163,15 @@ awaitable<net::http_response> get_token(request_context& ctx, system_services& w
 
 /// Contract §1.2: the token that the agent on a machine works with. It has the machine's rights, whatever
 /// rights the asker has.
-awaitable<net::http_response> get_machine_token(request_context& ctx, system_services& with) {
+awaitable<net::http_response> get_agent_token(request_context& ctx, system_services& with) {
   const auto id = ctx.param("id");
   auto view = co_await ctx.view();
-  const auto key = locate(*find_kind("machines"), id, *view);
-  auto machine = key ? read_machine_holder(*view, *key) : std::nullopt;
-  if (!machine || ctx.who->hidden("machines", *key))
-    throw api_error(not_found(ctx.head().method_name, "machines", id));
+  const auto key = locate(*find_kind(installed_model().agents.kind), id, *view);
+  auto agent = key ? read_agent(*view, *key) : std::nullopt;
+  if (!agent || ctx.who->hidden(installed_model().agents.kind, *key))
+    throw api_error(not_found(ctx.head().method_name, installed_model().agents.kind, id));
   auto limits = wanted_restriction(ctx);
-  co_return co_await issue(ctx, with, std::move(view), std::move(*machine), std::move(limits));
+  co_return co_await issue(ctx, with, std::move(view), std::move(*agent), std::move(limits));
 }
 
 /// A link is a small token, so it needs the right to a token of one's own. Contract §4.
@@ -176,7 +180,7 @@ awaitable<net::http_response> get_signed_link(request_context& ctx, std::string 
   const std::string file(ctx.param("path"));
   const auto& asker = ctx.who->name();
   ctx.require(prefix, "get", shown_key(prefix, file));
-  if (asker.starts_with(machine_holder) || !ctx.may(users_prefix, "token", asker))
+  if (asker.starts_with(installed_model().agents.name_prefix) || !ctx.may(users_prefix, "token", asker))
     throw api_error(claim_missing(ctx.head().target, users_prefix, "token", asker));
   const auto view = co_await ctx.view();
   const auto user = read_user(*view, asker);
@@ -295,8 +299,9 @@ void add_user_routes(router& into, system_services& with) {
   using net::http_method;
   into.add(http_method::get, "users/{id}/token", admit::right("users", "token", "id"),
            bind_handler(get_token, with));
-  into.add(http_method::get, "machines/{id}/token", admit::right("machines", "token", "id"),
-           bind_handler(get_machine_token, with));
+  into.add(http_method::get, installed_model().agents.name_prefix + "{id}/token",
+           admit::right(std::string(installed_model().agents.kind), "token", "id"),
+           bind_handler(get_agent_token, with));
   into.add(http_method::put, "users/{id}/password", admit::right("users", "password", "id"),
            bind_handler(put_password, with));
   for (const std::string prefix : {"files", "isos"})

@@ -2,6 +2,7 @@
 
 #include "actors/api/http/etag.hpp"
 #include "actors/api/http/preconditions.hpp"
+#include "actors/api/model/model.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "store/file_records.hpp"
 
@@ -20,7 +21,8 @@ name_pair condition_target(const request_context& ctx, std::string_view model, c
     return {std::string(files), view.get(files, key + '/') ? key + '/' : key};
   if (const auto* desc = find_kind(model))
     return {std::string(model), locate(*desc, key, view).value_or(key)};
-  return model == "contents" ? name_pair{"_contents", key} : name_pair{};
+  return model == installed_model().pack_scope ? name_pair{std::string(installed_model().pack_prefix), key}
+                                               : name_pair{};
 }
 
 resource_version stored_version(std::string_view prefix, const msg::object_ref& stored) {

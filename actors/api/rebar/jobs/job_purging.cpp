@@ -1,6 +1,6 @@
 // The active node deletes old jobs by itself (plan_job_purge). Nobody else would, and all job logs share a
 // limited room.
-#include "actors/api/api_instance.hpp"
+#include "actors/api/rebar/maintenance.hpp"
 
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -19,27 +19,42 @@ using boost::asio::awaitable;
 
 constexpr std::int64_t purge_interval_ms = 10 * 60 * 1000;
 
+/// Deletes as many jobs as one write can. Returns how many more are due, or nothing when they could not be
+/// read or removed now.
+awaitable<std::optional<std::size_t>> purge_some_jobs(std::shared_ptr<active_term> term) {
+  const auto read = co_await term->shared.store.read(msg::consistency::linear);
+  if (!read.view)
+    co_return std::nullopt;
+  auto plan = [view = read.view, now = term->shared.now()] {
+    return plan_job_purge(view, now, [](std::string_view) { return true; });
+  };
+  auto purge = co_await term->auth.run_blocking(std::move(plan));
+  if (purge.plan.tx.mutations.empty())
+    co_return 0;
+  const bool written = co_await write_as_system(term->shared, std::move(purge.plan.tx));
+  if (!written)
+    co_return std::nullopt;
+  msg::log_line("jobs_purged").with("deleted", purge.deleted).with("remaining", purge.remaining).info();
+  co_return purge.remaining;
+}
+
 } // namespace
 
 /// Runs as long as this node is active. Times are those of the log's clock, which may jump either way and
 /// goes on while a host sleeps.
-awaitable<void> api_instance::purge_jobs() {
-  const auto self = shared_from_this();
-  const auto turn = ++purge_turn_;
+awaitable<void> purge_jobs(std::shared_ptr<active_term> term) {
   std::optional<std::int64_t> last;
   for (;;) {
-    boost::system::error_code woken;
-    purge_alarm_->expires_after(parts_.purge_look);
-    co_await purge_alarm_->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
-    if (!active_ || closed_ || turn != purge_turn_)
+    co_await term->rest(term->purge_interval);
+    if (term->ended.get())
       co_return;
-    const auto now = shared_.now().ms;
+    const auto now = term->shared.now().ms;
     if (last && std::abs(now - *last) < purge_interval_ms)
       continue;
     try {
-      auto remaining = co_await purge_some_jobs();
-      while (remaining.value_or(0) > 0 && active_ && !closed_)
-        remaining = co_await purge_some_jobs();
+      auto remaining = co_await purge_some_jobs(term);
+      while (remaining.value_or(0) > 0 && !term->ended.get())
+        remaining = co_await purge_some_jobs(term);
       msg::resolve_error("job_purge");
       if (remaining == 0)
         last = now;
@@ -50,25 +65,6 @@ awaitable<void> api_instance::purge_jobs() {
       last = now;
     }
   }
-}
-
-/// Deletes as many jobs as one write can. Returns how many more are due, or nothing when they could not be
-/// read or removed now.
-awaitable<std::optional<std::size_t>> api_instance::purge_some_jobs() {
-  const auto read = co_await shared_.store.read(msg::consistency::linear);
-  if (!read.view)
-    co_return std::nullopt;
-  auto plan = [view = read.view, now = shared_.now()] {
-    return plan_job_purge(view, now, [](std::string_view) { return true; });
-  };
-  auto purge = co_await auth_.run_blocking(std::move(plan));
-  if (purge.plan.tx.mutations.empty())
-    co_return 0;
-  const bool written = co_await write(std::move(purge.plan.tx));
-  if (!written)
-    co_return std::nullopt;
-  msg::log_line("jobs_purged").with("deleted", purge.deleted).with("remaining", purge.remaining).info();
-  co_return purge.remaining;
 }
 
 } // namespace holdfast::api

@@ -29,7 +29,7 @@ void check_job(const request_context& ctx, const msg::object_view& view, std::st
     throw api_error(
         {"", "", "ValidationError", {"Job " + key + " does not exist"}, http_status::unprocessable_content});
   ctx.require("jobs", action, key);
-  refuse_foreign_job(ctx.who.get(), *view.get("jobs", key));
+  refuse_foreign_object(ctx.who.get(), *view.get("jobs", key));
 }
 
 awaitable<void> get_log(request_context& ctx) {

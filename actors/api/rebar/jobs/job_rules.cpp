@@ -197,7 +197,7 @@ std::optional<std::size_t> keep_limit(const pref_map& prefs) {
 write_plan plan_new_job(transaction_draft draft, const write_request& request, json::document& job) {
   const std::string machine_key(json::text_at(job, "Machine"));
   const std::string job_key(json::text_at(job, "Uuid"));
-  refuse_foreign_job(request.asker, machine_key);
+  refuse_foreign_object(request.asker, machine_key);
   auto machine = json::parse_stored(draft.get("machines", machine_key));
   if (!machine)
     throw api_error({"jobs",

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/api/objects/write_plans.hpp"
+#include "actors/api/text/ipv4_range.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -13,15 +14,6 @@ namespace holdfast::api {
 /// The shortest lease times, and those of a subnet that names none; seconds.
 inline constexpr int least_active_lease_s = 60;
 inline constexpr int least_reserved_lease_s = 7200;
-
-/// IPv4 addresses as numbers, both ends included.
-struct ipv4_range {
-  std::uint32_t first = 0;
-  std::uint32_t last = 0;
-  [[nodiscard]] bool holds(std::uint32_t address) const { return first <= address && address <= last; }
-};
-/// The addresses of "10.0.0.0/24"; nothing when the text is no IPv4 network in CIDR form.
-[[nodiscard]] std::optional<ipv4_range> parse_ipv4_network(std::string_view text);
 
 // kind_rules::written of both kinds: each throws a ValidationError with all reasons.
 void check_subnet(transaction_draft& draft, const write_request& request, const json::value* before,

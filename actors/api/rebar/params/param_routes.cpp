@@ -32,8 +32,8 @@ json::document load_object(const request_context& ctx, const kind& desc, const m
   auto doc = json::parse_stored(shown ? view.get(desc.name, *key) : nullptr);
   if (!doc)
     throw api_error(not_found(ctx.head().method_name, desc.name, asked));
-  if (desc.of_machine)
-    refuse_foreign_job(ctx.who.get(), json::text_at(*doc, "Machine"));
+  if (desc.of_agent)
+    refuse_foreign_object(ctx.who.get(), json::text_at(*doc, "Machine"));
   return std::move(*doc);
 }
 

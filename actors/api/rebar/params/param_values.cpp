@@ -6,6 +6,7 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -187,8 +188,8 @@ target fetch_draft(const transaction_draft& draft, const write_request& request)
   if (!stored)
     refuse("stored object cannot be read", http_status::internal_server_error);
   out.object = std::move(*stored);
-  if (desc.of_machine)
-    refuse_foreign_job(request.asker, json::text_at(out.object, "Machine"));
+  if (desc.of_agent)
+    refuse_foreign_object(request.asker, json::text_at(out.object, "Machine"));
   out.server = get_server_fields(out.object);
   if (out.server.read_only)
     refuse("ReadOnly", http_status::forbidden);

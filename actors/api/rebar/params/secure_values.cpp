@@ -57,11 +57,6 @@ std::string secret_for_sealing(transaction_draft& draft, std::string_view method
 
 } // namespace
 
-std::string read_param_secret(const msg::object_view& view) {
-  const auto doc = json::parse_stored(view.get(secrets_prefix, msg::secure_param_secret));
-  return doc ? std::string(json::text_at(*doc, "Val")) : std::string();
-}
-
 std::string public_key_of(std::string_view secret, std::string_view prefix, std::string_view key) {
   return net::box_keys(secret, key_name(prefix, key)).public_key();
 }

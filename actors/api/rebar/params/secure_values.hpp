@@ -8,15 +8,13 @@
 // Pure: any thread. Requirement: API-06.
 #pragma once
 
+#include "actors/api/access/identity.hpp"
 #include "actors/api/objects/write_plans.hpp"
 
 #include <string>
 #include <string_view>
 
 namespace holdfast::api {
-
-/// The secret; empty when there is none, or when this node cannot open the cluster's secrets.
-[[nodiscard]] std::string read_param_secret(const msg::object_view& view);
 
 /// The object's public key in base64.
 [[nodiscard]] std::string public_key_of(std::string_view secret, std::string_view prefix,

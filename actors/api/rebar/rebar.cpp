@@ -1,0 +1,91 @@
+#include "actors/api/rebar/rebar.hpp"
+
+#include "actors/api/access/claims.hpp"
+#include "actors/api/rebar/absent_routes.hpp"
+#include "actors/api/rebar/content/builtin_objects.hpp"
+#include "actors/api/rebar/content/content_routes.hpp"
+#include "actors/api/rebar/content/features.hpp"
+#include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/job_routes.hpp"
+#include "actors/api/rebar/kind_table.hpp"
+#include "actors/api/rebar/machines/machine_routes.hpp"
+#include "actors/api/rebar/maintenance.hpp"
+#include "actors/api/rebar/own_checks.hpp"
+#include "actors/api/rebar/params/param_checks.hpp"
+#include "actors/api/rebar/params/param_routes.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/prefs.hpp"
+#include "actors/api/rebar/validation_routes.hpp"
+
+namespace holdfast::api {
+
+namespace {
+
+/// What the agent on a machine needs: itself, its jobs, and what they refer to.
+std::vector<claim> machine_claims(std::string_view uuid) {
+  return {
+      make_claim("machines", "get,update,actions,action,token,getSecure,updateSecure,updateTaskList", uuid),
+      make_claim("jobs", "get,create,update,actions,log", "*"),
+      make_claim("bootenvs,contexts,params,profiles,stages,tasks,templates,workflows", "list,get", "*"),
+      make_claim("files,isos", "list,get", "*"),
+      make_claim("info", "get", "*"),
+      make_claim("events", "post", "*")};
+}
+
+bool is_defined_param(const msg::object_view& view, std::string_view name) {
+  return view.get("params", name) != nullptr;
+}
+
+void check_written_params(const transaction_draft& draft, const write_request& request, std::string_view key,
+                          const json::value* before, const json::value* after) {
+  check_secure_values(draft, request, key, before, after);
+  refuse_invalid(*request.desc, key, changed_param_violations(before, after, draft, true));
+}
+
+std::function<void(json::value&, json::allocator&)> param_decryptor(const kind& desc,
+                                                                    const msg::object_view& view) {
+  return [&desc, opener = value_opener(view)](json::value& object, json::allocator& memory) {
+    opener.open_all(desc, object, memory);
+  };
+}
+
+void add_rebar_routes(router& routes) {
+  add_content_routes(routes);
+  add_absent_routes(routes);
+  add_validation_routes(routes);
+  add_job_routes(routes);
+  add_machine_routes(routes);
+  add_param_routes(routes);
+}
+
+void start_maintenance(const std::shared_ptr<active_term>& term) {
+  runtime::spawn(term->executor, "add_missing_flags", add_missing_flags(term));
+  runtime::spawn(term->executor, "purge_jobs", purge_jobs(term));
+  runtime::spawn(term->executor, "move_job_logs", move_job_logs(term));
+}
+
+} // namespace
+
+const data_model& rebar_model() {
+  static const data_model model{
+      .kinds = rebar_kinds(),
+      .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine"},
+      .params = {is_defined_param, check_written_params, param_decryptor, "params"},
+      .claim_kind = "tasks",
+      .pack_scope = "contents",
+      .pack_prefix = "_contents",
+      .counted_kinds = {"machines", "subnets", "contexts"},
+      .features = claimed_features(),
+      .log_limit_bytes = most_logged_by_all,
+      .log_bytes = job_log_room,
+      .defects = template_defects,
+      .plan_builtins = plan_builtins,
+      .has_builtins = has_builtins,
+      .add_routes = add_rebar_routes,
+      .add_system_routes = add_pref_routes,
+      .activate = start_maintenance,
+  };
+  return model;
+}
+
+} // namespace holdfast::api
