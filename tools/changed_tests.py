@@ -31,12 +31,12 @@ TABLE = {
     "actors/": ["cluster_ formation*"],
     "actors/api/": ["the CLI against a daemon", "cluster_ status"],
     "actors/api/access/": ["bad input", "the CLI against a daemon"],
-    "actors/api/content/": ["content packs*"],
+    "actors/api/rebar/content/": ["content packs*"],
     "actors/api/events/": ["events and the websocket", "clients_ members*"],
     "actors/api/forward/": ["cluster_ forwarding*", "cluster_ calls*"],
     "actors/api/web/": ["the web page*"],
-    "actors/api/jobs/": ["cluster_ the log of a job*", "machines that come*", "clients_ task lists*"],
-    "actors/api/machines/": ["clients_ task lists*"],
+    "actors/api/rebar/jobs/": ["cluster_ the log of a job*", "machines that come*", "clients_ task lists*"],
+    "actors/api/rebar/machines/": ["clients_ task lists*"],
     "actors/api/objects/": ["the CLI against a daemon", "clients_ objects*"],
     "actors/cluster/": ["enrolment_*", "members whose data*", "cluster_ formation*"],
     "actors/consensus/": ["failovers of five*", "roles_ majorities*", "compaction*"],
@@ -47,11 +47,15 @@ TABLE = {
     "messages/": ["cluster_ formation*", "data stored by earlier*"],
     "net/": ["peer links_*", "cluster_ status"],
     "net/http/": ["events and the websocket", "bad input"],
-    "runtime/": ["every actor killed*", "cluster_ formation*"],
+    "actors/runtime/": ["every actor killed*", "cluster_ formation*"],
     "subprojects/raft/": ["failovers of five*", "cluster_ formation*"],
     "subprojects/wal/": ["disk full*", "EIO*", "power cuts of one*"],
     "subprojects/pmap/": ["compaction*"],
     "subprojects/util/": ["input*"],
+    "subprojects/store/": ["compaction*", "data stored by earlier*"],
+    "subprojects/crypto/": ["peer links_*", "secrets at rest"],
+    "subprojects/nodefiles/": ["start-up*", "joins cut short*"],
+    "subprojects/findings/": ["console_ every remedy*"],
     "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*"],
     "tools/holdfast/": ["the CLI against a daemon", "the ha verbs*", "content packs*"],
     "tools/holdfastd/": ["start-up*"],
@@ -136,8 +140,8 @@ class Tree:
     def imports(self, script):
         if script.suffix != ".py":
             return set()
-        found = (script.parent / folder / f"{word}.py" for word in IMPORT.findall(script.read_text())
-                 for folder in (".", "../integration"))
+        folders = (script.parent, self.root / "tests/harness", *self.root.glob("tests/integration/*/"))
+        found = (folder / f"{word}.py" for word in IMPORT.findall(script.read_text()) for folder in folders)
         return {path.resolve() for path in found if path.is_file()}
 
 

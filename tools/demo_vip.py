@@ -14,7 +14,8 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "tests" / "integration"))
+sys.path.insert(0, str(ROOT / "tests" / "harness"))
+import _paths  # noqa: E402, F401
 from harness import Workplace  # noqa: E402
 from vip_rig import Rig, VipCluster, Watch, Writer  # noqa: E402
 

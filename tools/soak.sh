@@ -148,25 +148,25 @@ run_part() {
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
     operating)
-      integration page.py --timed
-      integration alert_rules.py --prometheus
+      integration monitoring/page.py --timed
+      integration monitoring/alert_rules.py --prometheus
       step python3 tests/soak/alerts.py rules "$chaos"
       step python3 tests/soak/alerts.py load "$daemon" 12
       step python3 tests/package/installed.py "$build" ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"
-      integration standby_kills.py --kills 1000 --seed "$seed" ;;
-    operators) integration operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
+      integration pairs/standby_kills.py --kills 1000 --seed "$seed" ;;
+    operators) integration recovery/operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
     simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" ;;
-    kill9) integration kill9.py --rounds 200 --for "$(share 5 86400)" --seed "$seed" ;;
-    power-cuts) hunt power_cuts.py "$build/subprojects/wal/tests/volatile_disk" --members 3 --cuts 1000 ;;
-    joins) hunt join_crash.py 1000 ;;
-    address) hunt vip_faults.py --random 1000 ;;
-    files) hunt files_crash.py ;;
-    rotations) hunt rotation.py --rotations 200 ;;
-    cut-rotations) hunt rotation_faults.py "$build/tools/chaos/clock_shift.so" --long ;;
+    kill9) integration storage/kill9.py --rounds 200 --for "$(share 5 86400)" --seed "$seed" ;;
+    power-cuts) hunt storage/power_cuts.py "$build/subprojects/wal/tests/volatile_disk" --members 3 --cuts 1000 ;;
+    joins) hunt cluster/join_crash.py 1000 ;;
+    address) hunt vip/vip_faults.py --random 1000 ;;
+    files) hunt files/files_crash.py ;;
+    rotations) hunt trust/rotation.py --rotations 200 ;;
+    cut-rotations) hunt trust/rotation_faults.py "$build/tools/chaos/clock_shift.so" --long ;;
     scenario) scenarios ;;
   esac
 }

@@ -12,7 +12,8 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
+import _paths  # noqa: E402, F401
 from harness import SKIP  # noqa: E402
 from timing import SOAK  # noqa: E402
 

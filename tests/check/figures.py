@@ -9,8 +9,9 @@ import pathlib
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tools/bench"), str(ROOT / "tests/integration")]
+sys.path[:0] = [str(ROOT / "tools/bench"), str(ROOT / "tests/harness")]
 
+import _paths  # noqa: E402, F401
 from report import BLOCK, renewed  # noqa: E402
 from sections.targets import add_figures  # noqa: E402
 from table import Table  # noqa: E402

@@ -7,8 +7,9 @@ import time
 import traceback
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
+import _paths  # noqa: E402, F401
 
 def same(got, wanted):
     if got != wanted:

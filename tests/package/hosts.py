@@ -1,4 +1,4 @@
-"""Servers with a fresh Debian and a real systemd, in the network namespaces of tests/integration/vip_rig.py. Needs root."""
+"""Servers with a fresh Debian and a real systemd, in the network namespaces of tests/harness/vip_rig.py. Needs root."""
 import contextlib
 import json
 import os
@@ -9,7 +9,8 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
+sys.path.insert(0, str(HERE.parent / "harness"))
+import _paths  # noqa: E402, F401
 from cluster_tools import expect  # noqa: E402
 from harness import skip, wait_for  # noqa: E402
 from timing import DEADLINE  # noqa: E402

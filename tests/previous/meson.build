@@ -5,11 +5,11 @@ test('stored objects that break newer rules', python, args: [files('newer_rules.
 
 # Soak only: the first test that needs an earlier release builds it.
 foreach t : [
-  ['mixed cluster with 0.1.0', '../integration/mixed_versions.py', []],
-  ['every mix of three members with 0.1.0', '../integration/mixed_versions.py', ['--every-mix', holdfast_exe]],
-  ['the end of an upgrade from 0.1.0', '../integration/version_gate.py', []],
+  ['mixed cluster with 0.1.0', '../integration/upgrades/mixed_versions.py', []],
+  ['every mix of three members with 0.1.0', '../integration/upgrades/mixed_versions.py', ['--every-mix', holdfast_exe]],
+  ['the end of an upgrade from 0.1.0', '../integration/upgrades/version_gate.py', []],
   ['mixed cluster, upgrade and pair with 0.2.0', 'mixed_with_0_2.py', [holdfast_exe]],
-  ['a rolling upgrade on an idle machine', '../integration/rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
+  ['a rolling upgrade on an idle machine', '../integration/upgrades/rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,
     is_parallel: false)

@@ -6,8 +6,9 @@ import os
 import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
+import _paths  # noqa: E402, F401
 import pair_tools
 from catch_up import Load
 from cluster_harness import Cluster

@@ -8,8 +8,9 @@ import pathlib
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
+import _paths  # noqa: E402, F401
 from harness import Workplace
 from input_tools import equal, replace, status_of
 from recovery_tools import Operator, upload

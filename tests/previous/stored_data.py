@@ -11,8 +11,9 @@ import socket
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
+import _paths  # noqa: E402, F401
 from cluster_harness import STEADY
 from cluster_tools import expect, own_id, peer_ids, quietly
 from harness import USER, wait_for

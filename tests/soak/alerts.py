@@ -18,7 +18,8 @@ import tempfile
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
+sys.path.insert(0, str(HERE.parent / "harness"))
+import _paths  # noqa: E402, F401
 from alert_rules import Prometheus, targets_of  # noqa: E402
 from cluster_harness import Cluster  # noqa: E402
 from cluster_tools import expect, quietly  # noqa: E402

@@ -15,7 +15,8 @@ import sys
 import time
 
 HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE.parent / "integration"), str(HERE.parent.parent / "tools" / "bench")]
+sys.path[:0] = [str(HERE.parent / "harness"), str(HERE.parent.parent / "tools" / "bench")]
+import _paths  # noqa: E402, F401
 from cluster_tools import Cli, expect  # noqa: E402
 from harness import Workplace, wait_for  # noqa: E402
 from pair_links import LinkedPair  # noqa: E402

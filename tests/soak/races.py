@@ -23,10 +23,11 @@ def runs(sanitized, plain):
     daemon, cli = sanitized / "tools/holdfastd/holdfastd", plain / "tools/holdfast/holdfast"
 
     def script(name, *arguments):
-        return [sys.executable, TESTS / "integration" / f"{name}.py", daemon, *arguments]
+        return [sys.executable, next(TESTS.glob(f"**/{name}.py")), daemon, *arguments]
     scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
                "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
-               "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"]}
+               "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
+               "every_actor": ["active", "passive"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
             "swarm": [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / "chaos/swarm-of-three.chaos"]}
@@ -58,7 +59,7 @@ def main():
     if unknown := set(options.names) - set(known):
         parser.error(f"no run {', '.join(unknown)}; there are {', '.join(known)}")
 
-    planted = [sys.executable, TESTS / "integration/events.py", options.sanitized / "tools/chaos/holdfastd-unsafe"]
+    planted = [sys.executable, TESTS / "integration/api/events.py", options.sanitized / "tools/chaos/holdfastd-unsafe"]
     if not any("tell_changes" in one.read_text() for one in reports_of("planted", planted, HOLDFAST_UNSAFE="shared-changes")):
         sys.exit("the planted race was not found: the sanitizer does not see this build's threads")
     reports = [one for name in options.names or known for one in reports_of(name, known[name])]

@@ -14,7 +14,8 @@ import re
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "harness"))
+import _paths  # noqa: E402, F401
 import samplers  # noqa: E402
 from cluster_harness import STEADY, Cluster  # noqa: E402
 from cluster_tools import Cli, own_id, quietly, wait_member  # noqa: E402

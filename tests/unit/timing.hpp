@@ -1,4 +1,4 @@
-// Rules for time and size in unit tests; the counterpart of tests/integration/timing.py.
+// Rules for time and size in unit tests; the counterpart of tests/harness/timing.py.
 #pragma once
 
 #include <chrono>

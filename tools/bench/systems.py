@@ -14,7 +14,8 @@ import sys
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent.parent / "tests" / "integration"))
+sys.path.insert(0, str(HERE.parent.parent / "tests" / "harness"))
+import _paths  # noqa: E402, F401
 from cluster_harness import Cluster, node_serves  # noqa: E402
 from harness import BASIC as BASIC_AUTH  # noqa: E402,F401
 from harness import Node, free_port, wait_for  # noqa: E402

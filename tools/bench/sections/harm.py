@@ -1,4 +1,4 @@
-"""What the costliest requests known do to everybody else. tests/integration/costly.py keeps their list."""
+"""What the costliest requests known do to everybody else. tests/integration/api/costly.py keeps their list."""
 import collections
 import contextlib
 import itertools

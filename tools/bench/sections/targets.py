@@ -1,4 +1,4 @@
-"""Collects the latency and throughput figures that tests report without asserting them (tests/integration/timing.py)."""
+"""Collects the latency and throughput figures that tests report without asserting them (tests/harness/timing.py)."""
 import json
 import os
 import re

@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[3] / "tests" / "integration"
+TESTS = pathlib.Path(__file__).resolve().parents[3] / "tests" / "integration" / "vip"
 
 # Holdfast's faults with their goal for the gap, and what comes nearest to them at keepalived.
 FAULTS = [("SIGKILL daemon", 300, "SIGKILL"), ("SIGKILL guard", None, None), ("SIGKILL both", None, "SIGKILL"),

@@ -1,5 +1,5 @@
 // What --help shows: the commands in the order in which an operator needs them, and examples on each page.
-// tests/integration/help_examples.py runs every example as it is printed.
+// tests/integration/cli/help_examples.py runs every example as it is printed.
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <fmt/format.h>

@@ -1,0 +1,114 @@
+"""The CLI and the daemon read users' files as they were meant, or refuse them and change nothing.
+
+    input_cli.py DAEMON HOLDFAST [TEST...]
+"""
+import base64
+import json
+import subprocess
+import sys
+
+import _paths  # noqa: F401
+from cluster_tools import expect, url_of
+from input_tools import contains, equal, status_of, write_file
+from pair_tools import run_apart
+from recovery_tools import Operator
+
+
+def test_documents(place, holdfast):
+    node, operator = place.node().start(), Operator(place, holdfast)
+    client = node.client()
+    for name, text, cause in (("tab.yaml", "Name: web\nParams:\n\tmtu: 1\n", ", line 3"), ("empty.yaml", "", " is empty"),
+                              ("comment.json", '{"Name": "web",\n"Description": 1 // x\n}', ", line 2"), ("list", "- a", ", line 1"),
+                              ("open.yaml", 'Name: web\nDescription: "open\n', ", line 3"), ("latin.yaml", b"\nName: \xe9t", ", line 2")):
+        operator.fails(node, "profiles", "create", write_file(place.path / name, text), saying=name + cause)
+    operator.fails(node, "profiles", "create", "missing.YML", saying="no such file")
+    operator.fails(node, "profiles", "create", "web", "-F", "xml", saying="xml")
+    equal(len(client.call("GET", "profiles")), 1)
+    text = "name: web\r\nMeta: {version: 1.10, beta: no}\r\nParams: {wipe: False, load: 99.99999999999999}\r\n---\r\n"
+    operator.ok(node, "profiles", "create", write_file(place.path / "web.yaml", text.encode("utf-16")))
+    contains(operator.ok(node, "profiles", "update", "web", "-", typed="description: 12\nParams:\nParms: {}"), "unknown field Parms")
+    stored = json.loads(operator.ok(node, "profiles", "show", "web"))
+    equal([stored["Description"], stored["Meta"], stored["Params"]],
+          ["12", {"version": "1.10", "beta": "no"}, {"wipe": False, "load": 99.99999999999999}])
+
+    old = write_file(place.path / "old.json", json.dumps(stored))
+    operator.ok(node, "profiles", "set", "web", "param", "wipe", "to", "true", "--ref", "false")
+    for words in (["destroy", "web"], ["remove", "web", "param", "wipe"], ["params", "web", "{}"], ["create", "other"]):
+        operator.fails(node, "profiles", *words, "--ref", old, saying="--ref")
+    operator.ok(node, "profiles", "destroy", "web", "--ref", json.dumps(client.call("GET", "profiles/web")))
+
+
+def test_values(place, holdfast):
+    node, operator = place.node().start(), Operator(place, holdfast)
+    client = node.client()
+    client.call("POST", "params", {"Name": "pw", "Secure": True, "Schema": {"type": "string"}})
+    for param, word, typed, wanted in [
+            ("pw", "-", "\ufeff1234\r\n\r\n", "1234"), ("pw", "a: b #c", "", "a: b #c"), ("any", "-", "one\ntwo\n", "one\ntwo\n"),
+            ("any", "-", "- 1\n- no\n", [1, False]), ("any", write_file(place.path / "v.json", "[1]"), "", [1]),
+            ("any", "a: 1", "", {"a": 1}), ("any", "False", "", False), ("any", "[1,2]", "", [1, 2]),
+            *(("any", word, "", word) for word in ("[::1]", "[fd00::1]", "{{.Name}}", "*a #b", "/dev/null", ""))]:
+        operator.ok(node, "profiles", "set", "global", "param", param, "to", word, typed=typed)
+        equal(client.call("GET", f"profiles/global/params/{param}?decode=true"), wanted)
+    operator.ok(node, "profiles", "meta", "set", "global", "key", "rack", "to", "-", typed="12\n")
+    equal(client.call("GET", "meta/profiles/global")["rack"], "12")
+    for word, cause in (("-", "is empty"), ('{"a": 1', "invalid JSON")):
+        operator.fails(node, "profiles", "set", "global", "param", "any", "to", word, saying=cause)
+
+
+def test_settings(place, holdfast):
+    operator = Operator(place, holdfast)
+    first = write_file(place.path / "password", "first\r\n".encode("utf-16"))
+    node = place.node(extra=["--admin-password-file", first, "--files-limit", "1.5TB", "--token-rotation", "1h30m",
+                             "--log-level", "Warning"]).start()
+    operator.ok(node, "-P", "first", "users", "password", "rocketskates", "-", typed="\ufeffsecond\r\n")
+    operator.ok(node, "-P", "second", "users", "password", "rocketskates", "[third]")
+    write_file(place.path / ".drpclirc", "\ufeffRS_KEY = rocketskates:[third]\r\n\r\nrs_format=TEXT\r\nRS_NO_HEADER=yes\r\n")
+    equal(operator.ok(node, "profiles", "list", "-J", "Name"), "global\n")
+    equal(operator.ok(node, "journal", "--json", "--since", "2999-01-31 12:00:00"), "")
+    operator.ok(node, "journal", "--since", "00:00")
+
+
+def test_packs(place, holdfast):
+    node, operator = place.node().start(), Operator(place, holdfast)
+    for name, text in {"._Name.meta": "site\r\n", "._Version.meta": "tip\n", "._RequiredFeatures.meta": "sprig, roles\n",
+                       "params/a.yaml": "Name: same", "params/b.yaml": "Name: same\nDescription: a\nDescription: last",
+                       "tasks/t.yaml": "Name: t1\nTemplates: [{Name: 1, Contents: true, Meta: {OS: esxi}}]"}.items():
+        write_file(place.path / "source" / name, text)
+    warnings = operator.ok(None, "contents", "bundle", place.path / "site.yaml", "--src", place.path / "source")
+    contains(warnings, "params/b.yaml, line 3")
+    contains(warnings, "params/b.yaml: another file")
+    contains(json.loads(operator.ok(node, "contents", "upload", place.path / "site.yaml"))["Warnings"][0], "sprig")
+    equal(node.client().call("GET", "params/same")["Description"], "last")
+    equal(node.client().call("GET", "tasks/t1")["Templates"][0]["Contents"], "true")
+
+
+def test_certificates(place, holdfast):
+    node, operator = place.node().start(), Operator(place, holdfast)
+
+    def openssl(words):
+        return subprocess.run(["openssl", *words.split()], cwd=place.path, check=True, capture_output=True).stdout
+
+    for name, options in (("root", ""), ("middle", "-CA root.crt -CAkey root.key"), ("leaf", "-CA middle.crt -CAkey middle.key")):
+        openssl(f"req -x509 -newkey ed25519 -nodes -subj /CN={name} -keyout {name}.key -out {name}.crt -config /dev/null {options} "
+                f"-addext basicConstraints=CA:TRUE -addext subjectAltName=IP:{node.address}")
+    certificate, key = openssl("x509 -in leaf.crt"), openssl("pkey -in leaf.key")
+    write_file(place.path / "index", "")
+    write_file(place.path / "ca.cnf", "[own]\ndatabase=index\nserial=serial\npolicy=names\n[names]\ncommonName=supplied\n")
+    expired = openssl("ca -batch -config ca.cnf -name own -rand_serial -outdir . -cert root.crt -keyfile root.key -ss_cert root.crt "
+                      "-startdate 20000101000000Z -enddate 20010101000000Z")
+    for pair, cause in (((certificate, openssl("pkey -in leaf.key -aes128 -passout pass:secret")), "is encrypted"),
+                        ((b"\n", key), "is empty"), ((certificate + certificate[:200], key), "certificate 2 is corrupt"),
+                        ((expired, openssl("pkey -in root.key")), "expired")):
+        operator.fails(node, "system", "certs", "set", *(write_file(place.path / str(n), pair[n]) for n in (0, 1)), saying=cause)
+        body = {"Cert": base64.b64encode(pair[0]).decode(), "Key": base64.b64encode(pair[1]).decode()}
+        equal(status_of(node.client(), "POST", "system/cert", body), 422)
+    both = write_file(place.path / "both.pem", (key + certificate).decode().replace("\n", "\r\n").encode("utf-16"))
+    for words in (("set", both, both), ("get",)):
+        equal(json.loads(operator.ok(node, "system", "certs", *words)), {"Cert": base64.b64encode(certificate).decode()})
+    contains(base64.b64decode(json.loads(operator.ok(node, "system", "certs", "get", "--show-key"))["Key"]), key)
+    done = subprocess.run([holdfast, "-E", url_of(node), "--ca", place.path / "middle.crt", "info", "get"], env={}, capture_output=True)
+    expect(done.returncode == 0, done.stderr)
+
+
+if __name__ == "__main__":
+    run_apart((test_documents, test_values, test_settings, test_packs, test_certificates), *sys.argv[1:3], chosen=sys.argv[3:])

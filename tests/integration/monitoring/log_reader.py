@@ -1,0 +1,91 @@
+"""A reader of the daemon's stderr that stands still changes nothing but a counter of lost lines (LOG-05).
+
+usage: log_reader.py HOLDFASTD
+"""
+import contextlib
+import os
+import re
+import resource
+import signal
+import sys
+
+import _paths  # noqa: F401
+from cluster_tools import expect, run_tests
+from harness import Workplace, wait_for
+
+LOST = "holdfast_log_lines_lost_total"
+PATH = "/api/v3/profiles/" + "p" * 500  # a request with X-Log-Token is one long line
+
+
+class Piped:
+    """A node whose stderr is a named pipe, which is read only when the test says so."""
+
+    def __init__(self, place, name):
+        self.node = place.node(name)
+        pipe = place.path / f"{name}.pipe"
+        os.mkfifo(pipe)
+        self.fd = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+        self.node.start(wrapper=("sh", "-c", f'exec "$@" 2>{pipe}', "sh"), timeout=60)
+        self.client = self.node.client()
+        self.text, self.sent = "", 0
+
+    def log(self, lines):
+        for _ in range(lines):
+            self.client.request("GET", PATH, headers={"X-Log-Token": f"n{self.sent}-" + "t" * 120})
+            self.sent += 1
+
+    def lost(self):
+        return int(re.search(f"^{LOST} (\\d+)", self.client.request("GET", "/metrics")[2].decode(), re.M)[1])
+
+    def read(self):
+        """All that has come so far."""
+        with contextlib.suppress(BlockingIOError):
+            while piece := os.read(self.fd, 1 << 16):
+                self.text += piece.decode()
+        return self.text
+
+    def numbers(self):
+        return [int(number) for number in re.findall(r"token=n(\d+)-t{100,} .* principal=\w+\n", self.read())]
+
+
+def stands_still(place):
+    """The node serves and writes on. The reader then gets whole lines in order, and hears how many are missing."""
+    piped = Piped(place, "still")
+    wait_for(lambda: piped.log(200) or piped.lost() > 0, 120, "lines to be dropped")
+    piped.client.call("POST", "profiles", {"Name": "written"})
+    expect(piped.node.ready(), "it is ready")
+
+    def told():
+        return sum(map(int, re.findall(r"level=warning event=log_lines_lost lines=(\d+) .*\n", piped.read())))
+    wait_for(lambda: told() == piped.lost(), 60, "the gaps to be told")
+    numbers = piped.numbers()
+    expect(numbers == sorted(set(numbers)) and len(numbers) + told() >= piped.sent, "in order, or counted")
+    expect(all(line.startswith("time=") and line.count("time=") == 1 for line in piped.text.splitlines()), "whole lines")
+    piped.log(200)  # fills the pipe again
+    expect(piped.node.terminate() == 0, "it ends in order while nobody reads")
+
+
+def killed(place):
+    """While the reader keeps up, no line waits in the process."""
+    piped = Piped(place, "killed")
+    piped.log(20)
+    piped.node.kill()
+    expect(piped.numbers() == list(range(20)), "every line is there after SIGKILL")
+
+
+def aborted(place):
+    """An abort waits for the reader only for a moment."""
+    piped = Piped(place, "aborted")
+    resource.prlimit(piped.node.process.pid, resource.RLIMIT_CORE, (0, 0))
+    piped.log(200)
+    piped.node.process.send_signal(signal.SIGABRT)
+    expect(piped.node.wait_end(60) == -signal.SIGABRT, "an abort ends it while nobody reads")
+
+
+def main():
+    with Workplace(sys.argv[1]) as place:
+        run_tests([stands_still, killed, aborted], place)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,381 @@
+#!/usr/bin/env python3
+"""The web page in Chromium, at the virtual address of three real members, by keyboard alone. Needs root.
+
+    page.py DAEMON [--timed]
+
+--timed, for a quiet machine, also measures how soon the overview is there, how soon it goes on after a kill, and what ten pages cost.
+Requirements: B-16, C-23.
+"""
+import _paths  # noqa: F401
+from page_browser import Browser, Keys  # first: it may start the test anew
+
+import base64
+import contextlib
+import hashlib
+import http.server
+import pathlib
+import re
+import socket
+import ssl
+import statistics
+import subprocess
+import sys
+import threading
+import time
+import urllib.parse
+
+from cluster_harness import serve
+from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
+from harness import PASSWORD, USER, Workplace, wait_for
+from steady import STEADY_ACTIVE
+from timing import SOAK, figure
+from vip_rig import Rig, VipCluster, enter
+
+TIMED = "--timed" in sys.argv
+PORTAL, FOREIGN = "https://10.77.0.10:4443", "https://127.0.0.1:4443"
+MARKUP = "<img src=x onerror=alert(1)>"
+OF_THE_NETWORK = "Failed to load resource", "WebSocket connection to", "WebSocket is already in"
+NEW_PASSWORD = "nobody knöws"
+
+
+def key_of(pem):
+    key = subprocess.run("openssl x509 -pubkey -noout | openssl pkey -pubin -outform der", shell=True, input=pem.encode(),
+                         capture_output=True, check=True).stdout
+    return base64.b64encode(hashlib.sha256(key).digest()).decode()
+
+
+class OtherSite(http.server.BaseHTTPRequestHandler):
+    """An empty page. Below /api it asks for a password, which the browser then remembers."""
+
+    def do_GET(self):
+        asks = self.path.startswith("/api") and not self.headers["Authorization"]
+        self.send_response(401 if asks else 200)
+        self.send_header("WWW-Authenticate", 'Basic realm="earlier"')
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+        self.wfile.write(b"<body>another site")
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def other_site(node, address):
+    """With that node's certificate."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(node.root / "server.crt", node.root / "server.key")
+    with http.server.ThreadingHTTPServer(address, OtherSite) as server:
+        server.handle_error = lambda *_: None
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        accepted = []
+        server.verify_request = lambda connection, _: accepted.append(connection) or True
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        yield
+        server.shutdown()
+        for connection in accepted:  # a browser opens spare ones, and would send its next request for that address here
+            with contextlib.suppress(OSError):
+                socket.socket.shutdown(connection, socket.SHUT_RDWR)
+
+
+def log_in(browser, user, password):
+    browser.sees("Log in")
+    browser.tab_to("User")
+    browser.press(user, Keys.TAB, password, Keys.ENTER)
+
+
+def task(browser, button, *keys):
+    """Opens it, gives a reason, and returns what the dialog said before."""
+    browser.use(button)
+    browser.sees("Cancel", "dialog")
+    said = browser.text("dialog")
+    browser.use("Reason", *keys)
+    browser.sees("Done", "dialog")
+    return said
+
+
+def close_task(browser):
+    browser.use("Close")
+    wait_for(lambda: not browser.text("dialog"), 20, "the dialog to close")
+
+
+def kept_to_itself(cluster, browser, *expected):
+    """Since the last call. `expected`: words of what the browser itself says of a refusal or a lost connection."""
+    expect(not browser.run("return refused"), f"the policy refused {browser.run('return refused')}")
+    errors = [error for error in browser.errors() if not any(words in error for words in expected)]
+    expect(not errors, f"errors in the console: {errors}")
+    token = browser.run("return sessionStorage.token")
+    strangers = [url for url in browser.requested() if token in url or (url.startswith(("http", "ws")) and f"//{cluster.rig.vip}:8092/" not in url)]
+    expect(not strangers, f"requests to others, or with the token: {strangers}")
+
+
+def logs_in_and_shows_all_members(cluster, browser):
+    page = f"https://{cluster.rig.vip}:8092"
+    browser.driver.get(page + "/")
+    browser.sees("Log in")
+    expect(browser.driver.current_url == page + "/ui/", browser.driver.current_url)
+    expect("server-" not in browser.driver.page_source and "testers" not in browser.driver.page_source, "facts before the log-in")
+    browser.check_legible("the log-in")
+    log_in(browser, USER, PASSWORD)
+    browser.sees("3 of 3 up, failure tolerance 1")
+    browser.sees("still has the default password")
+    shown = []
+    for _ in range(5 if TIMED else 1):
+        browser.driver.refresh()
+        shown.append(round(wait_for(lambda: browser.run("return window.shownMs"), 30, "the overview", step=0.3)))
+    figure("web page: overview shown after a reload", statistics.median(shown), at_most=300, unit="ms")
+    expect(not browser.driver.get_cookies() and browser.run("return localStorage.length") == 0, "something outlives the tab")
+
+
+def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
+    active = cluster.active()
+    admin = active.client()
+    admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
+    admin.call("POST", "files/" + urllib.parse.quote(MARKUP), b"x", {"Content-Type": "application/octet-stream"})
+    admin.request("GET", "/api/v3/info", headers={"X-Log-Token": MARKUP, "X-Log-Request": "info"})
+    views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID",
+             "actors": "log_writer", "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP,
+             "objects/profiles": MARKUP, "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
+    judged = 0
+    for view, text in views.items():
+        browser.go(view, text)
+        if SOAK:
+            judged += browser.check_legible(view)
+        expect(browser.run("return document.images.length") == 1, f"{view} made an element of a text")
+    browser.run("location.hash = [...document.querySelectorAll('tbody tr')].find(row => row.innerText.includes('profiles')).querySelector('a').hash")
+    browser.sees("committed", "table")
+    print(f"{judged + browser.check_legible('a write')} texts have a contrast of 4.5 or more")
+    browser.go("actors/server-2/consensus", "Watched by")
+    browser.use("Trace")
+    browser.sees("frame", "table")
+    for label in browser.run("return [...document.querySelectorAll('nav a')].map(link => link.innerText)"):
+        browser.use(label)
+        browser.sees(label, "nav [aria-current]")
+    kept_to_itself(cluster, browser, "WebSocket is closed before")  # the page abandons a slow connection and opens another
+
+
+def tasks_say_what_will_happen_and_do_it(cluster, browser):
+    first = cluster.active()
+    passive = next(node for node in cluster.nodes if node is not first)
+    browser.go(f"actors/server-{passive.k}/rotation", "Watched by")
+    for verb, state in (("Suspend", "suspended"), ("Resume", "idle"), ("Kill", "after 1 restart")):
+        task(browser, verb, f"{verb} {MARKUP}")
+        browser.sees(f"{verb} {MARKUP}", "dialog")  # as the journal tells it
+        close_task(browser)
+        browser.sees(state, "main")
+    browser.go("overview", "Recent events")
+    task(browser, f"Drain: server-{passive.k}", "new disk")
+    close_task(browser)
+    browser.sees("draining", "table")
+    browser.use(f"Restart: server-{passive.k}")
+    browser.use("Reason", "in vain")
+    browser.sees("Nothing would start", "dialog [role=alert]")
+    browser.press(Keys.ESCAPE)
+    said = task(browser, "Switch over", "for a change")
+    second = cluster.active()
+    expect(second not in (first, passive) and f"server-{second.k} takes both" in said, f"the role is at {second.k} after: {said}")
+    browser.sees("for a change", "dialog")
+    browser.check_legible("a task")
+    close_task(browser)
+    browser.sees(f"active: server-{second.k}")
+    task(browser, f"End drain: server-{passive.k}", "done")
+    close_task(browser)
+    browser.go("journal", "for a change")
+    kept_to_itself(cluster, browser, *OF_THE_NETWORK)
+
+
+def seconds_away(browser):
+    told = re.search(r"unreachable for (\d+) s", browser.text())
+    return int(told.group(1)) if told else 0
+
+
+def goes_on_at_the_next_holder(cluster, browser):
+    browser.go("overview", "Recent events")
+    holder, certificate = cluster.active(), ssl.get_server_certificate((cluster.rig.vip, 8092))
+    browser.sees(f"active: server-{holder.k}")
+    began = time.monotonic()
+    holder.kill()
+    browser.sees("2 of 3 up, failure tolerance 0", "header")
+    if TIMED:
+        figure("web page: live again after the active member is killed", time.monotonic() - began, at_most=3)
+    browser.sees(f"active: server-{cluster.active().k}")
+    expect(ssl.get_server_certificate((cluster.rig.vip, 8092)) == certificate, "the next holder shows another certificate")
+    browser.sees("member-away")
+    browser.check_legible("a member that is away")
+    wait_for(lambda: seconds_away(browser) >= 3, 30, "it to be away for a while", step=0.2)
+    reloaded = time.monotonic()
+    browser.driver.refresh()
+    browser.sees("2 of 3 up", "header")
+    browser.sees("member-away")
+    browser.sees("unreachable for")
+    # A page that counted from its own start would never show more than its age.
+    wait_for(lambda: seconds_away(browser) > time.monotonic() - reloaded + 1, 5, "a fresh page to tell since when it is away", step=0.1)
+    holder.start()
+    browser.sees("3 of 3 up")
+    kept_to_itself(cluster, browser, *OF_THE_NETWORK)
+
+
+def cpu_seconds(node):
+    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")) / 1e9
+
+
+def ten_pages_cost_little(cluster, browser):
+    def share():
+        before = [cpu_seconds(node) for node in cluster.nodes]
+        time.sleep(10)
+        return [(cpu_seconds(node) - was) * 10 for node, was in zip(cluster.nodes, before)]
+    driver, own = browser.driver, browser.driver.current_window_handle
+    page = driver.current_url
+    driver.get("about:blank")
+    closed = share()
+    driver.get(page)
+    for _ in range(9):
+        driver.switch_to.new_window("window")
+        driver.get(page)
+        log_in(browser, USER, PASSWORD)
+        browser.sees("3 of 3 up")
+    costs = [now - was for now, was in zip(share(), closed)]
+    for window in set(driver.window_handles) - {own}:
+        driver.switch_to.window(window)
+        expect("3 of 3 up" in browser.text(), "a page has stopped")
+        driver.close()
+    driver.switch_to.window(own)
+    print("ten pages cost the members", ", ".join(f"{cost:.1f} %" for cost in costs), "of a core")
+    figure("web page: CPU cost of ten open pages per member", max(costs), at_most=2, unit="%")
+
+
+ATTEMPTS = """
+const [api, token, done] = arguments;
+const read = options => fetch(`${api}/profiles`, options).then(answer => answer.json()).then(() => 'read', () => 'refused');
+const socket = path => new Promise(told => Object.assign(new WebSocket(api.replace('https', 'wss') + path),
+  {onmessage: () => told('read'), onopen: event => event.target.send('register *.*.*'), onclose: () => told('refused')}));
+const post = {method: 'POST', body: '{"Name": "forged"}', credentials: 'include'};
+Promise.all([read({credentials: 'include'}), read({...post, mode: 'no-cors'}), read({...post, headers: {'Content-Type': 'application/json'}}),
+  socket('/ws'), socket('/system/console'), read({headers: {Authorization: `Bearer ${token}`}}),
+  read({method: 'POST', body: '{"Name": "by-token"}', headers: {Authorization: `Bearer ${token}`, 'Content-Type': 'application/json'}})]).then(done);
+"""
+
+
+def foreign_pages_get_nothing(cluster, browser):
+    """A member never asks a browser for a password, so something else at its address does, while it is away."""
+    node, page = cluster.node(1), browser.driver.current_url
+    api, token = f"https://{node.address}:8092/api/v3", browser.run("return sessionStorage.token")
+    with contextlib.ExitStack() as stack:
+        enter(cluster.rig.ns(1))
+        stack.enter_context(other_site(node, (node.address, 8092)))
+        enter(cluster.rig.client)
+        browser.driver.get(api.replace("//", f"//{USER}:{PASSWORD}@") + "/info")
+    serve(node.start())
+    browser.driver.get(api + "/system/actors")
+    browser.sees("log_writer")  # so the browser adds the password by itself
+    with other_site(node, ("0.0.0.0", 4443)):
+        for site, with_token in ((PORTAL, "read"), (FOREIGN, "refused")):
+            browser.driver.get(site)
+            got = browser.driver.execute_async_script(ATTEMPTS, api, token)
+            expect(got == ["refused"] * 5 + [with_token] * 2, f"{site}: {got}")
+        browser.run("Object.assign(document.body.appendChild(document.createElement('form')), {method: 'POST', action: arguments[0]}).submit()",
+                    api + "/system/actors/rotation/suspend")
+        browser.sees("Cross-origin requests cannot")
+    names = [one["Name"] for one in node.client().call("GET", "profiles")]
+    expect("by-token" in names and "forged" not in names, f"profiles: {names}")
+    browser.driver.get(page)
+    browser.sees("3 of 3 up")
+
+
+def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
+    node, page = cluster.node(1), browser.driver.current_url
+    admin = cluster.active().client()
+    admin.call("POST", "roles", {"Name": "looks", "Claims": [{"scope": "system", "action": "list", "specific": "*"}]})
+    for name, roles in (("viewer", ["looks"]), ("nobody", [])):
+        admin.call("POST", "users", {"Name": name, "Roles": roles})
+        admin.call("PUT", f"users/{name}/password", {"Password": name})
+    browser.driver.get(f"https://{node.address}:8092/ui/")
+    log_in(browser, "nobody", "wrong")
+    browser.sees("The user or the password is wrong")
+    browser.press("nobody", Keys.ENTER)
+    browser.sees("Requires: system list")
+    browser.driver.refresh()
+    log_in(browser, "viewer", "viewer")
+    browser.sees("3 of 3 up")
+    expect("…" not in browser.text("table"), "tasks for a user who may not control")
+    node.kill()
+    browser.sees("What you see is")
+    expect(browser.run("return [...document.querySelectorAll('.notice a')].map(one => one.href)") ==
+           [f"https://{other.address}:8092/ui/" for other in cluster.nodes[1:]], "links to the other members")
+    expect("server-3" in browser.text(".stale table"), "the last picture")
+    browser.check_legible("the last picture")
+    cluster.active()
+    browser.driver.get(page)
+
+
+def removes_a_member_and_changes_the_password(cluster, browser):
+    cluster.node(1).kill()
+    active = cluster.active()
+    browser.sees("2 of 3 up")
+    browser.sees(f"active: server-{active.k}")
+    browser.use("Remove: server-1")
+    browser.use("Reason", "burnt", Keys.TAB, "server-2")
+    browser.sees("Type server-1 to continue", "dialog")
+    expect(len(peer_ids(active)) == 3, "removed without its name")
+    browser.press(Keys.BACKSPACE, "1", Keys.ENTER)
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    browser.sees("2 of 2 up")
+    browser.use("Change it")
+    browser.use("New password", NEW_PASSWORD, Keys.TAB, NEW_PASSWORD)
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    wait_for(lambda: "still has the default" not in browser.text() and "2 of 2 up" in browser.text(), 30, "the red line to go")
+    browser.use("Sign out")
+    browser.sees("Log in")
+    expect(browser.run("return sessionStorage.length") == 0 and "server-" not in browser.driver.page_source, "something stayed")
+    log_in(browser, USER, NEW_PASSWORD)
+    browser.sees("2 of 2 up")
+
+
+def changes_the_address_and_ends_the_cluster(cluster, browser):
+    def open_at(node, view):
+        browser.driver.get(f"https://{node.address}:8092/ui/#/{view}")
+        log_in(browser, USER, NEW_PASSWORD)
+    cluster.node(2).authorization = cluster.node(3).authorization = "Bearer " + browser.run("return sessionStorage.token")
+    leaving = cluster.active()
+    last = cluster.node(5 - leaving.k)
+    open_at(leaving, "address")
+    browser.sees("holds it")
+    browser.use("Change: the address")
+    browser.use("New address", "10.77.0.201/24", Keys.TAB, "renumbered")
+    browser.sees("Done", "dialog")
+    close_task(browser)
+    browser.sees("10.77.0.201/24", ".facts")
+    browser.go(f"members/server-{leaving.k}", "ConsensusID")
+    task(browser, "Leave", "too old", Keys.TAB, f"server-{leaving.k}")
+    open_at(last, f"members/server-{last.k}")
+    browser.sees("Dissolve")
+    task(browser, "Dissolve", "alone", Keys.TAB, f"server-{last.k}")
+    wait_for(lambda: not last.state_file()["ConsensusEnabled"], 30, "a node that stands alone")
+
+
+def no_ui(cluster, _):
+    node = cluster.node(1)
+    node.extra.append("--no-ui")
+    node.start(wait=False)
+    status = wait_for(lambda: quietly(lambda: node.client(authorization="").request("GET", "/ui/")[0]), 30, "an answer")
+    expect(status != 200, "--no-ui serves the page")
+
+
+def main():
+    with Rig() as rig, Workplace(sys.argv[1]) as place:
+        cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", *(() if TIMED else STEADY_ACTIVE)]).form()
+        cluster.active()
+        own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
+        shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((rig.vip, 8092)))) not in own and pem, 30,
+                          "the cluster's certificate")
+        with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
+            run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text,
+                       *[tasks_say_what_will_happen_and_do_it] * SOAK,
+                       goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
+                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password,
+                       *[changes_the_address_and_ends_the_cluster] * SOAK, no_ui], cluster, browser)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,317 @@
+#!/usr/bin/env python3
+"""A backup that runs beside the daemon, goes on where it stopped, restores to any moment, and gives no secret away.
+
+    standby_backup.py DAEMON HOLDFAST [TEST…]
+
+Covers B-11 and C-27.
+"""
+import collections
+import contextlib
+import datetime
+import hashlib
+import random
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+import _paths  # noqa: F401
+from catch_up import generation
+from cluster_harness import Cluster
+from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, url_of
+from harness import USER, wait_for
+from pair_tools import LIMIT, TOKEN, has, names_on, options, run_apart, shown, wait_whole, written
+from sealed import SIGNING
+from secret_search import holds
+from standby_streams import ENTRIES, LIVE, Consumer
+from steady import STEADY_ACTIVE
+from timing import sized
+
+FILE = b"x" * 100_000
+CLOSED_TO_BACKUPS = ("GET profiles/streamed", "POST profiles", f"GET users/{USER}", f"GET users/{USER}/token", "GET prefs",
+                     "GET system/consensus/introduction", "POST system/passive", "POST system/active",
+                     "POST system/consensus/enroll", "POST system/consensus/rotate")
+Moment = collections.namedtuple("Moment", "index time profiles state_hash")
+
+
+class Backup:
+    """A folder, and the commands that work on it."""
+
+    def __init__(self, place, holdfast, source):
+        self.place, self.source = place, source
+        self.cli, self.folder = Cli(holdfast, place.path / "home"), place.path / "backup"
+        self.reached = None
+
+    def run(self, *words):
+        code, out, error = self.cli.run(self.source, *map(str, words))
+        expect(code == 0, f"holdfast {words}: {out} {error}")
+        return out
+
+    def fetch(self, *words):
+        """One run that ends when everything is there."""
+        self.run("backup", "run", self.folder, "--once", *words)
+
+    def verify(self):
+        """Returns how many of the state hashes that the live log has recorded it found equal."""
+        return int(re.search(r"sound: .* (\d+) state hashes equal", self.run("backup", "verify", self.folder))[1])
+
+    def restore(self, target, **where):
+        """Keeps the index that it reached, and the hash of the state there."""
+        said = self.run("restore", self.folder, "--to", target, "--base-root", self.place.path / "restored")
+        self.reached = int(re.search(r"index (\d+),", said)[1]), re.search(r"state hash (\w{32})", said)[1]
+        return self.place.node("restored", **where).start()
+
+    def files(self):
+        return sorted(path for path in self.folder.rglob("*") if path.is_file() and path.stat().st_size)
+
+    @contextlib.contextmanager
+    def running(self, token_file, sources):
+        """Without an end of its own. Yields a function that gives what it has said."""
+        said = self.place.path / "backup.log"
+        words = [word for node in sources for word in ("--from", url_of(node))]
+        with said.open("w") as out:
+            process = subprocess.Popen([self.cli.binary, "backup", "run", self.folder, "--token-file", token_file, *words],
+                                       env={"HOME": str(self.cli.home)}, stdout=out, stderr=out)
+        try:
+            yield said.read_text
+        finally:
+            process.kill()
+            process.wait()
+
+
+def change_something(client, chance, there):
+    name = f"p{chance.randrange(20)}"
+    body = {"Name": name, "Description": chance.randbytes(500).hex()}
+    if name not in {one["Name"] for one in there}:
+        client.call("POST", "profiles", body)
+    elif chance.random() < 0.3:
+        client.call("DELETE", f"profiles/{name}")
+    else:
+        client.call("PUT", f"profiles/{name}", body)
+
+
+def live_through(backup, chance, changes):
+    """Profiles come, change and go, and now and then the backup goes on. Returns what the node had after each change."""
+    client, moments, profiles = backup.source.client(), [], []
+    for number in range(changes):
+        if number % 20 == 0:
+            backup.fetch()
+        change_something(client, chance, profiles)
+        state, profiles = client.call("GET", "system/consensus/verify"), client.call("GET", "profiles")
+        now = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+        moments.append(Moment(state["StateIndex"], now, profiles, state["StateHash"]))
+        time.sleep(0.002)  # the log's times are milliseconds: the next change has a later one
+    backup.fetch()
+    return moments
+
+
+def expect_restored(backup, target, profiles):
+    node = backup.restore(target)
+    expect(node.client().call("GET", "profiles") == profiles, f"B-11: restored to {target}, it has other profiles than then")
+    status, _, data = node.client().request("GET", "/api/v3/files/a.img")
+    expect(status == 200 and data == FILE, f"restored to {target}, the file: {status} {data[:300]!r}")
+    node.kill()
+    shutil.rmtree(node.root)
+
+
+def expect_moment(backup, target, moment):
+    """A time also reaches the marks that follow its last write: they change the first half of the hash, which is of the entries."""
+    expect_restored(backup, target, moment.profiles)
+    index, state_hash = backup.reached
+    begin = 0 if index == moment.index else 16
+    expect(state_hash[begin:] == moment.state_hash[begin:] and (index == moment.index or target != moment.index),
+           f"B-11: restored to {target}: {state_hash} at {index}; the live node had {moment.state_hash} at {moment.index}")
+
+
+def find_flipped_bits(backup, chance, count):
+    """In each file in turn: the record, bases, logs and content."""
+    files = backup.files()
+    for number in range(max(count, len(files))):
+        file = files[number % len(files)]
+        whole = file.read_bytes()
+        changed, bit = bytearray(whole), chance.randrange(len(whole) * 8)
+        changed[bit // 8] ^= 1 << bit % 8
+        file.write_bytes(changed)
+        code, out, _ = backup.cli.run(backup.source, "backup", "verify", str(backup.folder))
+        expect(code == 1, f"bit {bit % 8} of byte {bit // 8} of {len(whole)} in {file} was changed, and not found: {out}")
+        file.write_bytes(whole)
+
+
+def restore_moments(place, holdfast, chance, changes, restores, bits):
+    """So many restores by index and as many by time, from a log that was cut meanwhile. Returns the backup."""
+    backup = Backup(place, holdfast, place.node("source", extra=["--log-limit", "64KiB"]).start())
+    backup.source.client().call("POST", "files/a.img", FILE, {"Content-Type": "application/octet-stream"})
+    moments = live_through(backup, chance, changes)
+    backup.verify()
+    find_flipped_bits(backup, chance, bits)
+    expect_restored(backup, "latest", moments[-1].profiles)
+    for moment in chance.sample(moments, restores):
+        expect_moment(backup, moment.index, moment)
+    for moment in chance.sample(moments, restores):
+        expect_moment(backup, moment.time, moment)
+    return backup
+
+
+def test_moments(place, holdfast):
+    """B-11: a restored node has what the live one had at that index or time; one changed bit anywhere is found."""
+    restore_moments(place, holdfast, random.Random(27), changes=150, restores=sized(1, 3), bits=sized(8, 30))
+
+
+def test_gap_and_age(place, holdfast):
+    """B-11: a moment that the server dropped before it was fetched is refused; --keep drops old runs and what only they name."""
+    backup = Backup(place, holdfast, place.node("source", extra=["--log-limit", "64KiB"]).start())
+    client, old, chance = backup.source.client(), b"o" * len(FILE), random.Random(28)
+
+    def now():
+        return client.call("GET", "system/consensus/verify")["StateIndex"], client.call("GET", "profiles")
+
+    def holds_old():
+        return any(file.name == hashlib.sha256(old).hexdigest() for file in backup.files())
+    for name, content in (("a.img", FILE), ("old.img", old)):
+        client.call("POST", f"files/{name}", content, {"Content-Type": "application/octet-stream"})
+    early = now()
+    backup.fetch()
+    client.call("DELETE", "files/old.img")
+    client.call("POST", "profiles", {"Name": "later"})
+    missed, cuts = now()[0], generation(backup.source)
+    wait_for(lambda: client.call("PUT", "profiles/later", {"Description": chance.randbytes(8000).hex()})
+             and generation(backup.source) >= cuts + 3, LIMIT, "the log to be cut three times")
+    backup.fetch("--keep", "1d")
+
+    def refusal(index):
+        code, _, error = backup.cli.run(backup.source, "restore", str(backup.folder), "--to", str(index),
+                                        "--base-root", str(place.path / "refused"))
+        return error if code == 1 else f"exit code {code}"
+    expect("does not have that moment" in (text := refusal(missed)), f"a moment in the gap: {text}")
+    expect(holds_old(), "content went that a young run names")
+    expect_restored(backup, *early)
+
+    backup.fetch("--keep", "1ms")
+    expect("does not go back that far" in (text := refusal(early[0])), f"a moment that was dropped: {text}")
+    expect(not holds_old(), "content stays that no run names")
+    backup.verify()
+    expect_restored(backup, "latest", now()[1])
+
+
+def status_with(node, token, method="GET", path="profiles"):
+    body = {"Name": "any"} if method == "POST" else None
+    return node.client(authorization=f"Bearer {token}").request(method, f"/api/v3/{path}", body)[0]
+
+
+def backup_token(place, active):
+    """The token, and a file that holds it."""
+    token = active.client().call("GET", f"users/{USER}/token?ttl=1y&scope=system&action=backup")["Token"]
+    (place.path / "token").write_text(token + "\n")
+    return token, place.path / "token"
+
+
+def expect_stream_alone(node, active, token):
+    """PRE-03: the token opens the log and nothing else, and who holds it is no node of any kind."""
+    members = peer_ids(active)
+    consumer = wait_for(lambda: (one := Consumer(node, authorization=f"Bearer {token}")).status == 101 and one, 20,
+                        "PRE-03: the stream to open for the token", step=0.1)
+    consumer.until(LIVE)
+    expect(written(active, "streamed"), "a write beside a consumer that does not acknowledge it")
+    wait_for(lambda: b"streamed" in consumer.until(ENTRIES)[0], 20, "the write to come in the stream")
+    holder = node.client(authorization=f"Bearer {token}")
+    expect(holder.call("GET", "profiles") == [], "PRE-03: it lists profiles")
+    state = holder.call("GET", "system/consensus/state")  # which every account may read
+    expect(not state["Token"] and not any(root.get("Key") for root in state["Roots"] or ()), "PRE-03: it reads secrets")
+    for method, path in map(str.split, CLOSED_TO_BACKUPS):
+        status = status_with(node, token, method, path)
+        expect(status == 403, f"PRE-03: {method} {path} with the token of a backup: {status}")
+    rows = [row for row in shown(node)["Streams"] if row["Purpose"] == "backup"]
+    expect(rows and not any(row["Electable"] for row in rows) and peer_ids(active) == members, f"PRE-03: it counts: {rows}")
+    consumer.close()
+
+
+def signing_secrets(node):
+    """Of a node that stands alone: its log has them in the clear."""
+    found = {text.decode() for path in node.wal.iterdir() for text in SIGNING.findall(path.read_bytes())}
+    expect(len(found) >= 2, "the signing secrets were not found")
+    return found
+
+
+def expect_no_secrets(backup, nodes, more):
+    """C-27: nothing in the folder opens the nodes that it is of."""
+    secrets = dict(more)
+    for node in nodes:
+        state = node.state_file()
+        secrets[state["Token"]] = "the cluster's token"
+        secrets[(node.root / "raft" / "member.key").read_text().strip()] = "a member's key"
+        secrets |= {root["Key"]: "a root's key" for root in state["Roots"]}
+    found = {(what, file.name) for file in backup.files() for secret, what in secrets.items() if holds(file.read_bytes(), secret)}
+    expect(not found, f"C-27: the backup holds {sorted(found)}")
+
+
+def test_of_a_pair(place, holdfast):
+    """PRE-03, C-27: with a token for nothing else, at once after the pair was made."""
+    first = place.node("first", extra=options()).start()
+    signing = signing_secrets(first)
+    second = place.node("second", extra=options(first)).start(wait=False)
+    wait_whole(first, second)
+    token, token_file = backup_token(place, first)
+    wait_for(lambda: len(peer_ids(first)) == 2, LIMIT, "both nodes among the peers")
+    expect_stream_alone(first, first, token)
+    backup = Backup(place, holdfast, first)
+    backup.fetch("--token-file", token_file)
+    backup.verify()
+    expect_no_secrets(backup, (first, second), {TOKEN: "--ha-token", **dict.fromkeys(signing, "a signing secret")})
+
+
+def follow_failover(cluster, backup, token_file, passive):
+    """The backup reads from a passive member; then the active one dies, and then that member."""
+    def wait_fetched(name):
+        wait_for(lambda: written(cluster.active(), name) or has(cluster.active(), name), LIMIT, f"the write {name}")
+        wait_for(lambda: quietly(lambda: any(name.encode() in file.read_bytes() for file in backup.files())), LIMIT,
+                 f"the backup to have {name}", step=0.1)
+    others = [node for node in cluster.nodes if node is not passive]
+    with backup.running(token_file, [passive, *others]) as said:
+        wait_for(lambda: "is here" in said(), LIMIT, "the backup to reach the end")
+        for name, victim in (("after-the-active", cluster.active()), ("after-the-source", passive)):
+            victim.kill()
+            wait_fetched(name)
+            victim.start()
+
+
+def expect_stranger(cluster, backup):
+    """C-27: a restored node in the place of a member, where the others call it, gets no link and gives no vote."""
+    active = cluster.active()
+    token, members = active.client().call("GET", f"users/{USER}/token")["Token"], peer_ids(active)
+    gone, other = (node for node in cluster.nodes if node is not active)
+    gone.kill()
+    restored = backup.restore("latest", address=gone.address, api_port=gone.api_port, consensus_port=gone.consensus_port)
+    expect({"streamed", "after-the-active", "after-the-source"} <= names_on(restored), "the restored node has everything")
+    expect(own_id(restored) not in members and not restored.state_file()["Roots"], "C-27: it is a member")
+    own_token = restored.client().call("GET", f"users/{USER}/token")["Token"]
+    for node, foreign in ((restored, token), (restored, active.state_file()["Token"]), (active, own_token)):
+        expect(status_with(node, foreign) in (401, 403), f"C-27: {node.root.name} takes a token of the other side")
+    expect(written(restored, "of-the-copy") and written(active, "of-the-cluster"), "each side writes")
+    wait_for(lambda: any(row["ConsensusID"] == own_id(gone) and row["Offline"] for row in peers(active)), 20, "no link")
+    other.kill()
+    wait_for(lambda: active.client().request("GET", "/health/active")[0] != 200, 20, "C-27: the active to lack a second vote")
+    expect(not has(active, "of-the-copy") and not has(restored, "of-the-cluster"), "C-27: a write has crossed")
+
+
+def test_of_a_cluster(place, holdfast):
+    """B-11, PRE-03, C-27: from a passive member, through fail-overs; what is restored from it is a stranger to the cluster."""
+    cluster = Cluster(place, extra=STEADY_ACTIVE).start()
+    signing = signing_secrets(cluster.nodes[0])
+    cluster.found(cluster.nodes[0])
+    for node in cluster.nodes[1:]:
+        cluster.enroll(node)
+    active = cluster.active()
+    passive = next(node for node in cluster.nodes if node is not active)
+    token, token_file = backup_token(place, active)
+    expect_stream_alone(passive, active, token)
+    backup = Backup(place, holdfast, passive)
+    follow_failover(cluster, backup, token_file, passive)
+    backup.fetch("--token-file", token_file)
+    backup.verify()
+    expect_stranger(cluster, backup)
+    expect_no_secrets(backup, cluster.nodes, dict.fromkeys(signing, "a signing secret"))
+
+
+if __name__ == "__main__":
+    run_apart((test_moments, test_gap_and_age, test_of_a_pair, test_of_a_cluster), *sys.argv[1:3], chosen=sys.argv[3:])

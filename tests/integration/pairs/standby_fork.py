@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""Two nodes served, or were promoted: one line goes on, the other one is kept in a file (SYN-11, C-11).
+
+    standby_fork.py DAEMON HOLDFAST [TEST…]
+"""
+import json
+import re
+import sys
+import time
+
+import _paths  # noqa: F401
+from cluster_tools import Cli, expect
+from costly import basic
+from harness import wait_for
+from pair_links import LinkedPair
+from pair_tools import (LIMIT, Events, Writers, become, findings, metric, pair, run_apart, wait_equal_logs, wait_role,
+                        wait_whole, write, written)
+from timing import figure, sized
+
+STEPS = ("diverged", "diverged_file", "cut", "following")
+LONGEST_TWO = 5  # seconds from the end of a cut until the older active is off, on a busy machine. The soak allows 2.
+
+
+def note_of(node, name):
+    """The note tells who wrote it."""
+    status, _, data = node.client().request("GET", f"/api/v3/profiles/{name}?consistency=local")
+    expect(status in (200, 404), f"{name} on {node.root.name}: {status} {data[:300]!r}")
+    return json.loads(data)["Description"] if status == 200 else None
+
+
+def chain_at(node, index):
+    return node.client().call("GET", f"system/consensus/verify?index={index}")["Chain"]
+
+
+def expect_equal_chains(one, other):
+    index = min(node.client().call("GET", "system/consensus/verify")["SyncedIndex"] for node in (one, other))
+    expect(chain_at(one, index) == chain_at(other, index) != "", f"C-11: the logs differ at index {index}")
+
+
+def files_aside(node):
+    return sorted(node.root.glob("diverged/*-epoch-*.jsonl"))
+
+
+def keys_aside(node):
+    """The first line of a file is its head."""
+    return {json.loads(line).get("Key") for file in files_aside(node) for line in file.read_text().splitlines()[1:]}
+
+
+def cut_and_heal(linked, older, newer, pause=0.0):
+    """Both live and write on their own, the older one until it hears of the other; all of that is put aside. Returns the seconds
+    from the end of the cut until it is off."""
+    linked.cut()
+    become(newer, "active", force=True)
+    expect(written(older, "lost", "older") and written(older, "disputed", "older"), "the active goes on alone")
+    expect(written(newer, "disputed", "newer"), "the promoted node takes writes")
+    client = older.client()
+    with Writers([older], count=1) as writers:
+        writers.wait_more()
+        time.sleep(pause)
+        linked.heal()
+        healed = time.monotonic()
+        wait_for(lambda: client.request("GET", "/health/active")[0] != 200, LIMIT, "the older active to be off")
+        took = time.monotonic() - healed
+        expect(write(client, "late")[0] == 503, "SYN-11: the older active takes a write after it has heard of the newer one")
+    wait_whole(newer, older)
+    missing = {"lost", "disputed", *writers.written} - keys_aside(older)
+    expect(not missing, f"C-11: acknowledged by the older active, and in no file: {sorted(missing)[:5]}")
+    return took
+
+
+def test_overtaken_active(place, holdfast):
+    """C-11: it follows, its own writes are in the file, and --apply brings back those that nobody disputes."""
+    cli, linked = Cli(holdfast, place.path / "home"), LinkedPair(place)
+    first, second = linked.start()
+    with Events(first) as older, Events(second) as newer:
+        took = cut_and_heal(linked, first, second)
+        newer.wait("promoted", second)
+        older.wait("fenced", first)
+        older.wait("diverged", first)
+    figure("pair: older active node fenced after a partition heals", took, at_most=LONGEST_TWO)
+    wait_equal_logs(first, second)
+    wait_for(lambda: note_of(first, "disputed") == "newer", 20, "C-11: the newer epoch to count")
+    expect(note_of(first, "lost") is None, "C-11: no entry of the older line is left")
+    expect(list(first.root.glob("wal.diverged-*")), "the log was copied before it was cut")
+    files = files_aside(first)
+    wait_for(lambda: metric(first, "holdfast_standby_diverged_files"), 5, "the file to be counted", step=0.1)
+    expect(len(files) == 1 == metric(first, "holdfast_standby_diverged_files"), f"one file of its own writes: {files}")
+    expect("quarantined 1 file(s) of diverged writes" in findings(cli, first), "doctor tells of the file")
+    results = {row["Key"]: row["Result"] for row in cli.ha(second, "diverged", str(files[0]), "--apply")}
+    expect(results["lost"] == "written again" and "changed on the active" in results["disputed"], f"C-11: {results}")
+    expect(note_of(second, "lost") == "older" and note_of(second, "disputed") == "newer", "C-11: what --apply did")
+
+
+def test_password_of_the_older_line(place, _):
+    """C-11: an account that only the overtaken active knew opens nothing there once its log is cut, though it was in use."""
+    def status():
+        return first.client(authorization=basic("passer", "a word of the older line")).request(
+            "GET", "/api/v3/profiles?consistency=local")[0]
+    linked = LinkedPair(place)
+    first, second = linked.start()
+    linked.cut()
+    become(second, "active", force=True)
+    client = first.client()
+    client.call("POST", "users", {"Name": "passer"})
+    client.call("PUT", "users/passer/password", {"Password": "a word of the older line"})
+    expect(status() == 200, "the older active takes the password")
+    linked.heal()
+    wait_whole(second, first)
+    expect(status() == 403, "a password that is in no log any more is taken")
+
+
+def fork(older, newer, name):
+    """Both have written alone, and nobody has heard of the other yet. The older one is off."""
+    newer.kill()
+    expect(written(older, f"lost-{name}"), "the active goes on alone")
+    older.kill()
+    newer.start(wait=False)
+    wait_role(newer, "passive")
+    become(newer, "active", force=True)
+    expect(written(newer, f"kept-{name}"), "the promoted node takes writes")
+
+
+def test_crash_points(place, _):
+    """SYN-11: killed after any durable step, the node ends as a passive of the newer active, and its own writes are kept."""
+    first, second = pair(place, extra=["--ha-sync-wait", "1s"])
+    for step in STEPS:
+        fork(first, second, step)
+        marked = len(first.log_text())
+        first.start(wait=False)
+        done = re.compile(rf"standby_step step={step}\b")
+        wait_for(lambda: done.search(first.log_text()[marked:]), LIMIT, f"the step {step}", step=sized(0.003, 0.001))
+        first.kill()
+        first.start(wait=False)
+        wait_whole(second, first)
+        expect_equal_chains(first, second)
+        expect(note_of(first, f"lost-{step}") is None, f"killed after {step}: an entry of the older line is left")
+        expect(f"lost-{step}" in keys_aside(first), f"killed after {step}: its own write is in no file")
+        first, second = second, first  # the next fork goes the other way
+
+
+if __name__ == "__main__":
+    run_apart((test_overtaken_active, test_password_of_the_older_line, test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])

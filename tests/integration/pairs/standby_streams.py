@@ -1,0 +1,262 @@
+#!/usr/bin/env python3
+"""Consumers of the log: their rights, and what slow, greedy and gone ones cost the node that hands it out (PRE-03, SYN-15).
+
+    standby_streams.py DAEMON
+"""
+import base64
+import os
+import statistics
+import struct
+import sys
+import time
+
+import _paths  # noqa: F401
+from catch_up import generation
+from cluster_tools import run_tests
+from harness import BASIC, Workplace, wait_for
+from pair_tools import shown
+from timing import DEADLINE, SOAK, figure, sized
+from websocket_client import BINARY, CLOSE, PING, WebSocket
+
+STREAM = "/api/v3/system/standby/stream"
+WELCOME, BASE, PIECE, ENTRIES, LIVE = 1, 2, 3, 4, 5
+HELLO, ACK = 33, 34
+BACKUP = 3
+SLOW_CONSUMERS = 50
+LOG_LIMIT = 128 << 10
+MOST_LOG = 16 << 20  # two generations of it, each with its snapshot; all that is written would be 40 MB
+
+
+def number(value):
+    """As subprojects/util/include/util/wire.hpp has it: seven bits a byte, the lowest first."""
+    out = b""
+    while value > 0x7F:
+        out += bytes([value & 0x7F | 0x80])
+        value >>= 7
+    return out + bytes([value])
+
+
+def text(value):
+    return number(len(value)) + value.encode()
+
+
+def epoch():
+    return struct.pack("<Q", 0) + text("")
+
+
+def last_entry(message):
+    """The index of the last entry in a message of entries."""
+    at = 10 + message[9]  # behind the type and the epoch
+    count, shift = 0, 0
+    for byte in message[at + 8:]:
+        count |= (byte & 0x7F) << shift
+        shift += 7
+        if byte < 0x80:
+            break
+    return struct.unpack_from("<Q", message, at)[0] + count - 1
+
+
+class Consumer(WebSocket):
+    """A backup program of a few lines."""
+
+    def __init__(self, node, last=0, chain=0, **options):
+        super().__init__(node, STREAM, **options)
+        if self.status == 101:
+            self.frame(bytes([HELLO, 1]) + text("") + text("") + bytes([BACKUP]) + epoch() + epoch() +
+                       struct.pack("<QQIQQQ", last, 0, chain, 0, 0, 0), opcode=BINARY)
+
+    def message(self):
+        """The next one, whole; None when the stream has ended."""
+        whole = b""
+        while True:
+            try:
+                first, second = self.take(2)
+                size = second & 0x7F
+                if size > 125:
+                    size = struct.unpack(">H" if size == 126 else ">Q", self.take(2 if size == 126 else 8))[0]
+                payload = self.take(size)
+            except (EOFError, ConnectionError):
+                return None
+            if first & 0x0F == CLOSE:
+                return None
+            if first & 0x0F == PING:
+                self.frame(payload, opcode=10)
+                continue
+            whole += payload
+            if first & 0x80:
+                return whole
+
+    def until(self, kind, seconds=DEADLINE):
+        """Reads on to the next message of that kind, and gives the kinds seen with it. Acknowledges entries."""
+        seen, deadline = [], time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            message = self.message()
+            assert message is not None, f"the stream ended instead of a message {kind}, after {seen[-5:]}"
+            seen.append(message[0])
+            if message[0] == ENTRIES:
+                self.ack(last_entry(message))
+            if message[0] == kind:
+                return message, seen
+        raise AssertionError(f"no message {kind} came, but {seen[-5:]}")
+
+    def ack(self, last):
+        self.frame(bytes([ACK]) + epoch() + struct.pack("<QQQ", last, last, last), opcode=BINARY)
+
+
+def write(client, name, size=100):
+    began = time.monotonic()
+    body = {"Name": name, "Description": os.urandom(size // 2).hex()}  # no two alike: the log compresses
+    if client.request("PUT", f"/api/v3/profiles/{name}", body)[0] == 404:
+        client.call("POST", "profiles", body)
+    return time.monotonic() - began
+
+
+def rights(node):
+    """The log is for superusers, and for the right to it once secrets are sealed; that right opens nothing else."""
+    client = node.client()
+    client.call("POST", "users", {"Name": "low"})
+    client.call("PUT", "users/low/password", {"Password": "low word"})
+    low = "Basic " + base64.b64encode(b"low:low word").decode()
+    assert WebSocket(node, STREAM, authorization=None).status == 401
+    assert WebSocket(node, STREAM, authorization=low).status == 403
+    token = client.call("GET", "users/rocketskates/token?scope=system&action=backup")["Token"]
+    assert WebSocket(node, STREAM, authorization="Bearer " + token).status == 409
+    assert node.client(authorization="Bearer " + token).request("POST", "/api/v3/profiles", {"Name": "x"})[0] == 403
+    client.call("POST", "profiles", {"Name": "pea"})
+    objects = WebSocket(node, STREAM + "?content=objects", authorization=low)
+    assert objects.status == 101, objects.status
+    assert objects.receive()["Type"] == "begin"
+    following = objects.receive()
+    assert following["Type"] == "live", f"a user without rights sees {following}"
+    whole = WebSocket(node, STREAM + "?content=objects", authorization=BASIC)
+    seen = []
+    while not seen or seen[-1]["Type"] != "live":
+        seen.append(whole.receive())
+    assert any((one.get("Prefix"), one.get("Key")) == ("profiles", "pea") for one in seen)
+
+
+def objects_again(node):
+    """B-14: a reader of objects goes on where it was and is told what it has missed, as far as it may see that, while the log reaches
+    back. Otherwise, and after a change of rights, it begins anew."""
+    def until_live(more="", authorization=BASIC):
+        stream, seen = WebSocket(node, f"{STREAM}?content=objects{more}", authorization=authorization), []
+        while not seen or seen[-1]["Type"] != "live":
+            seen.append(stream.receive())
+        stream.close()
+        return seen
+
+    def after(told):
+        return f"&from={told[-1]['Index']}&cluster={first[0]['Cluster']}&epoch={first[0]['Epoch']}&node={first[0]['Node']}"
+    client = node.client()
+    client.call("POST", "profiles", {"Name": "doomed"})
+    first = until_live()
+    assert len(until_live(after(first))) == 1
+    client.call("POST", "profiles", {"Name": "missed"})
+    client.call("PUT", "profiles/missed", {"Description": "twice"})
+    client.call("DELETE", "profiles/doomed")
+    gone, changed, live = again = until_live(after(first))
+    assert (gone["Type"], gone["Key"], gone["Object"]) == ("change", "doomed", None), gone
+    assert (changed["Key"], changed["Object"]["Description"]) == ("missed", "twice"), changed
+    assert changed["Index"] == first[-1]["Index"] < changed["Rev"] <= live["Index"], again
+    assert len(until_live(after(first), "Basic " + base64.b64encode(b"low:low word").decode())) == 1, "a user without rights"
+    for other in ("cluster=", "epoch=", "node="):
+        assert until_live(after(first).replace(other, other + "9"))[0]["Type"] == "begin", f"an index of another {other}"
+    client.call("POST", "roles", {"Name": "another"})
+    anew = until_live(after(again))
+    assert anew[0]["Type"] == "begin", anew[0]
+    cuts = generation(node)
+    wait_for(lambda: write(client, "filler", 40_000) and generation(node) >= cuts + 3, 60, "the log to be cut three times")
+    assert until_live(after(anew))[0]["Type"] == "begin"
+
+
+def slow_reader_loses_rights(node):
+    """PRE-03: changes wait for a reader that is behind. He gets none of those that were written after his right was taken."""
+    client = node.client()
+    client.call("POST", "roles", {"Name": "looker", "Claims": [{"Scope": "profiles", "Action": "list,get", "Specific": "*"}]})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": ["looker"]})
+    stream = WebSocket(node, STREAM + "?content=objects", authorization="Basic " + base64.b64encode(b"low:low word").decode())
+    while stream.receive()["Type"] != "live":
+        pass
+    for count in range(200):  # more than the sockets hold, less than may wait
+        client.call("POST", "profiles", {"Name": f"ballast-{count}", "Description": "b" * 60_000})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": []})
+    client.call("POST", "profiles", {"Name": "secret"})
+    seen = [told.get("Key") for told in iter(stream.receive, None)]
+    assert "ballast-0" in seen and "secret" not in seen, seen
+
+
+def in_real_time(node):
+    consumer = Consumer(node)
+    welcome, _ = consumer.until(WELCOME)
+    assert welcome[1] == 1
+    message, seen = consumer.until(LIVE)
+    last = struct.unpack("<Q", message[1:9])[0]
+    assert BASE in seen or ENTRIES in seen, seen
+    consumer.ack(last)
+    write(node.client(), "told")
+    wait_for(lambda: b"told" in consumer.until(ENTRIES)[0], 5, "the write to come in the stream")  # a state hash may precede it
+    consumer.close()
+
+
+def gone_for_long(node):
+    """The log does not grow for a consumer that has stopped reading; when it comes back it gets a base."""
+    consumer = Consumer(node)
+    message, _ = consumer.until(LIVE)
+    last = struct.unpack("<Q", message[1:9])[0]
+    client = node.client()
+    writes = sized(500, 1000)
+    for turn in range(writes):
+        write(client, f"p{turn % 10}", 40_000)
+    size = wait_for(lambda: wal_size(node) < MOST_LOG and wal_size(node), 10, "the log to be cut")
+    print(f"the log has {size >> 10} KiB after {writes} writes of 40 KB", flush=True)
+    consumer.close()
+    _, seen = Consumer(node, last=last, chain=1).until(LIVE)
+    assert BASE in seen and PIECE in seen, seen
+
+
+def wal_size(node):
+    size = 0
+    for one in node.wal.iterdir():
+        try:
+            size += one.stat().st_blocks * 512
+        except FileNotFoundError:  # the log was cut just now
+            continue
+    return size
+
+
+def beside_slow(node, rounds, writes):
+    """The p99 of writes in seconds, alone and beside 50 consumers that read nothing: of each the median of the rounds."""
+    client, alone, beside = node.client(), [], []
+
+    def slowest():
+        return statistics.quantiles([write(client, f"q{turn % 10}") for turn in range(writes)], n=100)[98]
+
+    def wait_consumers(count):
+        wait_for(lambda: len(shown(node)["Streams"]) == count, 20, f"{count} consumers")
+
+    for _ in range(rounds):
+        wait_consumers(0)
+        alone.append(slowest())
+        consumers = [Consumer(node) for _ in range(SLOW_CONSUMERS)]
+        wait_consumers(SLOW_CONSUMERS)
+        beside.append(slowest())
+        for one in consumers:
+            one.close()
+    return statistics.median(alone), statistics.median(beside)
+
+
+def many_slow(node):
+    """With room for a busy machine. The goal is a fifth more: tests/soak/pairs.py measures it."""
+    alone, beside = beside_slow(node, rounds=3, writes=150)
+    print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
+    figure("log streams: p99 of writes beside 50 stalled consumers", beside, at_most=3 * alone + 0.01)
+
+
+def main(daemon):
+    with Workplace(daemon) as workplace:
+        node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
+        run_tests((rights, objects_again, in_real_time, *[many_slow] * SOAK, gone_for_long, slow_reader_loses_rights), node)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])
