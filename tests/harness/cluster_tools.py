@@ -33,11 +33,12 @@ class Cli:
         self.binary, self.home = binary, pathlib.Path(home)
         self.home.mkdir(exist_ok=True)
 
+    def variables(self, node):
+        return {"HOME": str(self.home), "PATH": os.environ["PATH"], "RS_ENDPOINT": url_of(node)}
+
     def run(self, node, *words, timeout=DEADLINE):
         """(exit code, stdout, stderr)"""
-        variables = {"HOME": str(self.home), "PATH": os.environ["PATH"],
-                     "RS_ENDPOINT": f"https://{node.address}:{node.api_port}"}
-        done = subprocess.run([self.binary, *words], env=variables, capture_output=True, text=True, timeout=timeout)
+        done = subprocess.run([self.binary, *words], env=self.variables(node), capture_output=True, text=True, timeout=timeout)
         return done.returncode, done.stdout, done.stderr
 
     def ha(self, node, *words, timeout=DEADLINE):

@@ -6,11 +6,11 @@ import signal
 import threading
 import time
 
-from cluster_harness import TRANSPORT
 from cluster_tools import expect, file_hash, own_id, quietly, run_tests, url_of
 from harness import Workplace, wait_for
 from timing import DEADLINE
 from websocket_client import WebSocket
+from workload import Writers
 
 TOKEN = "a token that both nodes of the pair know"
 NOWHERE = "https://127.0.0.1:1/"  # keeps a first node from probing the balancer's address, which is not on this host
@@ -177,51 +177,6 @@ class Events:
 
     def __exit__(self, *_):
         self.ended.set()
-
-
-class Writers:
-    """Clients that write one profile after the other, each at the next node when one does not take it."""
-
-    def __init__(self, nodes, count=3, pause=0.005):
-        self.nodes, self.pause, self.ended = nodes, pause, threading.Event()
-        self.numbers, self.written, self.alone, self.moments = itertools.count(), [], [], []
-        self.threads = [threading.Thread(target=self.work) for _ in range(count)]
-
-    def work(self):
-        clients = itertools.cycle([node.client() for node in self.nodes])
-        client = next(clients)
-        while not self.ended.wait(self.pause):
-            name = f"w{next(self.numbers)}"
-            try:
-                status, alone, _, _ = write(client, name)
-            except TRANSPORT:
-                status = 0
-            if status != 201:
-                client = next(clients)
-                continue
-            self.written.append(name)
-            self.moments.append(time.monotonic())
-            if alone:
-                self.alone.append(name)
-
-    def wait_more(self, count=10):
-        wanted = len(self.written) + count
-        wait_for(lambda: len(self.written) >= wanted, LIMIT, "the writers to get on")
-
-    def longest_gap(self, since=0.0):
-        """Seconds in which no write was acknowledged."""
-        moments = sorted(self.moments)
-        return max(later - earlier for earlier, later in zip(moments, moments[1:]) if later > since)
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.ended.set()
-        for thread in self.threads:
-            thread.join()
 
 
 def switch_under_load(place, times, pause=0.005):

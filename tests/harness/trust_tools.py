@@ -1,17 +1,14 @@
 """What the tests of the trust between members share: clocks to move, the roots that members hold, clients at work, and
 somebody who speaks the members' protocol with certificates of his own making."""
 import base64
-import itertools
 import os
 import re
 import socket
 import ssl
 import struct
-import threading
 import time
 
 from cluster_harness import TRANSPORT
-from cluster_tools import expect
 from harness import wait_for
 from timing import DEADLINE, figure
 
@@ -122,85 +119,6 @@ def back_after_start(node, seconds=5.0):
     took = time.monotonic() - began
     figure("trust: member with outdated roots serves after its start", took, at_most=seconds)
     return took
-
-
-def is_open(client):
-    """The member is there and ready, as a load balancer looks at it: on a connection that serves nothing else. A member
-    of 0.1.0 that begins to stop within an answer closes that connection without having said so."""
-    client.close()
-    try:
-        return client.request("GET", "/health/ready")[0] == 200
-    except TRANSPORT:
-        return False
-    finally:
-        client.close()
-
-
-def connects(client):
-    """False when the member listens no more. The kernel resets a connection that arrives just as the listener closes."""
-    try:
-        client.connect()
-    except ConnectionRefusedError:
-        return False
-    except (ConnectionError, ssl.SSLEOFError):
-        if is_open(client):
-            raise
-        return False
-    return True
-
-
-class Writers:
-    """One client at work on each member; every request has to succeed, and be there in the end. With `come_and_go` members
-    are stopped meanwhile: then each request has a connection of its own, to a member that has just said it is ready."""
-
-    runs = itertools.count(1)  # keeps the keys of one run apart from those of earlier ones
-
-    def __init__(self, cluster, pause=0.0, come_and_go=False):
-        self.cluster, self.pause, self.come_and_go = cluster, pause, come_and_go
-        self.run = next(Writers.runs)
-        self.failures, self.times, self.written, self.ended = [], [], [], threading.Event()
-        self.threads = [threading.Thread(target=self.work, args=(node,)) for node in cluster.alive()]
-
-    def work(self, node):
-        client, number = node.client(), 0
-        while not self.ended.wait(self.pause):
-            if self.come_and_go and not is_open(client):
-                self.ended.wait(0.02)
-                continue
-            number += 1
-            key = f"w-{self.run}-{node.address}-{number}"
-            began = time.monotonic()
-            try:
-                if self.come_and_go and not connects(client):
-                    continue  # it ended after it was asked: a balancer takes another member
-                client.call("POST", "profiles", {"Name": key})
-                self.written.append(key)
-            except (*TRANSPORT, AssertionError) as error:
-                self.failures.append(f"{node.address}: {error!r}")
-            self.times.append(time.monotonic() - began)
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, kind, *_):
-        try:
-            if kind is None:
-                wait_for(lambda: self.times, 15, "the clients' first answer")
-        finally:
-            self.ended.set()
-        for thread in self.threads:
-            thread.join()
-        if kind is None:
-            expect(self.written, "the clients wrote")
-            expect(not self.failures, f"{len(self.failures)} requests failed: {self.failures[:3]}")
-            there = {one["Name"] for one in self.cluster.active().client().call("GET", "profiles")}
-            expect(there.issuperset(self.written), "what was acknowledged is there")
-
-    def time(self, part):
-        """Within which that part of the writes was done, in seconds."""
-        return sorted(self.times)[int(len(self.times) * part)]
 
 
 def write_member_key(node, path):

@@ -14,6 +14,7 @@ from cluster_harness import TRANSPORT
 from cluster_tools import expect
 from harness import USER, client_context
 from timing import DEADLINE
+from workload import Workload
 
 RESTART = 77  # the daemon's exit code
 
@@ -88,7 +89,7 @@ def contradiction(writes, reads):
     return None
 
 
-class Clients:
+class Clients(Workload):
     """Each counts up an object of its own and reads its neighbour's, over a kept connection. As behind a load balancer, a new
     connection goes to a member that is ready. As HTTP libraries do it, a request is sent again when a kept connection turns
     out to be closed. Use as a context manager; its end judges."""
@@ -104,8 +105,8 @@ class Clients:
         for name in self.names:
             first.call("POST", "profiles", {"Name": name, "Description": "0"})
         self.writes, self.reads = {name: [] for name in self.names}, {name: [] for name in self.names}
-        self.failures, self.repeats, self.over = [], [], threading.Event()
-        self.threads = [threading.Thread(target=self.work, args=(number,)) for number in range(count)]
+        self.failures, self.repeats = [], []
+        super().__init__(count)
 
     def connect(self, members):
         deadline = time.monotonic() + DEADLINE
@@ -135,12 +136,12 @@ class Clients:
                 answer = client.call(*request)
             return began, time.monotonic(), answer
         try:
-            self.over.wait(self.pause * number / len(self.names))
+            self.ended.wait(self.pause * number / len(self.names))
             for value in itertools.count(1):
                 self.writes[own].append(call("PUT", f"profiles/{own}", json.dumps({"Name": own, "Description": str(value)}))[:2])
                 began, ended, found = call("GET", f"profiles/{other}")
                 self.reads[other].append((began, ended, int(found["Description"])))
-                if self.over.wait(self.pause):
+                if self.ended.wait(self.pause):
                     break
         except (*TRANSPORT, AssertionError) as error:
             self.failures.append(repr(error))
@@ -149,15 +150,8 @@ class Clients:
         """Seconds, of each write that ended after that moment."""
         return [ended - began for rows in self.writes.values() for began, ended in rows if ended > since]
 
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
     def __exit__(self, kind, *_):
-        self.over.set()
-        for thread in self.threads:
-            thread.join()
+        self.stop()
         if kind is not None:
             return
         expect(not self.failures, f"{len(self.failures)} requests failed: {self.failures[:3]}")

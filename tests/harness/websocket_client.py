@@ -59,26 +59,40 @@ class WebSocket:
         taken, self.rest = self.rest[:count], self.rest[count:]
         return taken
 
+    def next_frame(self):
+        """(opcode, payload), or None when the connection has ended."""
+        try:
+            first, second = self.take(2)
+            size = second & 0x7F
+            if size >= 126:
+                size = int.from_bytes(self.take(2 if size == 126 else 8), "big")
+            return first & 0x0F, self.take(size)
+        except (EOFError, ConnectionError):
+            return None
+
     def receive(self, timeout=DEADLINE):
         """The next text frame decoded from JSON; None when the server closed."""
         self.connection.settimeout(timeout)
-        while True:
-            try:
-                first, second = self.take(2)
-                size = second & 0x7F
-                if size == 126:
-                    size = struct.unpack(">H", self.take(2))[0]
-                elif size == 127:
-                    size = struct.unpack(">Q", self.take(8))[0]
-                payload = self.take(size)
-            except (EOFError, ConnectionError):
-                return None
-            if first & 0x0F == CLOSE:
-                return None
-            if first & 0x0F == TEXT:
+        for opcode, payload in iter(self.next_frame, None):
+            if opcode == CLOSE:
+                break
+            if opcode == TEXT:
                 return json.loads(payload)
-            if first & 0x0F == PING:
+            if opcode == PING:
                 self.frame(payload, opcode=10)
+        return None
+
+    def event(self):
+        event = self.receive()
+        assert event is not None, "the websocket ended"
+        return event
+
+    def closed(self):
+        """The close code, once it comes; 0 when the connection just ended."""
+        for opcode, payload in iter(self.next_frame, None):
+            if opcode == CLOSE:
+                return int.from_bytes(payload[:2], "big") or 1005
+        return 0
 
     def silent(self, seconds=0.3):
         """True when nothing comes for so long."""

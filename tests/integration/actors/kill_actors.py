@@ -7,12 +7,12 @@ killed actor is restarted. A replicated state that fails again and again ends th
 """
 import argparse
 import json
-import threading
 
 import _paths  # noqa: F401
+from cluster_harness import TRANSPORT
 from harness import Workplace, wait_for
-from kill9 import TRANSPORT, Writer
-from timing import DEADLINE, sized
+from timing import sized
+from workload import Writers
 
 # Who is restarted together (architecture §2); every other actor stands for itself.
 TOGETHER = [{"consensus", "replay", "log_writer"}]
@@ -27,10 +27,6 @@ def rows(client):
 
 def group_of(name):
     return next((group for group in TOGETHER if name in group), {name})
-
-
-def acknowledged(crew):
-    return sum(len(writer.acknowledged) for writer in crew)
 
 
 def kill(client, victim, crew):
@@ -49,8 +45,7 @@ def kill(client, victim, crew):
 
     after = wait_for(restarted, 20, f"{victim} to run again")
     assert after[victim]["LastError"], f"{victim} does not say why it was restarted: {after[victim]}"
-    seen = acknowledged(crew)
-    wait_for(lambda: acknowledged(crew) > seen + 10, 20, f"writes to go on after {victim} was killed")
+    crew.wait_more()
     after = rows(client)
     for name, row in after.items():
         grew = row["Restarts"] > before[name]["Restarts"]
@@ -104,11 +99,8 @@ def main():
     with Workplace(options.daemon) as work:
         node = work.node().start()
         client = node.client()
-        stop = threading.Event()
-        crew = [Writer(node, f"w-0-{i}", stop, pause=sized(0.03, 0)) for i in range(options.writers)]
-        for writer in crew:
-            writer.start()
-        wait_for(lambda: acknowledged(crew) > 20, 20, "the load to begin")
+        crew = Writers([node], options.writers, sized(0.03, 0)).start()
+        crew.wait_more(20)
         tree = rows(client)
         check_tree(tree)
         victims = sorted(name for name in tree if name != ROOT)
@@ -118,17 +110,13 @@ def main():
         status, _, body = client.request("POST", f"/api/v3/system/actors/{ROOT}/kill")
         assert status == 409, (status, body)
 
-        stop.set()
-        for writer in crew:
-            writer.join(DEADLINE)
+        crew.stop()
         assert node.process.poll() is None, "the daemon itself ended"
-        stored = {profile["Name"] for profile in client.call("GET", "profiles")}
-        lost = [key for writer in crew for key in writer.acknowledged if key not in stored]
-        assert not lost, f"{len(lost)} acknowledged writes are gone, first {lost[:3]}"
+        crew.expect_stored(node)
         client.close()
         assert node.terminate() == 0, node.log_tail()
         given_up(work.node("given-up"))
-        print(f"{acknowledged(crew)} writes acknowledged, none lost, over {len(victims)} kills of "
+        print(f"{len(crew.written)} writes acknowledged, none lost, over {len(victims)} kills of "
               f"{', '.join(victims)}")
 
 

@@ -16,9 +16,10 @@ import threading
 import _paths  # noqa: F401
 from cluster_harness import Cluster
 from cluster_tools import expect, run_tests
-from forwarding_tools import WebSocket, description, long_poll, metric, passives
+from forwarding_tools import description, long_poll, metric, passives
 from harness import BASIC, Workplace, client_context, wait_for
 from timing import DEADLINE, figure, sized
+from websocket_client import WebSocket
 
 # Of the connection alone, and the one header that says that another member answered.
 HOP = {"date", "connection", "content-length", "transfer-encoding", "x-holdfast-answered-by"}
@@ -153,24 +154,24 @@ def test_websockets(cluster):
             if "-many-" in key:
                 seen.add(key)
         sockets_of_active(1)
-        watcher.send(b"\x0f\xa1", 8)  # the client closes with 4001
+        watcher.frame(b"\x0f\xa1", 8)  # the client closes with 4001
         expect(watcher.closed() == 4001, "the close frame is answered")
         sockets_of_active(0)
-        watcher.socket.close()
+        watcher.close()
 
         wrong = WebSocket(node)
         wrong.send("nonsense")
         expect(wrong.closed() == 1000, "the active's close code reaches the client")
-        wrong.socket.close()
+        wrong.close()
         refused = WebSocket(node, authorization="Bearer wrong")
         expect(refused.status == 403, f"a websocket the active declines: {refused.status}")
-        refused.socket.close()
+        refused.close()
 
         gone = WebSocket(node)
         gone.send("register profiles.*.*")
         gone.event()
         sockets_of_active(1)
-        gone.socket.close()
+        gone.close()
         sockets_of_active(0)
 
 
@@ -196,13 +197,13 @@ def test_unread_events(cluster):
     cluster.put(active, "unread", "x" * size)
     got = 0
     while got < size:
-        frame = watchers[-1].frame()
+        frame = watchers[-1].next_frame()
         expect(frame and frame[1] is not None and frame[0] in (0, 1, 9), f"the stream ended: {frame}")
         got += len(frame[1])
     grown = peak_kib(node) - before
     figure(f"memory growth of a passive with {len(watchers)} unread events of 3 MiB", grown, at_most=50 * 1024, unit="KiB")
     for watcher in watchers:
-        watcher.socket.close()
+        watcher.close()
 
 
 def test_long_polls(cluster):

@@ -13,13 +13,15 @@ import time
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, run_tests
-from forwarding_tools import Load, WebSocket, description, long_poll, passives, successor
+from forwarding_tools import description, long_poll, passives, successor
 from harness import Workplace, wait_for
 from timing import DEADLINE, figure, sized
+from websocket_client import WebSocket
+from workload import checked_load
 
 
 def test_hand_over(cluster):
-    with Load(cluster, cluster.nodes) as load:
+    with checked_load(cluster, cluster.nodes) as load:
         for _ in range(sized(2, 5)):
             active = cluster.active()
             direct, passed_on = WebSocket(active), WebSocket(passives(cluster)[0])
@@ -32,7 +34,7 @@ def test_hand_over(cluster):
             expect(code == 1012, f"a websocket of a node that is active no more: {code}")
             passed_on.send("deregister profiles.*.nobody-writes-this")
             expect(passed_on.event()["Action"] == "deregister", "a websocket of a passive outlives the change of the active")
-            passed_on.socket.close()
+            passed_on.close()
             load.wait_progress()
     expect(not load.failures and not load.unknown, f"a hand-over cost: {load.failures[:3]} {load.unknown[:3]}")
     print(f"  hand-overs under load: {sum(load.done.values())} rounds on all three nodes, none failed")
@@ -42,7 +44,7 @@ def test_follower_dies(cluster):
     for _ in range(sized(1, 2)):
         victim = passives(cluster)[0]
         others = [node for node in cluster.nodes if node is not victim]
-        with Load(cluster, others) as load:
+        with checked_load(cluster, others) as load:
             victim.kill()
             load.wait_progress(sized(10, 50))
             victim.start()
@@ -55,7 +57,7 @@ def test_follower_dies(cluster):
 def test_active_stops(cluster):
     """SIGTERM: it hands over first."""
     active = cluster.active()
-    with Load(cluster, passives(cluster)) as load:
+    with checked_load(cluster, passives(cluster)) as load:
         expect(active.terminate() == 0, "a clean end")
         load.wait_progress(sized(10, 50))
     expect(not load.failures and not load.unknown, f"a stop cost: {load.failures[:3]} {load.unknown[:3]}")
@@ -75,12 +77,12 @@ def test_active_dies(cluster):
     polled = []
     poller = threading.Thread(target=lambda n=passives(cluster)[1]: polled.append(long_poll(n, "polled-on", etag, 600)))
     poller.start()
-    with Load(cluster, passives(cluster)) as load:
+    with checked_load(cluster, passives(cluster)) as load:
         active.kill()
         load.wait_progress(sized(10, 50))
     expect(not load.failures, f"failures other than unknown outcomes: {load.failures[:3]}")
     expect(len(load.unknown) <= 4, f"at most one write a client was under way: {load.unknown}")
-    for _, _, data in load.unknown:
+    for *_, data in load.unknown:
         expect(b"not known" in data and b"Read before writing again" in data, f"504 says what to do: {data}")
     watcher.send("deregister profiles.*.*")
     wait_for(lambda: watcher.event()["Action"] == "deregister", 60, "a websocket of a passive to outlive the active", step=0)
@@ -103,7 +105,7 @@ def test_active_dies(cluster):
 def test_quiet_while_down(cluster, dead):
     """LOG-06: a dead peer and a load through the passives make no flood."""
     before = {node: node.log_text().count("\n") for node in cluster.alive()}
-    with Load(cluster, cluster.alive()) as load:
+    with checked_load(cluster, cluster.alive()) as load:
         began = time.monotonic()
         wait_for(lambda: time.monotonic() - began > 5, 10, "five seconds")
     for node, lines in before.items():
@@ -144,7 +146,7 @@ def test_silent_active(cluster):
     """An active that stops without closing anything: nobody waits for it longer than for its successor."""
     old = cluster.active()
     others = passives(cluster)
-    with Load(cluster, others) as load:
+    with checked_load(cluster, others) as load:
         os.kill(old.process.pid, signal.SIGSTOP)
         load.wait_progress(sized(10, 50))
         os.kill(old.process.pid, signal.SIGCONT)

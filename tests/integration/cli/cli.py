@@ -20,6 +20,7 @@ import termios
 import _paths  # noqa: F401
 from harness import Workplace, wait_for
 from timing import DEADLINE
+from cluster_tools import Cli
 
 YEARS_3 = 3 * 365 * 86400
 # A home in which the CLI remembers nothing. Root would create a folder that is merely missing, and later runs would find
@@ -27,11 +28,12 @@ YEARS_3 = 3 * 365 * 86400
 NO_HOME = os.devnull
 
 
-class Cli:
+class NodeCli(Cli):
+    """Bound to one node; also checks what a command prints on standard error."""
+
     def __init__(self, program, node, home):
-        self.program, self.home = program, home
-        self.env = {"PATH": os.environ["PATH"], "HOME": str(home),
-                    "RS_ENDPOINT": f"https://{node.address}:{node.api_port}"}
+        super().__init__(program, home)
+        self.program, self.env = program, self.variables(node)
 
     def run(self, *words, code=0, stdin=None, **more):
         done = subprocess.run([self.program, *words], env={**self.env, **more}, capture_output=True, text=True,
@@ -275,7 +277,7 @@ def main():
         node = place.node().start()
         home = place.path / "home"
         home.mkdir()
-        cli = Cli(program, node, home)
+        cli = NodeCli(program, node, home)
         secrets = log_in(cli, node)
         objects(cli)
         job, logged = jobs(cli, place)

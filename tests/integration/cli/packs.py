@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 import _paths  # noqa: F401
-from cli import Cli
+from cli import NodeCli
 from harness import Workplace
 from timing import DEADLINE
 
@@ -207,7 +207,7 @@ def main():
         for part in (round_trip, metadata, nothing_outside, bad_packs, documentation):
             part(local)
         node = place.node().start()
-        with_a_server(Cli(program, node, home), place)
+        with_a_server(NodeCli(program, node, home), place)
         assert node.terminate() == 0
         print("packs: round trip, metadata, nothing outside, bad packs, documentation, bundlize, convert")
 

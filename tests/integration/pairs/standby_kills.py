@@ -8,7 +8,6 @@ import argparse
 import concurrent.futures
 import itertools
 import random
-import threading
 import time
 import traceback
 
@@ -18,6 +17,7 @@ from cluster_tools import expect, quietly
 from harness import USER, Workplace, wait_for
 from pair_tools import LIMIT, become, names_on, pair, synced, wait_role, wait_whole, write
 from timing import sized
+from workload import Workload
 
 KILLS_OF_A_PAIR = 25  # then a new one: all its profiles are listed after each kill
 PAIRS_AT_ONCE = 4     # most of a round is waiting for the killed node to follow
@@ -25,16 +25,18 @@ LATEST_KILL = 0.15    # seconds after a write on two disks
 PAUSE = sized(0.005, 0)  # seconds between a client's requests
 
 
-class Traffic:
+class Traffic(Workload):
     """Writers, and a reader who asks for what they are just writing, until the node is gone."""
 
     def __init__(self, node, prefix, writers=4):
         self.node, self.safe, self.seen = node, set(), set()
         self.newest = [f"{prefix}-{number}-0" for number in range(writers)]
-        self.threads = [threading.Thread(target=self.write, args=(prefix, number), daemon=True) for number in range(writers)]
-        self.threads.append(threading.Thread(target=self.read, daemon=True))
-        for thread in self.threads:
-            thread.start()
+        self.prefix = prefix
+        super().__init__(writers + 1)
+        self.start()
+
+    def work(self, number):
+        return self.write(self.prefix, number) if number < len(self.newest) else self.read()
 
     def write(self, prefix, number):
         client = self.node.client()
@@ -63,10 +65,6 @@ class Traffic:
         """Until a write that begins after now is on two disks, and with it all before it: a writer has one under way at most."""
         wanted = len(self.safe) + len(self.newest) + 1
         wait_for(lambda: len(self.safe) >= wanted and self.seen, LIMIT, "writes on two disks, and one that is seen", step=0.002)
-
-    def join(self):
-        for thread in self.threads:
-            thread.join()
 
 
 def active_alone(active, standby, traffic, moment):
@@ -110,7 +108,7 @@ def kill_in_turns(place, numbers, chance):
     for number in numbers:
         traffic, way = Traffic(active, f"round{number}"), WAYS[number % len(WAYS)]
         way(active, standby, traffic, chance.uniform(0, LATEST_KILL))
-        traffic.join()
+        traffic.stop()
         active.start(wait=False)
         active, standby = standby, active
         safe, seen = safe | traffic.safe, seen | traffic.seen

@@ -29,14 +29,12 @@ TRANSPORT = (OSError, http.client.HTTPException)
 
 
 class Writer(threading.Thread):
-    """Writes to keys of its own until the node dies; `may_hold` maps each key to the set of what it may hold.
-    Also counts keys that were acknowledged, for tests that only create."""
+    """Writes to keys of its own until the node dies; `may_hold` maps each key to the set of what it may hold."""
 
-    def __init__(self, node, name, stop, may_hold=None, rng=None, pause=0):
+    def __init__(self, node, name, stop, may_hold, rng):
         super().__init__(daemon=True)
         self.node, self.name_, self.stop = node, name, stop
-        self.may_hold = {} if may_hold is None else may_hold
-        self.rng, self.pause = rng, pause
+        self.may_hold, self.rng = may_hold, rng
         self.acknowledged, self.unknown = [], []
         self.number = 0
 
@@ -44,7 +42,7 @@ class Writer(threading.Thread):
         """Method, path, body, key and what the key holds once the write took effect."""
         self.number += 1
         known = [key for key, values in self.may_hold.items() if len(values) == 1 and ABSENT not in values]
-        choice = self.rng.random() if self.rng and known else 0.0
+        choice = self.rng.random() if known else 0.0
         if choice < 0.35:
             key = f"{self.name_}-{self.number}"
             return "POST", "profiles", {"Name": key, "Description": key}, key, key
@@ -57,7 +55,7 @@ class Writer(threading.Thread):
 
     def run(self):
         client = self.node.client(timeout=2.0)
-        while not self.stop.wait(self.pause):
+        while not self.stop.is_set():
             method, path, body, key, after = self.next_write()
             try:
                 status, _, _ = client.request(method, "/api/v3/" + path, body)
@@ -70,9 +68,7 @@ class Writer(threading.Thread):
                 self.unknown.append(key)
                 self.may_hold.setdefault(key, {ABSENT}).add(after)
             if status == 0:
-                # The node is dead or dying; whoever only creates may go on, its keys are new ones.
-                if self.rng:
-                    break
+                break  # the node is dead or dying
         client.close()
 
 

@@ -21,9 +21,10 @@ from pair_tools import metric
 from peer_links import Authority, meet
 from steady import STEADY_ACTIVE
 from timing import figure, sized
-from trust_tools import (DAY, Writers, agreed_roots, ask_rotation, number_of, numbers_of, own_clocks, serves_all,
+from trust_tools import (DAY, agreed_roots, ask_rotation, number_of, numbers_of, own_clocks, serves_all,
                          wait_signs)
 from websocket_client import WebSocket
+from workload import faultless_load
 
 QUICK = ("--root-rotation", "5s", "--root-life", "15s", "--certificate-life", "10s", "--token-rotation", "5s")
 ENOUGH_ROTATIONS, ENOUGH_SECONDS = 50, 300  # less tells nothing about the slowest writes
@@ -192,7 +193,7 @@ def stories(daemon, library):
         cluster.form()
         elected = term_of(cluster.active())
         seasons(cluster, clocks)
-        with Writers(cluster, pause=sized(0.05, 0.01)):
+        with faultless_load(cluster, pause=sized(0.05, 0.01)):
             asked_for(cluster)
             distrusted(cluster, workplace.path, clocks[cluster.nodes[0]].today)
         tokens_end(cluster)
@@ -263,7 +264,7 @@ def side_by_side(daemon, rotating, seconds):
     """TLS-06: p99 of the writes of a cluster that replaces its roots, and of one beside it whose roots stay."""
     with Workplace(daemon) as workplace:
         steady = Cluster(workplace, extra=STEADY_ACTIVE).form()
-        with Writers(rotating, pause=0.02) as changed, Writers(steady, pause=0.02) as usual:
+        with faultless_load(rotating, pause=0.02) as changed, faultless_load(steady, pause=0.02) as usual:
             time.sleep(seconds)
     ours, theirs = changed.time(0.99), usual.time(0.99)
     print(f"TLS-06: p99 of {len(changed.written)} writes {ours * 1000:.1f} ms, beside it without rotations "
@@ -283,7 +284,7 @@ def many(daemon, count, seconds):
         cluster = Cluster(workplace, extra=[*QUICK, *STEADY_ACTIVE]).form()
         elected, lost = term_of(cluster.active()), links_lost(cluster)
         first, by_number = numbers_of(cluster.nodes[0])[0], {}
-        with Callers(cluster) as callers, Writers(cluster, pause=sized(0.1, 0.02)) as writers:
+        with Callers(cluster) as callers, faultless_load(cluster, pause=sized(0.1, 0.02)) as writers:
             follows = token_follows(cluster)
 
             def rotated():

@@ -18,8 +18,8 @@ from catch_up import Load, expect_equal
 from cluster_harness import Cluster, node_serves
 from cluster_tools import Cli, expect, own_id, quietly, wait_member
 from harness import SKIP, Workplace, skip, wait_for
-from trust_tools import Writers
 from upgrade_tools import Services
+from workload import faultless_load
 
 
 def last_release(daemon, release="0.1.0"):
@@ -82,7 +82,7 @@ class Mixed:
 
 def roll(mixed, *last):
     """VER-01: members of the last release are upgraded one by one, and no request fails."""
-    with Writers(mixed.cluster, pause=0.005, come_and_go=True) as writers:
+    with faultless_load(mixed.cluster, pause=0.005, come_and_go=True) as writers:
         for node in last:
             mixed.change_program(node, mixed.new)
     print(f"VER-01: {len(last)} members upgraded under {len(writers.written)} writes, none failed; the slowest took "
