@@ -1,6 +1,5 @@
 #include "actors/api/api_instance.hpp"
 
-#include "actors/api/access/bootstrap.hpp"
 #include "actors/api/access/foreign_page.hpp"
 #include "actors/api/all_routes.hpp"
 #include "actors/api/events/event_routes.hpp"
@@ -8,6 +7,7 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
 #include "actors/api/model/model.hpp"
+#include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "actors/api/access/auth.hpp"
-#include "actors/api/access/bootstrap.hpp"
 #include "actors/api/console/console_routes.hpp"
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/events/event_relay.hpp"
@@ -15,6 +14,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/http/work_pool.hpp"
+#include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/active_term.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"

@@ -4,11 +4,9 @@
 #include "actors/health/health_monitor.hpp"
 #include "messages/console_actor.hpp"
 
-#include <boost/asio/any_io_executor.hpp>
-
 namespace holdfast::node {
 
-/// Starts it on the event loop, whose executor that is.
+/// Starts it on the event loop.
 [[nodiscard]] msg::health_actor start_health(caf::actor_system& system, runtime::card_ptr card,
                                              monitor_config config);
 

@@ -1,5 +1,5 @@
 // Whether the recorder of messages, the marks of writes and their times are kept. In holdfastd they always are. holdfastd-unsafe
-// lets the bench switch them, so that one running process is compared with itself (tools/chaos/cluster/recording_switch.cpp).
+// lets the bench switch them, so that one running process is compared with itself (tools/holdfastd/start/recording_switch.cpp).
 // Any thread.
 #pragma once
 

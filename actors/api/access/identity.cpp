@@ -6,6 +6,7 @@
 #include "crypto/digest.hpp"
 #include "store/cluster_records.hpp"
 #include "store/param_secret.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 
@@ -69,7 +70,7 @@ std::string read_password_hash(const msg::object_view& view, std::string_view na
 }
 
 std::string password_json(std::string_view hash) {
-  return "{\"Hash\":" + json::quoted(hash) + "}";
+  return msg::json_object().text("Hash", hash).take();
 }
 
 std::vector<claim> claims_of(json::value& object, std::string_view field) {

@@ -1,4 +1,4 @@
-// A machine's token may reach only the jobs of that machine. Its claims name jobs of any key, because the
+// An agent's token may reach only the objects that the agent owns. Its claims name any key, because the
 // keys are not known beforehand. This check adds the rest. Pure: any thread.
 #pragma once
 
@@ -9,11 +9,11 @@
 
 namespace holdfast::api {
 
-/// True when the token of one machine meets the job of another. `asker` may be null: nobody.
+/// True when the token of one agent meets an object of another. `asker` may be null: nobody.
 [[nodiscard]] bool is_foreign_object(const identity* asker, std::string_view agent);
-/// Throws the AUTH error when the job is foreign.
+/// Throws the AUTH error when the object is foreign.
 void refuse_foreign_object(const identity* asker, std::string_view agent);
-/// The same for a job as it is stored.
+/// The same for a stored object.
 void refuse_foreign_object(const identity* asker, const msg::object_record& owned);
 
 } // namespace holdfast::api

@@ -24,10 +24,7 @@ std::optional<net::http_url> member_dialler::prepare(const boost::asio::any_io_e
     auto options = options_for_members(view);
     options.websocket_idle = std::chrono::seconds(2);
     options.idle_per_host = 0; // a control is sent once, and never on a connection that may have ended
-    if (client_)
-      client_->reconfigure(std::move(options));
-    else
-      client_ = std::make_unique<net::http_client>(loop, std::move(options));
+    configure_client(client_, loop, std::move(options));
     credentials_ = view.credentials;
   }
   return url;
@@ -44,10 +41,7 @@ void member_dialler::trust_pair(const boost::asio::any_io_executor& loop, const 
   options.connect_time = std::chrono::seconds(1);
   options.websocket_idle = std::chrono::seconds(2);
   options.idle_per_host = 0;
-  if (client_)
-    client_->reconfigure(std::move(options));
-  else
-    client_ = std::make_unique<net::http_client>(loop, std::move(options));
+  configure_client(client_, loop, std::move(options));
   credentials_ = nullptr;
 }
 

@@ -29,11 +29,19 @@ std::string_view level_word(spdlog::level::level_enum level) {
 } // namespace
 
 std::string to_json(const log_entry& entry) {
-  return "{\"Group\":0,\"Seq\":" + std::to_string(entry.seq) + ",\"Time\":\"" + to_text(entry.time) +
-         "\",\"File\":" + json::quoted(entry.file) + ",\"Line\":" + std::to_string(entry.line) +
-         ",\"Level\":" + json::quoted(entry.level) + ",\"Service\":" + json::quoted(entry.service) +
-         ",\"Principal\":\"\",\"Message\":" + msg::json_string(entry.message) +
-         ",\"Data\":[],\"IgnorePublish\":false}";
+  return msg::json_object()
+      .number("Group", 0)
+      .number("Seq", entry.seq)
+      .text("Time", to_text(entry.time))
+      .text("File", entry.file)
+      .raw("Line", std::to_string(entry.line))
+      .text("Level", entry.level)
+      .text("Service", entry.service)
+      .text("Principal", "")
+      .text("Message", entry.message)
+      .raw("Data", "[]")
+      .flag("IgnorePublish", false)
+      .take();
 }
 
 std::string log_ring::text() const {

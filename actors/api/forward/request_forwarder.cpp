@@ -317,10 +317,7 @@ std::optional<net::http_url> request_forwarder::prepare(const msg::routing_view&
     auto options = options_for_members(view);
     options.websocket_idle = websocket_idle;
     options.idle_per_host = 64;
-    if (client_)
-      client_->reconfigure(std::move(options));
-    else
-      client_ = std::make_unique<net::http_client>(loop_, std::move(options));
+    configure_client(client_, loop_, std::move(options));
     credentials_ = view.credentials;
   }
   return url;

@@ -41,6 +41,10 @@ struct forwarder_config {
 
 /// For a client of fellow members' APIs. The view must have credentials.
 [[nodiscard]] net::http_client_options options_for_members(const msg::routing_view& view);
+/// Creates the client or changes its options. Its sockets run on the loop under `executor` and are never held, because
+/// requests that are served during a suspension share them.
+void configure_client(std::unique_ptr<net::http_client>& client, const boost::asio::any_io_executor& executor,
+                      net::http_client_options options);
 
 class request_forwarder : public std::enable_shared_from_this<request_forwarder> {
 public:

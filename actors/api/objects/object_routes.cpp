@@ -13,6 +13,7 @@
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
 #include "util/values.hpp"
 
 #include <boost/asio/post.hpp>
@@ -186,9 +187,12 @@ awaitable<http_response> list_prefixes(request_context&) {
 }
 
 std::string index_text(const index_desc& index) {
-  const auto flag = [](bool b) { return b ? "true" : "false"; };
-  return "{\"Type\":" + json::quoted(index.type) + ",\"Unique\":" + flag(index.unique) +
-         ",\"Unordered\":" + flag(index.unordered) + ",\"Regex\":" + flag(index.regex) + "}";
+  return msg::json_object()
+      .text("Type", index.type)
+      .flag("Unique", index.unique)
+      .flag("Unordered", index.unordered)
+      .flag("Regex", index.regex)
+      .take();
 }
 
 std::string indexes_text(const kind& desc) {

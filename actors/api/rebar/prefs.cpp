@@ -3,6 +3,7 @@
 #include "actors/api/access/identity.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -119,7 +120,7 @@ std::string stored_value(const msg::object_ref& object) {
 std::string with_value(const msg::object_ref& before, std::string_view name, const std::string& setting) {
   auto doc = json::parse_stored(before);
   if (!doc || !doc->IsObject())
-    return "{\"Meta\":{},\"Name\":" + json::quoted(name) + ",\"Val\":" + json::quoted(setting) + "}";
+    return msg::json_object().raw("Meta", "{}").text("Name", name).text("Val", setting).take();
   json::set_member(*doc, "Val", json::make_text(setting, doc->GetAllocator()), doc->GetAllocator());
   return json::compact(*doc);
 }
@@ -185,7 +186,7 @@ pref_plan plan_prefs(const msg::object_view& view, const pref_map& wanted) {
                                     before ? before->rev : msg::revision{}});
     out.tx.mutations.push_back(
         {where, name,
-         secret ? "{\"Val\":" + json::quoted(setting) + "}" : with_value(before, name, setting)});
+         secret ? msg::json_object().text("Val", setting).take() : with_value(before, name, setting)});
   }
   if (!out.messages.empty())
     out.tx = {};

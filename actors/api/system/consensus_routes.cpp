@@ -1,7 +1,7 @@
 // system/consensus/*: what a member knows of its cluster, and the calls that change the cluster.
 // Requirements: STA-01, STA-02, STA-03, STA-04, STA-05, STA-06, STA-11, STA-12, STA-13, B-01.
-#include "actors/api/access/bootstrap.hpp"
 #include "actors/api/model/model.hpp"
+#include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
@@ -268,8 +268,8 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
                    ? "This member is eligible for the active role again."
                    : "This member is not eligible for the active role for " + std::to_string(seconds) + " s.")
       .info();
-  co_return json_response("{\"ConsensusID\":" + json::quoted(state->consensus_id) +
-                          ",\"Seconds\":" + std::to_string(seconds) + "}");
+  co_return json_response(
+      msg::json_object().text("ConsensusID", state->consensus_id).number("Seconds", seconds).take());
 }
 
 /// STA-07, STA-08, B-04. Without a cluster or pair the answer is false at once: no other member can catch up.

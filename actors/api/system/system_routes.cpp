@@ -97,7 +97,10 @@ awaitable<net::http_response> control_actor(request_context& ctx, system_service
 }
 
 std::string cert_json(const net::pem_pair& pem) {
-  return R"({"Cert":")" + net::to_base64(pem.cert) + R"(","Key":")" + net::to_base64(pem.key) + "\"}";
+  return msg::json_object()
+      .text("Cert", net::to_base64(pem.cert))
+      .text("Key", net::to_base64(pem.key))
+      .take();
 }
 
 awaitable<net::http_response> get_cert(request_context&, system_services& with) {

@@ -15,6 +15,7 @@
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
+#include "util/json_text.hpp"
 #include "util/json_value.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
@@ -142,8 +143,8 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   const auto license = co_await with.node.license(view);
   const auto info = info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
                               status.value_or(msg::consensus_status{}), vip, view.get(), license, pair.get());
-  co_return json_response("{\"Token\":" + json::quoted(net::issue_token(secrets, claims)) +
-                          ",\"Info\":" + info + "}");
+  co_return json_response(
+      msg::json_object().text("Token", net::issue_token(secrets, claims)).raw("Info", info).take());
 }
 
 awaitable<net::http_response> get_token(request_context& ctx, system_services& with) {
@@ -198,8 +199,10 @@ awaitable<net::http_response> get_signed_link(request_context& ctx, std::string 
   const auto path = "/api/v3/" + prefix + '/' + file;
   const auto link =
       net::encode_path(path) + "?signature=" + net::issue_token(link_secrets(secrets, path), claims);
-  co_return json_response("{\"Path\":" + json::quoted(link) + ",\"Expires\":" +
-                          json::quoted(to_text(msg::log_time{claims.expires_s * ms_per_s})) + "}");
+  co_return json_response(msg::json_object()
+                              .text("Path", link)
+                              .text("Expires", to_text(msg::log_time{claims.expires_s * ms_per_s}))
+                              .take());
 }
 
 std::string read_password(const request_context& ctx, std::string_view body) {

@@ -5,6 +5,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 
@@ -53,8 +54,12 @@ std::string action_text(const msg::object_view& view, const std::string& job, co
     content = plain(job, name, json::text_at(entry, "Contents"));
   const auto path = plain(job, name, json::text_at(entry, "Path"));
   const auto* meta = json::member(entry, "Meta");
-  return "{\"Name\":" + json::quoted(name) + ",\"Path\":" + json::quoted(path) +
-         ",\"Content\":" + json::quoted(content) + ",\"Meta\":" + (meta ? json::compact(*meta) : "{}") + "}";
+  return msg::json_object()
+      .text("Name", name)
+      .text("Path", path)
+      .text("Content", content)
+      .raw("Meta", meta ? json::compact(*meta) : "{}")
+      .take();
 }
 
 } // namespace

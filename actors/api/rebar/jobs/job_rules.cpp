@@ -11,6 +11,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_text.hpp"
 #include "util/json_texts.hpp"
 
 #include <algorithm>
@@ -375,8 +376,7 @@ job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
       ++out.deleted;
     }
   }
-  out.plan.body =
-      "{\"Deleted\":" + std::to_string(out.deleted) + ",\"Remaining\":" + std::to_string(out.remaining) + "}";
+  out.plan.body = msg::json_object().number("Deleted", out.deleted).number("Remaining", out.remaining).take();
   out.plan.tx = draft.take();
   return out;
 }

@@ -1,4 +1,4 @@
-#include "actors/api/access/bootstrap.hpp"
+#include "actors/api/objects/bootstrap.hpp"
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/access/password_hash.hpp"
