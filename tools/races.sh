@@ -43,7 +43,7 @@ build_caf() {
 build_caf
 [ -f "$build/build.ninja" ] || meson setup "$build" -Db_sanitize=thread -Doptimization=1 -Dunsafe_faults=true \
   -Dcpp_args='-g1 -Wno-tsan' -Dcpp_link_args="-Wl,-rpath,$caf" >/dev/null
-ninja -C "$build" tools/holdfastd/holdfastd tools/chaos/holdfastd-unsafe tests/unit/runtime/unit_runtime | tail -n 1
+ninja -C "$build" tools/holdfastd/holdfastd tools/chaos/holdfastd-unsafe tests/unit/runtime/unit_{runtime,tasks} | tail -n 1
 [ "${1:-}" != --build-only ] || exit 0
 tools/build.sh quick build/test tools/holdfast/holdfast chaos
 ln -sf "$PWD/build/test/tools/holdfast/holdfast" "$build/tools/holdfast/holdfast" # tests look for it beside the daemon

@@ -9,11 +9,26 @@ import re
 import sys
 import tempfile
 
-SUBPROJECTS = ["raft", "wal", "pmap", "util"]
+# Each library, and those that it may include.
+SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
+               "nodefiles": "crypto store raft wal util", "findings": "store util"}
+TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
-API_FOLDERS = [["text"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["params", "events", "jobs", "content"],
-               ["machines", "system"], ["console", "fast"]]
+API_FOLDERS = [["text", "model"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
+               ["console", "fast", "rebar"]]
+GENERIC_API = r"actors/api/(?!rebar/)"
+# Files, what their code must not contain, and the rule.
+FORBIDDEN = [
+    (r"messages/.*\.cpp", r"\S", "messages/ holds only headers"),
+    (r"messages/", r"std::(mutex|atomic)|rapidjson|\bunsigned status|std::string (json|body|verb)\b", "payloads are typed and immutable"),
+    (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
+    (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
+    (r"actors/(api|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
+    (GENERIC_API, r'/rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
+                  r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in actors/api/rebar"),
+    (r"(actors|net|tools)/", r"\bposix_spawnp?\(", "use util::spawn_process"),
+]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
 CAF_OR_ASIO = re.compile(r"^(caf/|boost/asio|boost/beast)")
 
@@ -31,7 +46,7 @@ def target(name, root):
     first = name.split("/")[0]
     if first in SUBPROJECTS and "/" in name:
         return "subprojects/" + first
-    if first in ("messages", "runtime", "net", "actors", "tools", "tests") and "/" in name:
+    if first in ("messages", "net", "actors", "tools", "tests") and name.endswith("pp"):
         return owner(name)
     return None
 
@@ -40,17 +55,17 @@ def allowed(source, dest):
     if source == dest or source == "tests":
         return True
     if source.startswith("subprojects/"):
-        return False
-    if source == "messages":
-        return dest.startswith("subprojects/")
-    if source == "runtime":
-        return dest == "messages" or dest.startswith("subprojects/")
-    if source == "net":
-        return dest == "messages" or dest.startswith("subprojects/")
+        return dest.removeprefix("subprojects/") in SUBPROJECTS.get(source.removeprefix("subprojects/"), "").split()
+    if dest.startswith("subprojects/"):
+        return True
+    if source == "actors/runtime":
+        return dest == "messages"
     if source.startswith("actors/"):
-        return dest in ("messages", "runtime", "net") or dest.startswith("subprojects/")
+        return dest in ("messages", "actors/runtime", "actors/protocol", "net")
+    if source in ("tools/holdfastd", "tools/bench"):
+        return dest != "tests"
     if source.startswith("tools/"):
-        return not dest.startswith("tests")
+        return dest in ("messages", "net", "tools/version")
     return False
 
 
@@ -79,9 +94,13 @@ def offences(root):
             continue
         source = owner(rel)
         folder = api_folder(rel)
+        if rel.split("/")[0] not in TOP_LEVEL:
+            found.append(f"{rel}:0: source outside {', '.join(sorted(TOP_LEVEL))}")
+        rules = [(re.compile(code), rule) for files, code, rule in FORBIDDEN if re.match(files, rel)]
         if folder and api_level(folder) == len(API_FOLDERS):
             found.append(f"{rel}:0: {folder} has no place in API_FOLDERS")
         for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
+            found += [f"{rel}:{number}: {rule}" for code, rule in rules if code.search(line.partition("//")[0])]
             match = INCLUDE.match(line)
             if not match:
                 continue
@@ -104,12 +123,23 @@ def self_test():
         "messages/a.hpp": '#include "net/x.hpp"',
         "net/a.hpp": '#include "actors/api/x.hpp"',
         "actors/api/a.cpp": '#include "actors/replay/x.hpp"',
-        "runtime/a.cpp": '#include "net/x.hpp"',
+        "actors/runtime/a.cpp": '#include "net/x.hpp"',
         "actors/vip/a.cpp": '#include "tools/holdfastd/x.hpp"',
         "actors/api/http/a.cpp": '#include "actors/api/objects/x.hpp"',
-        "actors/api/jobs/a.cpp": '#include "actors/api/events/x.hpp"',
+        "actors/api/files/a.cpp": '#include "actors/api/events/x.hpp"',
         "actors/api/system/a.hpp": '#include "actors/api/x.hpp"',
         "actors/api/new/a.hpp": "",
+        "runtime/a.hpp": "",
+        "subprojects/util/src/a.cpp": '#include "store/x.hpp"',
+        "tools/holdfast/a.cpp": '#include "actors/cluster/x.hpp"',
+        "messages/codec.cpp": "int x;",
+        "messages/reply.hpp": "std::string json;",
+        "actors/api/routes.cpp": '#include "actors/api/rebar/x.hpp"',
+        "actors/api/access/a.cpp": 'view.get("machines", key);',
+        "actors/cluster/cast.cpp": "caf::actor_cast<msg::vip_actor>(x);",
+        "actors/cluster/spawn.cpp": "asio::co_spawn(x);",
+        "actors/cluster/timer.cpp": "asio::steady_timer x;",
+        "tools/holdfast/spawn.cpp": "::posix_spawn(x);",
     }
     sound = {
         "actors/api/b.cpp": '#include "actors/api/system/x.hpp"',

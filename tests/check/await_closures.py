@@ -89,7 +89,7 @@ def main():
         return self_test()
     root = pathlib.Path(sys.argv[1])
     found = 0
-    for room in ("runtime", "net", "actors", "tools", "tests"):
+    for room in ("net", "actors", "tools", "tests"):
         for path in sorted((root / room).rglob("*.[ch]pp")):
             for line, made in offences(path.read_text()):
                 print(f"{path.relative_to(root)}:{line}: {made} made inside a co_await expression")

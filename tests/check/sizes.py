@@ -18,8 +18,9 @@ MOST_FILES, MOST_LINES = 40, 500
 LONG, MOST_LONG = 70, 3  # lines of a function between its braces, and how many may have more
 # No type and no "public:".
 SIGNATURE = re.compile(r"(?!namespace|struct|class|enum|union|template.*(struct|class) \w+ )[A-Za-z~].*[^:]$")
-FOLDERS = ("actors", "net", "tools")
-PRODUCT = (*FOLDERS, "messages", "runtime", "subprojects/raft/src", "subprojects/wal/src", "subprojects/pmap", "subprojects/util")
+FOLDERS = ("actors", "messages", "net", "tools")
+PRODUCT = (*FOLDERS, "subprojects/raft/src", "subprojects/wal/src",
+           *(f"subprojects/{name}" for name in ("pmap", "util", "store", "crypto", "nodefiles", "findings")))
 
 
 def sources(root, folders):
@@ -64,10 +65,10 @@ def self_test():
         (root / "net").mkdir()
         for number in range(MOST_FILES + 1):
             (root / f"net/{number}.hpp").write_text("\n")
-        (root / "runtime").mkdir()
-        (root / "runtime/long.cpp").write_text("\n" * (MOST_LINES + 1))
-        (root / "runtime/steps.cpp").write_text(("void step() {\n" + "  go();\n" * (LONG + 1) + "}\n") * (MOST_LONG + 1))
-        return [line.split(":")[0] for line in offences(root)] == ["net", "runtime/long.cpp", "runtime/steps.cpp"]
+        (root / "actors").mkdir()
+        (root / "actors/long.cpp").write_text("\n" * (MOST_LINES + 1))
+        (root / "actors/steps.cpp").write_text(("void step() {\n" + "  go();\n" * (LONG + 1) + "}\n") * (MOST_LONG + 1))
+        return [line.split(":")[0] for line in offences(root)] == ["net", "actors/long.cpp", "actors/steps.cpp"]
 
 
 def main():

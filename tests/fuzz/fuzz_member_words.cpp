@@ -2,6 +2,7 @@
 // member of another version, or one that was taken over, crashes nobody and makes no broken JSON.
 #include "actors/consensus/digest_book.hpp"
 #include "actors/peer/watch_frames.hpp"
+#include "actors/protocol/health_json.hpp"
 #include "actors/vip/vip_notice.hpp"
 #include "store/member_digest.hpp"
 
@@ -34,8 +35,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     require(decode_notice(encode_notice(*notice)) == notice);
     require(encode_notice(*notice).size() <= size); // a later version may have added bytes
     const auto event = to_event(*notice, "01234567-89ab-cdef-0123-456789abcdef");
+    const auto text = protocol::to_json(event.object);
     rapidjson::Document object;
-    object.Parse<rapidjson::kParseValidateEncodingFlag>(event.object.data(), event.object.size());
+    object.Parse<rapidjson::kParseValidateEncodingFlag>(text.data(), text.size());
     require(!object.HasParseError() && object.IsObject());
     require(!event.action.empty() && event.action != "unknown");
   }

@@ -18,7 +18,7 @@ fuzz_targets = {
   'http_target': [net_dep],
   'json_patch': [api_dep],
   'list_filter': [api_dep],
-  'member_words': [vip_dep],
+  'member_words': [consensus_dep, peer_dep, protocol_dep, vip_dep],
   'node_files': [cluster_dep],
   'object_body': [api_dep],
   'part_facts': [transfer_dep],

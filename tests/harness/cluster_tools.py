@@ -16,11 +16,16 @@ def expect(condition, what):
         raise AssertionError(what)
 
 
+def select_tests(tests, chosen):
+    """All tests, or those named. An unknown name is an error, because running nothing would look like success."""
+    known = [test.__name__ for test in tests]
+    expect(set(chosen) <= set(known), f"unknown tests {sorted(set(chosen) - set(known))}; choose from {known}")
+    return [test for test in tests if not chosen or test.__name__ in chosen]
+
+
 def run_tests(tests, *given, chosen=()):
     """Calls each test with what is given, and prints how long it took. With `chosen`, only those of these names."""
-    for test in tests:
-        if chosen and test.__name__ not in chosen:
-            continue
+    for test in select_tests(tests, chosen):
         began = time.monotonic()
         test(*given)
         print(f"{test.__name__}: {time.monotonic() - began:.1f} s", flush=True)

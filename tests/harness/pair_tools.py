@@ -6,7 +6,7 @@ import signal
 import threading
 import time
 
-from cluster_tools import expect, file_hash, own_id, quietly, run_tests, url_of
+from cluster_tools import expect, file_hash, own_id, quietly, run_tests, select_tests, url_of
 from harness import Workplace, wait_for
 from timing import DEADLINE
 from websocket_client import WebSocket
@@ -19,9 +19,9 @@ LIMIT = 60  # seconds for whatever a pair does by itself
 
 def run_apart(tests, daemon, *given, chosen=()):
     """Each test has a workplace of its own, so that no nodes of an earlier one work beside it."""
-    for test in tests:
+    for test in select_tests(tests, chosen):
         with Workplace(daemon) as place:
-            run_tests([test], place, *given, chosen=chosen)
+            run_tests([test], place, *given)
 
 
 def options(first=None, extra=()):

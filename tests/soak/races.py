@@ -27,8 +27,8 @@ def runs(sanitized, plain):
     scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
                "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
-               "every_actor": ["active", "passive"]}
-    return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"],
+               "isolation": [cli], "every_actor": ["active", "passive"]}
+    return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
             "swarm": [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / "chaos/swarm-of-three.chaos"]}
 
