@@ -174,6 +174,7 @@ task run_on(const asio::any_io_executor& executor, task work) {
 }
 
 task sleep_for(clock::duration span) {
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the analyzer does not model coroutine promises
   timer delay(co_await asio::this_coro::executor, span);
   co_await delay.async_wait(asio::use_awaitable);
 }

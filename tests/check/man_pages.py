@@ -52,7 +52,7 @@ def main():
         if program == daemon:
             told = set(VARIABLE.findall(section(page, "OPTIONS")))
             bad += [f"{page.name} and --help differ about {name}" for name in sorted(told ^ set(VARIABLE.findall(text)))]
-    codes = re.findall(r"^  \w+ = (\d+),", (pathlib.Path(root) / "messages" / "fatal.hpp").read_text(), re.M)
+    codes = re.findall(r"^  \w+ = (\d+),", (pathlib.Path(root) / "subprojects/util/include/util/fatal.hpp").read_text(), re.M)
     assert len(codes) > 5, "no exit codes found"
     told = set(re.findall(r"^\.B (\d+)$", section(man / "holdfastd.8", "EXIT STATUS"), re.M))
     bad += [f"holdfastd.8 and subprojects/util/include/util/fatal.hpp differ about exit code {code}" for code in sorted(told ^ set(codes))]

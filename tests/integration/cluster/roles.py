@@ -326,7 +326,7 @@ def test_stop_while_a_file_is_written(cluster):
     for delay, in_time in ((0.25, True), (3, False)):  # four of them a file
         active = cluster.active()
         wait_for(lambda: not active.state_file()["Passive"], 20, "the active's own file")
-        with slow_call(active, "fsync", delay) as slow:
+        with slow_call(active, "fsync,fdatasync", delay) as slow:
             code = active.terminate()
         expect(code == 0, f"the stop ended with {code}: {active.log_tail()}")
         if slow:

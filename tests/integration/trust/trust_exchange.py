@@ -76,6 +76,7 @@ def listener(node, asker, stranger):
     refused(node, asker.question(node, asker.challenge(node), "0" * 64), "a question asked through somebody's certificate")
     refused(node, stranger.question(node, asker.challenge(node)), "a question with another key")
     refused(node, {"RaftID": "550e8400-e29b-41d4-a716-446655440000"}, "somebody who is no member")
+    expect(post(node.client(), b"[]")[0] == 400, "a body that is not an object")
     time.sleep(1)
     client = node.client()
     wait_for(lambda: 429 in [post(client, question)[0] for _ in range(8)], 5, "questions to be limited")

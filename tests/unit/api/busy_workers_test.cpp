@@ -29,7 +29,6 @@ TEST_CASE("an account without rights that changes its password all the time keep
 
 TEST_CASE("the node goes on looking whether the well-known password stands when its worker was busy") {
   system_world world;
-  world.node->cluster_says = {};
   const auto says = [&world](std::string_view what) {
     return world.get("system/consensus/health").body.find(what) != std::string::npos;
   };

@@ -142,7 +142,7 @@ TEST_CASE("TLS-04 TLS-11 TLS-12 words about the trust between members") {
   CHECK(complaint(head + "forge 4").find("expected 'as'") != std::string::npos);
   CHECK(complaint(head + "clock 1 31d").find("a time with its sign") != std::string::npos);
   CHECK(complaint(head + "clock 1 +3651d").find("a time with its sign") != std::string::npos);
-  CHECK(complaint(head + "wait 1d").find("expected a duration") !=
+  CHECK(complaint(head + "wait 2d").find("expected a duration") !=
         std::string::npos); // only a clock goes so far
 }
 

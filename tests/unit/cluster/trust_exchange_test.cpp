@@ -57,7 +57,6 @@ TEST_CASE("TLS-07 nobody else is given the roots") {
         403); // through somebody in the path
   CHECK(asked.ask(question(asked, "0123456789abcdef", key)).status == 403);
   CHECK(asked.ask(R"({"RaftID":"00000000-0000-0001-0000-000000000009"})").status == 403);
-  CHECK(asked.ask("[]").status == 400);
 }
 
 TEST_CASE("REM-09 a removed member is told so, signed for its own question alone") {
