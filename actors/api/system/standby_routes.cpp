@@ -5,7 +5,7 @@
 #include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/protocol/standby_json.hpp"
-#include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "net/http/stream_socket.hpp"
 #include "net/tls/signature.hpp"
 #include "store/cluster_records.hpp"
@@ -155,6 +155,23 @@ awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
                   "when a backup is requested: try again, or connect to that node"));
 }
 
+/// Runs outside the actor: `standby` keeps sending while `api` is suspended, so permissions must still be checked.
+awaitable<void> watch_stream(request_context& ctx, system_services& with, net::websocket& socket,
+                             const std::atomic<bool>& ended) {
+  runtime::timer look(ctx.exchange->executor());
+  auto next_check = runtime::clock::now() + admission_look;
+  while (!ended) {
+    look.expires_after(stream_look);
+    boost::system::error_code woken;
+    co_await look.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
+    const auto now = runtime::clock::now();
+    const bool due = now >= next_check || ctx.shared->held();
+    if (due)
+      next_check = now + admission_look;
+    co_await watch_rights(ctx, with, socket, due);
+  }
+}
+
 awaitable<void> serve_log(request_context& ctx, system_services& with) {
   co_await admit_to_log(ctx, with);
   if (ctx.who)
@@ -175,18 +192,9 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
   offer.public_key = head.peer_key.empty() ? std::string() : net::to_base64(head.peer_key);
   offer.ended = [ended, dropped = std::move(dropped)] { *ended = true; };
   with.node.offer_stream(std::move(offer));
-  runtime::timer look(ctx.exchange->executor());
-  auto next_check = runtime::clock::now() + admission_look;
-  while (!*ended) {
-    look.expires_after(stream_look);
-    boost::system::error_code woken;
-    co_await look.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
-    const auto now = runtime::clock::now();
-    const bool due = now >= next_check;
-    if (due)
-      next_check = now + admission_look;
-    co_await watch_rights(ctx, with, *socket, due);
-  }
+  const auto loop = ctx.exchange->executor();
+  auto watcher = watch_stream(ctx, with, *socket, *ended);
+  co_await runtime::run_on(loop, std::move(watcher));
   socket->close("the stream ended: reconnect");
 }
 

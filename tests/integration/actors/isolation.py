@@ -3,17 +3,21 @@
     isolation.py DAEMON HOLDFAST [TEST...]
 """
 import concurrent.futures
+import itertools
 import sys
 import threading
 
 import _paths  # noqa: F401
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, post_enroll, quietly
-from console_tools import life_of
+from console_tools import Stream, life_of
 from harness import wait_for
-from pair_tools import become, run_apart, wait_whole
+from pair_tools import become, names_on, pair, run_apart, wait_equal_logs, wait_whole
+from recovery_tools import content, download, upload
+from standby_streams import LIVE, Consumer
 from standby_vip import set_up
 from vip_rig import Rig
+from workload import Writers
 
 
 def control(node, verb, actor):
@@ -37,16 +41,22 @@ def test_requests_are_counted_and_refused(place, holdfast):
         expect(result[0] == 0, (words, result))
 
 
-def test_revoked_user_cannot_resume(place, _):
+def test_revocation_while_suspended(place, _):
     cluster = Cluster(place).form()
     admin = cluster.active().client()
     node = next(one for one in cluster.nodes if one.address != admin.address)
     admin.call("POST", "users", {"Name": "former", "Roles": ["superuser"]})
-    former = node.client(authorization="Bearer " + admin.call("GET", "users/former/token")["Token"])
-    wait_for(lambda: quietly(lambda: former.call("POST", "system/actors/api/suspend")), 10, "the suspension")
+    token = "Bearer " + admin.call("GET", "users/former/token")["Token"]
+    former = node.client(authorization=token)
+    backup = wait_for(lambda: (stream := Consumer(node, authorization=token)).status == 101 and stream, 20, "a backup stream")
+    backup.until(LIVE)
+    console = Stream(node, authorization=token)
+    former.call("POST", "system/actors/api/suspend")
     admin.call("DELETE", "users/former")
     wait_for(lambda: former.request("GET", "/api/v3/system/actors")[0] == 403, 10, "the revocation")
     expect(former.request("POST", "/api/v3/system/actors/api/resume")[0] == 403, "a deleted user resumed the actor")
+    wait_for(lambda: backup.message() is None, 10, "the backup stream to end")
+    wait_for(lambda: console.next() is None, 10, "the console stream to end")
     expect(life_of(node, "api")[0] == "suspended", "the token worked until the suspension expired")
 
 
@@ -103,6 +113,28 @@ def test_crash_during_a_join(place, _):
     node.start(wait=False)
     wait_for(lambda: quietly(lambda: cluster.local(node, "own") == "kept"), 20, "the join to be undone")
     wait_for(lambda: quietly(lambda: cluster.enroll(node)), 20, "the next join")
+
+
+def test_pair_under_load(place, _):
+    """`standby` has no work in the consensus cluster of tests/chaos/every_actor.py."""
+    nodes = active, other = pair(place)
+    with Writers([active], 2, pause=0.05) as writers:
+        for actor, node in itertools.product(("standby", "transfer", "cluster", "api"), nodes):
+            for verb, restarts in (("resume", 0), ("kill", 1)):
+                control(node, "suspend", actor)
+                wait_for(lambda n=node, a=actor: n.client().call("GET", f"system/actors/{a}")["Mailbox"], 10, f"{actor} to hold work")
+                control(node, verb, actor)
+                wait_for(lambda n=node, a=actor, r=restarts: quietly(lambda: life_of(n, a) == ("running", r)), 10, f"{actor} to run")
+                writers.wait_more(3)
+                wait_whole(active, other)
+    upload(active, "files/after", content("after"))
+    wait_equal_logs(active, other)
+    for node in nodes:
+        expect(set(writers.written) <= names_on(node), "an acknowledged write is lost")
+        expect(download(node, "files/after?consistency=local") == content("after"), "the file is not on both nodes")
+        expect("task_failed" not in node.log_text(), node.log_path)
+    for node in nodes:
+        expect(node.terminate() == 0 and "unfinished" not in node.log_text(), node.log_tail())
 
 
 def test_address_without_cluster(place, _):
