@@ -53,7 +53,7 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
   auto reasons = reasons_against();
   if (!reasons.empty())
     co_return refused(outcome::conflict, std::move(reasons));
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay(call, finish_limit);
   const auto closed = keep_newcomers_out();

@@ -41,7 +41,7 @@ awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target)
 }
 
 awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run) {
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (!known_.state->consensus_enabled)
     co_return refused(outcome::conflict,
                       "This node is not in a cluster: there is no member to transfer the role to");

@@ -29,7 +29,10 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
     co_return refused(outcome::unauthenticated, "Only members of the cluster may make this request");
   if (!call.request)
     co_return refused(outcome::malformed, "The request cannot be read");
-  const auto raw = co_await node_.status();
+  const bool needs_active = !is_one_of<msg::get_membership, msg::get_state_digest, msg::get_copy_state,
+                                       msg::check_reach, msg::check_address>(*call.request);
+  auto status = needs_active ? node_.status_for_command() : node_.status();
+  const auto raw = co_await std::move(status);
   const bool active = !raw.active_id.empty() && raw.active_id == raw.node_id;
   const auto is_member = [&raw](const std::string& id) { return std::ranges::count(raw.members, id) > 0; };
   if (const auto* question = std::get_if<msg::get_membership>(&*call.request)) {
@@ -40,8 +43,7 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
   }
   if (!is_member(call.raft_id))
     co_return refused(outcome::forbidden, "You are not a member of this cluster");
-  if (!active && !is_one_of<msg::get_state_digest, msg::get_copy_state, msg::check_reach, msg::check_address>(
-                     *call.request))
+  if (needs_active && !active)
     co_return refused(outcome::unavailable, "This node is not the active node");
   co_return co_await serve_member(*call.request, call.raft_id, raw);
 }

@@ -15,6 +15,7 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto status_limit = 800ms;
+constexpr auto lease_wait = 2s; // well below the time limit of a relayed command
 constexpr auto own_view_limit = 2s;
 constexpr auto change_limit = 10s;
 constexpr auto life_limit = 20s;
@@ -41,6 +42,17 @@ awaitable<msg::view_ptr> own_node::view(msg::consistency how) {
 awaitable<msg::consensus_status> own_node::status() {
   const auto asked = co_await config_.ask->ask(config_.consensus, status_limit, msg::status_atom::value);
   co_return asked ? *asked.value : msg::consensus_status{};
+}
+
+awaitable<msg::consensus_status> own_node::status_for_command() {
+  const auto deadline = runtime::clock::now() + lease_wait;
+  for (;;) {
+    auto seen = co_await status();
+    const bool leads = !seen.leader_id.empty() && seen.leader_id == seen.node_id;
+    if (!leads || !seen.active_id.empty() || known_.closed || runtime::clock::now() >= deadline)
+      co_return seen;
+    co_await runtime::sleep_for(20ms);
+  }
 }
 
 awaitable<msg::write_result> own_node::write(msg::transaction tx) {

@@ -20,6 +20,9 @@ public:
 
   /// Empty when consensus does not answer.
   boost::asio::awaitable<msg::consensus_status> status();
+  /// Like status(), but a leader without a lease first waits briefly for one. Late heartbeats must not fail a
+  /// command that only the active member can run.
+  boost::asio::awaitable<msg::consensus_status> status_for_command();
   /// Null when the store does not answer, or cannot prove that it is current.
   boost::asio::awaitable<msg::view_ptr> view(msg::consistency how);
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx);

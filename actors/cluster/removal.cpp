@@ -112,7 +112,7 @@ awaitable<msg::cluster_answer> removal::remove_standby(msg::remove_member call, 
 /// REM-01..09.
 awaitable<msg::cluster_answer> removal::remove(msg::remove_member call) {
   const auto& wanted = call.who;
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   const msg::member_record* found = nullptr;
   for (const auto& [id, record] : known_.records.members) {
     if (id == wanted || net::same_address(record.consensus_addr, wanted))

@@ -117,7 +117,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   if (!call.record)
     co_return refused(outcome::malformed, "The candidate's record cannot be read");
   auto who = candidate_of(call);
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (raw.active_id.empty() || raw.active_id != raw.node_id) { // ENR-13
     const auto* active = known_.records.by_raft_id(raw.active_id);
     co_return refused(active != nullptr ? outcome::conflict : outcome::unavailable,

@@ -292,7 +292,7 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
 
 /// One transaction makes the cluster; what follows it is completed by the next start if this one ends here.
 awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
-  const auto before = co_await node_.status();
+  const auto before = co_await node_.status_for_command();
   if (before.active_id.empty() || before.active_id != before.node_id || !known_.members())
     co_return refused(outcome::unavailable, "This node does not serve writes yet: try again in a moment");
   auto allowed = co_await entitlement_.allowed(posted.ha_id, std::nullopt); // LIC-02

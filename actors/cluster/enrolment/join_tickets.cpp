@@ -80,7 +80,7 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
 }
 
 awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (!known_.state->consensus_enabled)
     co_return refused(outcome::conflict,
                       "This node is not in a cluster yet: enroll it with its own URL first");

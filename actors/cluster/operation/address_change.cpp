@@ -62,7 +62,7 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
                       config_.name + " is not in a cluster: set the virtual IP when you enroll it");
   if (const auto reasons = refuse_address_form(call.address, known_.state->load_balanced); !reasons.empty())
     co_return refused(outcome::invalid, reasons);
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay(call, address_change_limit);
   if (known_.records.has_standbys)

@@ -22,7 +22,7 @@ awaitable<msg::cluster_answer> backup_turn::ask(msg::take_backup_turn call) {
   const auto place = config_.place ? config_.place->get() : nullptr;
   if (place && place->paired && place->passive) // it can note nothing, so the active node of a pair acts
     co_return say_backup_turn(false, place->active_id);
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (!known_.state->consensus_enabled || raw.active_id == raw.node_id)
     co_return co_await decide(known_.state->consensus_id, call.made);
   auto told = co_await others_.relay(call);

@@ -67,7 +67,7 @@ awaitable<std::string> restarts::program_defect() {
 }
 
 awaitable<msg::cluster_answer> restarts::ask_for_turn() {
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   const auto members = known_.members();
   if (members && members->removed) // nobody counts on it
     co_return msg::cluster_answer{};
