@@ -21,6 +21,7 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto status_limit = 2s;
+constexpr auto lease_wait = 2s;
 constexpr auto write_limit = 10s;
 constexpr auto answer_limit = 15s; ///< how long an operator waits for a rotation
 constexpr auto look_pause = 100ms; ///< between looks while somebody waits
@@ -64,7 +65,7 @@ awaitable<void> root_rotation::follow() {
 
 awaitable<void> root_rotation::look() {
   const bool readable = co_await read_facts();
-  if (!active_)
+  if (!active_ && !leads_)
     asked_.reset(); // whoever asked is answered, and asks the next active node
   if (!readable || !active_)
     co_return;
@@ -89,6 +90,7 @@ awaitable<bool> root_rotation::read_facts() {
   const auto status = co_await config_.ask->ask(config_.consensus, status_limit, msg::status_atom::value);
   self_ = status ? status.value->node_id : std::string();
   active_ = !self_.empty() && status.value->active_id == self_;
+  leads_ = !self_.empty() && status.value->leader_id == self_;
   const auto read =
       co_await config_.ask->ask(config_.replay, status_limit, msg::read_atom::value, msg::consistency::local);
   if (!read || !read.value->view)
@@ -257,6 +259,11 @@ awaitable<msg::trust_status> root_rotation::status() {
 
 awaitable<msg::trust_status> root_rotation::rotate(msg::rotation_order order) {
   auto out = co_await status();
+  const auto renewal_deadline = runtime::clock::now() + lease_wait;
+  while (leads_ && !active_ && !closed_ && runtime::clock::now() < renewal_deadline) {
+    co_await runtime::sleep_for(look_pause);
+    out = co_await status();
+  }
   if (!active_ || out.roots.empty()) {
     out.trouble = out.roots.empty() ? "this cluster has no roots: enroll this node first"
                                     : "this node is not active: send the request to the active node";

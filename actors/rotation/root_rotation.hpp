@@ -62,6 +62,7 @@ private:
   rotation_config config_;
   std::string self_; ///< raft id
   bool active_ = false;
+  bool leads_ = false; ///< unlike `active_`, stays true between the expiry of the lease and its renewal
   msg::revision seen_; ///< of the two prefixes, when facts_ was read
   msg::revision secrets_seen_;
   msg::revision roots_rev_;

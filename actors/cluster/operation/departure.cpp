@@ -22,7 +22,7 @@ awaitable<msg::cluster_answer> departure::leave(msg::leave_cluster call) {
     co_return refused(outcome::conflict, config_.name + " is not in a cluster: there is nothing to leave");
   if ((known_.members() && known_.members()->removed) || known_.was_told_removed())
     co_return say_departed(*known_.state);
-  const auto raw = co_await node_.status();
+  const auto raw = co_await node_.status_for_command();
   if (raw.members.size() == 1)
     co_return refused(outcome::conflict,
                       config_.name + " is the last member: ha dissolve makes it a standalone node");

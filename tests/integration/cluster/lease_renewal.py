@@ -66,6 +66,19 @@ def test_switchover(place, _):
     expect(cluster.active() is followers[0], "the role did not move")
 
 
+def test_leave(place, _):
+    leader, *followers = formed(place, 3).nodes
+    call_before_renewal(leader, followers, leader, "POST", "system/consensus/leave", {})
+    wait_for(lambda: len(followers[0].client().call("GET", "system/consensus/peers")) == 2, 10, "the removal")
+
+
+def test_rotate(place, _):
+    leader, follower = formed(place, 2).nodes
+    root = leader.state_file()["Roots"][0]
+    call_before_renewal(leader, [follower], leader, "POST", "system/consensus/rotate", {})
+    wait_for(lambda: leader.state_file()["Roots"][0] != root, 10, "a new root")
+
+
 def test_relayed_ticket(place, _):
     leader, relay, *others = formed(place, 4).nodes
     expect(call_before_renewal(leader, others, relay, "POST", "system/consensus/ticket", {}), "no ticket")
