@@ -928,7 +928,70 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/address:
     post:
-      summary: "Give the cluster the virtual address in VirtAddr."
+      summary: "Change the virtual IPs: VirtAddr, ExtraVirtAddrs, Add or Remove."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/enroll/init:
+    post:
+      summary: "Create a cluster on this node, with VirtAddrs or LoadBalancer."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/enroll/join:
+    post:
+      summary: "Join this node to the cluster of Token."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        "202": {description: In progress., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/enroll/progress:
+    post:
+      summary: "Report the progress of the join with Token."
+      security: []
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        "202": {description: In progress., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/joinTokens:
+    get:
+      summary: "List the valid join tokens."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      summary: "Create a join token that is valid for Seconds."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/joinTokens/{id}:
+    parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+    delete:
+      summary: "Revoke a join token."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/renumber:
+    post:
+      summary: "Change the addresses of this member by Rules."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        "202": {description: In progress., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/priorities:
+    get:
+      summary: "Show member priorities and the failback setting."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      summary: "Set the Priority of a Member, or Failback."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -1074,7 +1137,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/redeem:
     post:
-      summary: "A joining server redeems its ticket."
+      summary: "A joining server redeems its ticket or join token."
       security: []
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
       responses:

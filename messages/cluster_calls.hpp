@@ -4,17 +4,24 @@
 #pragma once
 
 #include "messages/cluster_replies.hpp"
+#include "messages/setup_calls.hpp"
 
 #include <chrono>
 #include <optional>
 
 namespace holdfast::msg {
 
+struct token_join {
+  std::string secret_hash{};
+  std::string replaces{}; ///< a ConsensusID. If set, the node is only checked, as if that member were gone
+};
+
 struct enrol_node {
   static constexpr std::string_view name = "enroll";
   ha_state state{};
   std::optional<join_ticket> ticket{};
   bool force = false;
+  token_join by_token{};
 };
 
 struct get_introduction {
@@ -41,7 +48,11 @@ struct redeem_ticket {
 struct prove_cluster {
   static constexpr std::string_view name = "prove";
   std::string nonce{};
-  static void fields(auto& self, auto&& map) { map("Nonce", self.nonce); }
+  std::string root{};                   ///< SHA-256 of the root that is to sign; empty: the current one
+  std::optional<std::string> padding{}; ///< echoed, to test the path MTU
+  static void fields(auto& self, auto&& map) {
+    map("Nonce", self.nonce, "Root", self.root, "Padding", self.padding);
+  }
 };
 
 /// A member that was away asks for the present roots (actors/cluster/trust_exchange.hpp).
@@ -73,10 +84,11 @@ struct admit_node {
   std::uint64_t newest_protocol = 0;
   std::uint64_t log_index = 0;
   std::uint64_t log_chain = 0;
+  std::optional<std::string> replaces{}; ///< see token_join
   static void fields(auto& self, auto&& map) {
     map("Record", self.record, "HaID", self.ha_id, "LoadBalanced", self.load_balanced, "VirtAddr",
         self.virt_addr, "Protocol", self.oldest_protocol, "NewestProtocol", self.newest_protocol, "LogIndex",
-        self.log_index, "LogChain", self.log_chain);
+        self.log_index, "LogChain", self.log_chain, "Replaces", self.replaces);
   }
 };
 
@@ -136,8 +148,12 @@ struct change_address {
   std::string address{};
   bool force = false; ///< even if another host uses it
   std::string principal{};
+  std::optional<std::vector<std::string>> extra{}; ///< replaces the further addresses
+  std::optional<std::vector<std::string>> add{};
+  std::optional<std::vector<std::string>> remove{};
   static void fields(auto& self, auto&& map) {
-    map("VirtAddr", self.address, "Force", self.force, "Principal", self.principal);
+    map("VirtAddr", self.address, "Force", self.force, "Principal", self.principal, "ExtraVirtAddrs",
+        self.extra, "Add", self.add, "Remove", self.remove);
   }
 };
 
@@ -185,14 +201,18 @@ struct check_reach {
   using reply = empty_reply;
   std::string node{};
   std::string address{};
-  static void fields(auto& self, auto&& map) { map("Node", self.node, "Address", self.address); }
+  std::optional<std::string> api_url{};
+  static void fields(auto& self, auto&& map) {
+    map("Node", self.node, "Address", self.address, "ApiUrl", self.api_url);
+  }
 };
 
 struct check_address {
   static constexpr std::string_view verb = "carry";
   using reply = empty_reply;
   std::string address{};
-  static void fields(auto& self, auto&& map) { map("Argument", self.address); }
+  std::optional<bool> extra{}; ///< it is a further virtual IP
+  static void fields(auto& self, auto&& map) { map("Argument", self.address, "Extra", self.extra); }
 };
 
 struct put_member_record {
@@ -226,7 +246,8 @@ struct unknown_request {
 using member_request =
     std::variant<unknown_request, request_restart, report_trust_event, put_member_record, check_address,
                  check_reach, get_copy_state, get_state_digest, get_membership, make_ticket, remove_member,
-                 finish_upgrade, hand_over_role, is_fail_over_safe, change_address, take_backup_turn>;
+                 finish_upgrade, hand_over_role, is_fail_over_safe, change_address, take_backup_turn,
+                 manage_join_tokens, redeem_join_token, manage_priorities>;
 
 struct member_call {
   static constexpr std::string_view name = "member";
@@ -234,10 +255,12 @@ struct member_call {
   std::optional<member_request> request{}; ///< nothing: malformed
 };
 
-using cluster_call = std::variant<enrol_node, get_introduction, make_ticket, redeem_ticket, prove_cluster,
-                                  exchange_trust, admit_node, set_certificate, remove_member, finish_upgrade,
-                                  hand_over_role, take_role, is_fail_over_safe, restart_node, change_address,
-                                  leave_cluster, dissolve_cluster, take_backup_turn, member_call>;
+using cluster_call =
+    std::variant<enrol_node, get_introduction, make_ticket, redeem_ticket, prove_cluster, exchange_trust,
+                 admit_node, set_certificate, remove_member, finish_upgrade, hand_over_role, take_role,
+                 is_fail_over_safe, restart_node, change_address, leave_cluster, dissolve_cluster,
+                 take_backup_turn, member_call, init_cluster, join_cluster, get_join_progress,
+                 manage_join_tokens, redeem_join_token, renumber_node, manage_priorities>;
 
 template <class... Calls>
 [[nodiscard]] std::string_view name_of(const std::variant<Calls...>& call) {

@@ -28,11 +28,12 @@ struct introduction {
   std::string ha_id{};
   bool valid = false;
   std::vector<trust_root> roots{};
+  std::optional<std::vector<std::string>> extra_virt_addrs{};
   static void fields(auto& self, auto&& map) {
     map("LoadBalanced", self.load_balanced, "Enabled", self.enabled, "ConsensusEnabled",
         self.consensus_enabled, "ConsensusJoin", self.consensus_join, "VirtAddr", self.virt_addr,
         "ServerHostname", self.hostname, "ActiveUri", self.active_uri, "Token", self.token, "HaID",
-        self.ha_id, "Valid", self.valid, "Roots", self.roots);
+        self.ha_id, "Valid", self.valid, "Roots", self.roots, "ExtraVirtAddrs", self.extra_virt_addrs);
   }
 };
 
@@ -51,7 +52,10 @@ struct join_ticket {
 struct cluster_proof {
   std::string signature{};
   std::string root{};
-  static void fields(auto& self, auto&& map) { map("Signature", self.signature, "Root", self.root); }
+  std::optional<std::string> padding{};
+  static void fields(auto& self, auto&& map) {
+    map("Signature", self.signature, "Root", self.root, "Padding", self.padding);
+  }
 };
 
 /// Each step of the exchange sets some of these.
@@ -105,7 +109,10 @@ struct accepted_restart {
 struct changed_address {
   std::string address{};
   std::string before{};
-  static void fields(auto& self, auto&& map) { map("VirtAddr", self.address, "Before", self.before); }
+  std::optional<std::vector<std::string>> extra{};
+  static void fields(auto& self, auto&& map) {
+    map("VirtAddr", self.address, "Before", self.before, "ExtraVirtAddrs", self.extra);
+  }
 };
 
 struct backup_assignment {
@@ -146,10 +153,80 @@ struct copy_reply {
   }
 };
 
+struct join_token_info {
+  std::string id{};
+  std::uint64_t expires_ms = 0;
+  std::string created_by{};
+  std::optional<std::string> token{}; ///< only when it is created
+  static void fields(auto& self, auto&& map) {
+    map("Id", self.id, "Expires", self.expires_ms, "CreatedBy", self.created_by, "Token", self.token);
+  }
+};
+
+struct join_token_list {
+  std::vector<join_token_info> tokens{};
+  static void fields(auto& self, auto&& map) { map("Tokens", self.tokens); }
+};
+
+/// What a join token is exchanged for.
+struct join_grant {
+  introduction cluster{};
+  std::vector<holdfast::cluster::join_member> members{}; ///< the voters, without the one to replace
+  std::string replaces{};                                ///< its ConsensusID; empty: none
+  std::string issuer{};                                  ///< the name of the member that responds
+  std::uint64_t time_ms = 0;                             ///< its clock
+  std::uint64_t log_bytes = 0;
+  std::uint64_t file_bytes = 0;
+  static void fields(auto& self, auto&& map) {
+    map("Cluster", self.cluster, "Members", self.members, "Replaces", self.replaces, "Issuer", self.issuer,
+        "Time", self.time_ms, "LogBytes", self.log_bytes, "FileBytes", self.file_bytes);
+  }
+};
+
+struct setup_report {
+  std::string stage{};                   ///< standalone, waiting or member
+  std::optional<std::string> progress{}; ///< while it is waiting
+  std::string ha_id{};
+  std::string name{};
+  std::string consensus_id{};
+  std::string consensus_addr{};
+  std::string bind_addr{};
+  std::string api_url{};
+  std::string active_uri{};
+  std::string virt_addr{};
+  std::string virt_interface{};
+  std::vector<std::string> extra{};
+  bool observer = false;
+  std::optional<bool> needs_password{}; ///< other hosts cannot log in until the default password is changed
+  static void fields(auto& self, auto&& map) {
+    map("Stage", self.stage, "Progress", self.progress, "HaID", self.ha_id, "Name", self.name, "ConsensusID",
+        self.consensus_id, "ConsensusAddr", self.consensus_addr, "BindAddr", self.bind_addr, "ApiUrl",
+        self.api_url, "ActiveUri", self.active_uri, "VirtAddr", self.virt_addr, "VirtInterface",
+        self.virt_interface, "ExtraVirtAddrs", self.extra, "Observer", self.observer, "NeedsPassword",
+        self.needs_password);
+  }
+};
+
+struct member_priority {
+  std::string consensus_id{};
+  std::string name{};
+  std::uint64_t priority = 0;
+  static void fields(auto& self, auto&& map) {
+    map("ConsensusID", self.consensus_id, "Name", self.name, "Priority", self.priority);
+  }
+};
+
+struct priority_list {
+  bool failback = false;
+  std::vector<member_priority> members{};
+  static void fields(auto& self, auto&& map) { map("Failback", self.failback, "Members", self.members); }
+};
+
 using consensus_id = std::string;
 using cluster_answer =
     call_result<bool, consensus_id, node_settings, introduction, join_ticket, cluster_proof, trust_reply,
                 admission_offer, removed_member, finished_upgrade, accepted_restart, changed_address,
-                backup_assignment, membership_reply, digest_reply, copy_reply>;
+                backup_assignment, membership_reply, digest_reply, copy_reply, join_token_list, join_grant,
+                setup_report, priority_list>;
 
 } // namespace holdfast::msg

@@ -2,6 +2,7 @@
 // others', and how an actor watches one of another member.
 #pragma once
 
+#include "messages/role_preferences.hpp"
 #include "messages/vip.hpp"
 #include "messages/vitals.hpp"
 #include "messages/watches.hpp"
@@ -33,7 +34,7 @@ using supervised_actor = lease_source_actor::extend<
     /// How many calls in a row this member's own listener has not answered.
     caf::reacts_to<listener_atom, std::uint32_t>,
     /// The active member (raft id) to which this member's calls fail; empty: none. Holds for three seconds.
-    caf::reacts_to<unreached_atom, std::string>,
+    caf::reacts_to<unreached_atom, std::string>, caf::reacts_to<prefer_atom, role_preferences>,
     /// From links: a member's raft id and its digest (store/member_digest.hpp).
     caf::reacts_to<digest_atom, std::string, std::string>,
     /// This member is no candidate for the active role for so many seconds from now; 0 ends that.

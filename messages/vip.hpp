@@ -6,6 +6,7 @@
 #include "messages/consensus.hpp"
 #include "messages/links.hpp"
 #include "messages/notice.hpp"
+#include "store/virtual_ip.hpp"
 
 #include <caf/all.hpp>
 
@@ -43,6 +44,7 @@ struct vip_setup {
   std::vector<std::string> targets;           ///< ConsensusAddr of the other members
   std::map<std::string, std::string> members; ///< raft id → ConsensusID, this node's included
   std::vector<std::string> root_keys;         ///< raw private keys of the trust roots, newest first
+  std::vector<virtual_ip> extra{};            ///< further addresses, each with this host's interface
   bool operator==(const vip_setup&) const = default;
 };
 using vip_setup_ptr = std::shared_ptr<const vip_setup>;
@@ -88,9 +90,10 @@ struct vip_status {
   std::uint64_t announcements = 0;
   std::uint64_t guard_restarts = 0;
   std::uint64_t tickets_taken = 0;
-  std::uint64_t tickets_repeated = 0; ///< known already: each ticket is sent more than once
-  std::uint64_t tickets_relayed = 0;  ///< passed on to the other members over their links
-  std::uint64_t tickets_refused = 0;  ///< forged, of no member, of a living holder, of an epoch that is over
+  std::uint64_t tickets_repeated = 0;  ///< known already: each ticket is sent more than once
+  std::uint64_t tickets_relayed = 0;   ///< passed on to the other members over their links
+  std::uint64_t tickets_refused = 0;   ///< forged, of no member, of a living holder, of an epoch that is over
+  std::vector<virtual_ip> addresses{}; ///< all that are managed, VirtAddr first
 };
 
 } // namespace holdfast::msg
@@ -132,7 +135,7 @@ using listen_atom = caf::atom_constant<caf::atom("listen")>;
 using vacate_atom = caf::atom_constant<caf::atom("vacate")>;
 /// The longest that clients delay a planned move of the virtual IP. Those who ask wait twice as long.
 inline constexpr std::chrono::milliseconds vacate_limit{250};
-/// The API as it serves the virtual IP. `listen` names the address (empty: none); `vacate` ends the connections to it.
+/// The API as it serves the virtual IP. `listen` names the addresses, separated by spaces; `vacate` ends the connections to them.
 using vip_clients_actor =
     caf::typed_actor<caf::reacts_to<listen_atom, std::string>, caf::replies_to<vacate_atom>::with<bool>>;
 

@@ -94,4 +94,9 @@ std::string any_address() {
   return can_bind("::") ? "::" : "0.0.0.0";
 }
 
+std::optional<net_address> parse_target_address(std::string_view text, std::string& why) {
+  const auto target = parse_host_port(text);
+  return target ? net_address{target->address, target->port} : parse_address(text, why);
+}
+
 } // namespace holdfast::net

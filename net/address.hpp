@@ -1,5 +1,4 @@
-// An IP literal with a port. Host names never reach this room's listeners and peer links: a consensus address
-// must be a literal (CFG-19).
+// An IP literal with a port (CFG-19). Only the target of a peer connection may be a DNS name.
 #pragma once
 
 #include <cstdint>
@@ -34,5 +33,8 @@ struct net_address {
 
 /// "::", or "0.0.0.0" on a kernel without IPv6.
 [[nodiscard]] std::string any_address();
+
+/// Like parse_address(), but `ip` may be a DNS name.
+[[nodiscard]] std::optional<net_address> parse_target_address(std::string_view text, std::string& why);
 
 } // namespace holdfast::net

@@ -152,6 +152,7 @@ run_part() {
       integration monitoring/alert_rules.py --prometheus
       step python3 tests/soak/alerts.py rules "$chaos"
       step python3 tests/soak/alerts.py load "$daemon" 12
+      step python3 tests/package/one_command.py "$build"
       step python3 tests/package/installed.py "$build" ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"

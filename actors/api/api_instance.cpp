@@ -53,6 +53,7 @@ api_instance::api_instance(instance_parts parts)
   shared_.files = parts_.files.get();
   shared_.gate = parts_.gate;
   shared_.place = parts_.place;
+  shared_.remote_default_password = parts_.node->facts().remote_default_password;
   shared_.spread = [this](msg::blob what) -> awaitable<msg::content_copies> {
     const auto place = parts_.place ? parts_.place() : nullptr;
     if (!place || !place->paired)

@@ -6,6 +6,9 @@
 #include "messages/vip.hpp"
 #include "util/log_line.hpp"
 
+#include <iterator>
+#include <sstream>
+
 namespace holdfast::api {
 
 namespace {
@@ -106,11 +109,17 @@ boost::asio::awaitable<void> api_listener::stop(std::chrono::milliseconds drain)
   co_await server_.stop(drain);
 }
 
+void api_listener::move_to(const std::string& ip) {
+  server_.move_listener(ip);
+  server_.listen_floating_all(virtual_ips_);
+}
+
 void api_listener::set_virtual_ip(const std::string& ip) {
-  virtual_ip_ = ip;
+  std::istringstream words(ip);
+  virtual_ips_.assign(std::istream_iterator<std::string>(words), {});
   std::string error;
   try {
-    server_.listen_floating(ip);
+    server_.listen_floating_all(virtual_ips_);
   } catch (const std::runtime_error& failure) {
     error = failure.what();
   }
@@ -118,8 +127,8 @@ void api_listener::set_virtual_ip(const std::string& ip) {
 }
 
 boost::asio::awaitable<void> api_listener::vacate() {
-  if (!virtual_ip_.empty())
-    co_await server_.vacate(virtual_ip_, msg::vacate_limit);
+  if (!virtual_ips_.empty())
+    co_await server_.vacate_all(virtual_ips_, msg::vacate_limit);
 }
 
 void api_listener::set_instance(std::shared_ptr<api_instance> instance) {

@@ -24,9 +24,11 @@ public:
 
   /// Throws std::runtime_error naming the address and the reason.
   net::net_address listen(const net::net_address& where);
+  /// Listens on another IP address. Throws as listen() does.
+  void move_to(const std::string& ip);
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
-  /// The API listens there too, whatever --listen says. Empty: this node has none.
+  /// The API listens there too, whatever --listen says. Several are separated by spaces. Empty: none.
   void set_virtual_ip(const std::string& ip);
   /// Ends the connections to the virtual IP.
   boost::asio::awaitable<void> vacate();
@@ -45,7 +47,7 @@ private:
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
   net::http_server server_;
-  std::string virtual_ip_;
+  std::vector<std::string> virtual_ips_;
 };
 
 /// Words what the server refuses by itself (bad requests, limits) in the shape of contract §2.

@@ -30,6 +30,7 @@ public:
   listener_probe(const boost::asio::any_io_executor& loop, listener_probe_config config);
 
   void open();
+  void set_host(std::string ip) { config_.where.host = std::move(ip); }
   /// None of the functions of the configuration is called after this.
   void close();
 

@@ -88,6 +88,8 @@ private:
   }
 
   void look_at_carrier(time_point now) {
+    if (config_.current_api_ip)
+      config_.api_ip = config_.current_api_ip();
     // An interface that is down may have lost its addresses, and is still the one that is meant.
     if (!config_.api_ip.empty() && now >= next_finding_) {
       next_finding_ = now + find_interface_every;

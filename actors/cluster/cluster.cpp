@@ -21,6 +21,10 @@ void cluster::start() {
   known_.role = config_.group->role.get();
   known_.set_members(config_.group->members.get());
   poke();
+  if (config_.join_token_file.empty())
+    return;
+  auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->setup_.join_unattended(); };
+  runtime::spawn(config_.executor, "cluster.join_unattended", std::move(work));
 }
 
 awaitable<std::string> cluster::keep_trust(std::vector<msg::trust_root> roots, std::string token) {

@@ -19,8 +19,11 @@
 #include "actors/cluster/operation/address_change.hpp"
 #include "actors/cluster/operation/backup_turn.hpp"
 #include "actors/cluster/operation/departure.hpp"
+#include "actors/cluster/operation/priorities.hpp"
 #include "actors/cluster/operation/restarts.hpp"
 #include "actors/cluster/removal.hpp"
+#include "actors/cluster/setup/join_tokens.hpp"
+#include "actors/cluster/setup/node_setup.hpp"
 #include "actors/cluster/trust_exchange.hpp"
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 #include "actors/cluster/upkeep/start_comparison.hpp"
@@ -88,6 +91,13 @@ private:
   answer_t hand_on(msg::dissolve_cluster call) { return departure_.dissolve(std::move(call)); }
   answer_t hand_on(msg::take_backup_turn call) { return backup_turn_.ask(call); }
 
+  answer_t hand_on(msg::init_cluster call) { return setup_.init(std::move(call)); }
+  answer_t hand_on(msg::join_cluster call) { return setup_.join_with_token(std::move(call)); }
+  answer_t hand_on(msg::get_join_progress call) { return setup_.progress(std::move(call)); }
+  answer_t hand_on(msg::manage_join_tokens call) { return tokens_.manage(std::move(call)); }
+  answer_t hand_on(msg::redeem_join_token call) { return tokens_.redeem(std::move(call)); }
+  answer_t hand_on(msg::renumber_node call) { return own_addresses_.renumber(std::move(call)); }
+  answer_t hand_on(msg::manage_priorities call) { return priorities_.manage(std::move(call)); }
   answer_t hand_on(msg::member_call call) { return from_member(std::move(call)); }
   answer_t from_member(msg::member_call call);
   answer_t serve_member(const msg::member_request& request, const std::string& caller,
@@ -126,9 +136,14 @@ private:
   address_change address_{tools_, enrolment_, gate_};
   departure departure_{tools_, hand_over_, removal_, gate_};
   backup_turn backup_turn_{tools_};
+  join_tokens tokens_{tools_, tickets_, removal_};
+  node_setup setup_{tools_, enrolment_};
+  own_addresses own_addresses_{tools_, enrolment_, links_, gate_};
+  priorities priorities_{tools_, gate_};
   upkeep upkeep_{tools_,
                  {links_, routing_, vip_, held_, join_, admission_, records_, certificate_, repair_, copies_,
-                  backups_, [this] {
+                  backups_, own_addresses_, [this] {
+                    priorities_.tell_consensus();
                     compare_starts();
                     renew_trust();
                     note_upgrade();

@@ -12,6 +12,7 @@
 #include "messages/installed_program.hpp"
 #include "messages/notice.hpp"
 #include "messages/restart_plan.hpp"
+#include "messages/role_preferences.hpp"
 #include "messages/routing_view.hpp"
 #include "messages/vip.hpp"
 #include "net/peer/peer_link.hpp"
@@ -106,8 +107,18 @@ struct cluster_config {
   std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> snapshot; ///< never holds null
   /// One thread for all runs, so that their writes keep their order.
   std::shared_ptr<boost::asio::thread_pool> disk = std::make_shared<boost::asio::thread_pool>(1);
-  std::function<void()> end_daemon; ///< see known_facts::changing_identity
-  std::shared_ptr<void> life;       ///< the daemon waits for its release before it exits
+  std::function<void()> end_daemon;       ///< see known_facts::changing_identity
+  std::shared_ptr<void> life;             ///< the daemon waits for its release before it exits
+  msg::preference_sink_actor preferences; ///< consensus; may be null
+  std::string static_ip;                  ///< the option as given, like listen_ip
+  std::string listen_ip;
+  std::string join_token_file;
+  /// Makes the API listen where a node with that state must. An empty string, or why it cannot.
+  std::function<std::string(const msg::ha_state&)> listen_for = [](const msg::ha_state&) {
+    return std::string();
+  };
+  /// Names what users have stored; empty on a fresh node.
+  std::function<std::string(const msg::object_view&)> user_data;
 };
 
 } // namespace holdfast::cluster

@@ -1,5 +1,7 @@
 #include "actors/cluster/known_facts.hpp"
 
+#include "util/address_map.hpp"
+
 #include <algorithm>
 
 namespace holdfast::cluster {
@@ -47,7 +49,8 @@ std::string known_facts::api_url_of(const std::string& raft_id) const {
   if (const auto* record = records.by_raft_id(raft_id))
     return record->api_url;
   const auto found = std::ranges::find(noted_members(), raft_id, &join_member::raft_id);
-  return found != noted_members().end() ? found->api_url : std::string();
+  return found != noted_members().end() ? net::map_address(state->renumbering, found->api_url)
+                                        : std::string();
 }
 
 bool known_facts::is_inside() const {

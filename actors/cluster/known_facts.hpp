@@ -47,8 +47,9 @@ struct known_facts {
   bool copied = false;            ///< no vote yet, for this disk is a copy (copies, start_comparison)
   enrolment_progress enrolment;   ///< (enrolment, join)
   bool newcomers_wait = false; ///< what they would be judged by is changing: nobody is taken in (format_gate)
-  std::uint64_t backup_made_ms = 0; ///< see backup_record (upkeep)
-  bool closed = false;            ///< nothing more begins (cluster)
+  std::uint64_t backup_made_ms = 0;                  ///< see backup_record (upkeep)
+  std::map<std::string, std::string> vip_interfaces; ///< by entry of ExtraVirtAddrs (own_addresses)
+  bool closed = false;                               ///< nothing more begins (cluster)
 
   /// Copied by a task while the files, the log and these facts disagree about who this node is. If the actor exits then,
   /// the daemon restarts, because only its start-up can complete or undo such a change.

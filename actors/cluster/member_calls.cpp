@@ -1,6 +1,7 @@
 // What fellow members ask of this one.
 #include "actors/cluster/cluster.hpp"
 
+#include "actors/cluster/enrolment/reach_trial.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>
@@ -56,7 +57,9 @@ awaitable<msg::cluster_answer> cluster::serve_member(const msg::member_request& 
   if (is_one_of<msg::get_copy_state>(request))
     co_return co_await copies_.own_copy(raw);
   if (const auto* call = std::get_if<msg::check_reach>(&request)) {
-    const auto error = co_await admission_.reach(call->node, call->address);
+    auto error = co_await admission_.reach(call->node, call->address);
+    if (error.empty() && call->api_url)
+      error = co_await try_api(config_.executor, *call->api_url);
     co_return error.empty() ? msg::cluster_answer{} : refused(outcome::invalid, error);
   }
   if (const auto* call = std::get_if<msg::put_member_record>(&request)) {
@@ -67,24 +70,22 @@ awaitable<msg::cluster_answer> cluster::serve_member(const msg::member_request& 
   if (const auto* call = std::get_if<msg::report_trust_event>(&request))
     co_return trust_watch_.take(*call, caller);
   if (const auto* call = std::get_if<msg::check_address>(&request))
-    co_return co_await address_.judge(call->address);
+    co_return co_await address_.judge(call->address, call->extra.value_or(false));
   if (const auto* call = std::get_if<msg::request_restart>(&request))
     co_return co_await restarts_.allow(caller, call->starts);
   if (const auto* call = std::get_if<msg::take_backup_turn>(&request))
     co_return co_await backup_turn_.decide(known_.to_consensus_id(caller), call->made);
-  if (const auto* call = std::get_if<msg::change_address>(&request))
-    co_return co_await hand_on(*call);
-  if (const auto* call = std::get_if<msg::remove_member>(&request))
-    co_return co_await hand_on(*call);
-  if (const auto* call = std::get_if<msg::finish_upgrade>(&request))
-    co_return co_await hand_on(*call);
-  if (const auto* call = std::get_if<msg::hand_over_role>(&request))
-    co_return co_await hand_on(*call);
-  if (const auto* call = std::get_if<msg::is_fail_over_safe>(&request))
-    co_return co_await hand_on(*call);
-  if (const auto* call = std::get_if<msg::make_ticket>(&request))
-    co_return co_await hand_on(*call);
-  co_return refused(outcome::not_found, "no such call");
+  // The rest are commands that another member has relayed.
+  const auto relayed = [this]<class Call>(const Call& call) -> std::optional<answer_t> {
+    if constexpr (std::is_constructible_v<msg::cluster_call, Call>)
+      return hand_on(call);
+    else
+      return std::nullopt;
+  };
+  auto work = std::visit(relayed, request);
+  if (!work)
+    co_return refused(outcome::not_found, "no such call");
+  co_return co_await std::move(*work);
 }
 
 } // namespace holdfast::cluster

@@ -37,7 +37,7 @@ net::http_client& member_client::client() {
   options.roots = present.roots;
   options.own = present.own;
   options.trust = present.trust;
-  if (const auto own = net::parse_endpoint(known_.state->consensus_addr))
+  if (const auto own = net::parse_endpoint(known_.state->local_addr()))
     options.bind_ip = own->address;
   if (client_)
     client_->reconfigure(std::move(options));
@@ -80,6 +80,13 @@ awaitable<msg::cluster_answer> member_client::relay_to_active(const msg::member_
     co_return refused(outcome::unavailable, "The cluster has no active node now: try again in a moment");
   const auto where = *active;
   co_return co_await ask(where, call, limit);
+}
+
+msg::cluster_answer not_written(const msg::write_result& result) {
+  if (result.status == msg::write_status::unknown)
+    return refused(outcome::unknown, "It is not known whether the change was made (" + result.reason +
+                                         "): it is safe to repeat the command");
+  return refused(outcome::unavailable, "Nothing was changed (" + result.reason + "): try again in a moment");
 }
 
 } // namespace holdfast::cluster

@@ -47,4 +47,7 @@ private:
   msg::trust_facts_ptr trust_; ///< in `client_`
 };
 
+/// For a write that was not applied, and may safely be repeated.
+[[nodiscard]] msg::cluster_answer not_written(const msg::write_result& result);
+
 } // namespace holdfast::cluster

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/trust_view.hpp"
 #include "crypto/trust_roots.hpp"
+#include "util/address_map.hpp"
 #include "util/ip_text.hpp"
 
 #include <algorithm>
@@ -39,6 +40,14 @@ net::peer_credentials make_credentials(const std::vector<msg::trust_root>& roots
           .trust = nullptr};
 }
 
+net::peer_credentials credentials_for(const msg::ha_state& state, const std::string& node_id,
+                                      const cluster_config& config) {
+  const bool advertised = !state.bind_addr.empty();
+  auto out = make_credentials(state.roots, node_id, advertised ? "0.0.0.0:1" : state.consensus_addr, config);
+  out.any_address = advertised;
+  return out;
+}
+
 awaitable<std::string> member_links::set_up() {
   const bool removed = known_.members() && known_.members()->removed;
   const auto state = known_.state;
@@ -52,7 +61,8 @@ awaitable<std::string> member_links::set_up() {
   const auto cluster = to_string(known_.members()->cluster);
   const bool same_place = setup_ && setup_->settings->cluster_id == cluster &&
                           setup_->settings->node_id == known_.own_raft_id() &&
-                          net::same_address(setup_->settings->own.text(), state->consensus_addr);
+                          net::same_address(setup_->settings->own.text(), state->local_addr()) &&
+                          setup_->credentials->any_address != state->bind_addr.empty();
   const auto now = std::chrono::system_clock::now();
   const auto trust = trust_from(known_.records);
   const bool fresh = known_.credentials &&
@@ -69,7 +79,7 @@ awaitable<std::string> member_links::set_up() {
     setup->settings = setup_->settings;
   } else {
     std::string why;
-    const auto own = net::parse_address(state->consensus_addr, why);
+    const auto own = net::parse_address(state->local_addr(), why);
     if (!own)
       co_return why;
     auto settings = std::make_shared<net::peer_settings>();
@@ -79,12 +89,13 @@ awaitable<std::string> member_links::set_up() {
     settings->limits = config_.link_limits;
     setup->settings = std::move(settings);
   }
-  known_.credentials = make_credentials(state->roots, known_.own_raft_id(), state->consensus_addr, config_);
+  known_.credentials = credentials_for(*state, known_.own_raft_id(), config_);
   known_.credentials->trust = trust;
   known_.credentials->refusals = known_.refusals;
   setup->credentials = std::make_shared<const net::peer_credentials>(*known_.credentials);
   auto of_api = *known_.credentials;
-  of_api.any_address = meets_standbys_ = standbys;
+  meets_standbys_ = standbys;
+  of_api.any_address = of_api.any_address || standbys;
   config_.cluster_tls->set(net::make_peer_context(of_api));
   stale_ = false;
   const msg::links_setup_ptr sent = setup;
@@ -178,6 +189,12 @@ void member_links::tell_members() {
         known->address = seed.consensus_addr;
     }
     told = seeds;
+  }
+  if (!known_.state->renumbering.empty()) {
+    auto moved = std::make_shared<msg::members_info>(*told);
+    for (auto& member : moved->members)
+      member.address = net::map_address(known_.state->renumbering, member.address);
+    told = moved;
   }
   caf::anon_send(config_.links, msg::members_atom::value, told);
 }

@@ -10,6 +10,10 @@ namespace holdfast::cluster {
                                                      const std::string& node_id, const std::string& address,
                                                      const cluster_config& config);
 
+/// The same for the address in `state`. An advertised one cannot be compared with the addresses of a connection.
+[[nodiscard]] net::peer_credentials credentials_for(const msg::ha_state& state, const std::string& node_id,
+                                                    const cluster_config& config);
+
 class member_links : cluster_part {
 public:
   explicit member_links(const cluster_tools& with) : cluster_part(with), setup_(with.config.loaded->links) {}

@@ -1,5 +1,6 @@
 #include "actors/cluster/own_record.hpp"
 
+#include "nodefiles/address_choice.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/base64.hpp"
 #include "util/wall_clock.hpp"
@@ -92,6 +93,67 @@ std::vector<msg::pair_node> pair_nodes(const known_facts& known, const cluster_c
                  place->serves});
   std::ranges::sort(out, {}, &msg::pair_node::id);
   return out;
+}
+
+msg::ha_state state_to_enrol(const msg::ha_state& own, const msg::ha_state& posted,
+                             const cluster_config& config) {
+  auto out = without_inferred_url(own, config);
+  if (posted.option_overrides != own.option_overrides || posted.bind_addr != own.bind_addr ||
+      (config.static_ip.empty() && !own.consensus_addr.empty()))
+    out.api_url = advertised_api_url(posted, config.static_ip, config.api_port);
+  out.option_overrides = posted.option_overrides;
+  out.renumbering.clear();
+  return out;
+}
+
+msg::result<msg::member_record> find_named_member(const msg::cluster_facts& cluster,
+                                                  const std::string& name) {
+  const msg::member_record* found = nullptr;
+  for (const auto& [id, record] : cluster.members) {
+    if ((id == name || record.name == name) && std::exchange(found, &record) != nullptr)
+      return msg::failure("Several members are called " + name +
+                          ": give the ConsensusID from holdfast ha peers");
+  }
+  if (found == nullptr)
+    return msg::failure("No member is called '" + name + "': holdfast ha peers lists them");
+  return *found;
+}
+
+std::string needs_setup_format(const known_facts& known, std::string_view feature) {
+  if (!known.state->consensus_enabled)
+    return "This node is not in a cluster: run the command on a member, or holdfast ha init to create one";
+  if (!known.records.global)
+    return "This node has not loaded the cluster's settings yet: try again in a moment";
+  if (known.records.format() >= msg::setup_format)
+    return {};
+  return "The cluster's log format does not support " + std::string(feature) +
+         ": upgrade all members, then run holdfast ha upgrade --finish";
+}
+
+msg::cluster_answer report_setup(const known_facts& known, const cluster_config& config,
+                                 const std::string& progress) {
+  const auto& state = *known.state;
+  msg::setup_report out{.stage = !progress.empty()         ? "waiting"
+                                 : state.consensus_enabled ? "member"
+                                                           : "standalone",
+                        .progress = progress.empty() ? std::nullopt : std::optional(progress),
+                        .ha_id = state.ha_id,
+                        .name = config.name,
+                        .consensus_id = state.consensus_id,
+                        .consensus_addr = state.consensus_addr,
+                        .bind_addr = state.local_addr(),
+                        .api_url = state.api_url,
+                        .active_uri = state.active_uri,
+                        .virt_addr = state.virt_addr,
+                        .virt_interface = state.virt_interface,
+                        .observer = state.observer};
+  for (const auto& extra : state.extra_virt_addrs) {
+    auto vip = msg::virtual_ip::parse(extra);
+    if (const auto link = known.vip_interfaces.find(extra); link != known.vip_interfaces.end())
+      vip.interface = link->second;
+    out.extra.push_back(vip.text());
+  }
+  return {progress.empty() ? msg::outcome::done : msg::outcome::pending, {}, out};
 }
 
 } // namespace holdfast::cluster

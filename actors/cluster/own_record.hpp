@@ -2,6 +2,8 @@
 #pragma once
 
 #include "actors/cluster/known_facts.hpp"
+#include "messages/cluster_replies.hpp"
+#include "util/result.hpp"
 
 namespace holdfast::cluster {
 
@@ -23,5 +25,17 @@ namespace holdfast::cluster {
 [[nodiscard]] msg::ha_state without_inferred_url(msg::ha_state state, const cluster_config& config);
 /// The nodes of this node's pair, itself included, by ConsensusID. Empty outside a pair.
 [[nodiscard]] std::vector<msg::pair_node> pair_nodes(const known_facts& known, const cluster_config& config);
+
+/// This node's state as the basis of an enrolment with `posted`.
+[[nodiscard]] msg::ha_state state_to_enrol(const msg::ha_state& own, const msg::ha_state& posted,
+                                           const cluster_config& config);
+/// By name or ConsensusID.
+[[nodiscard]] msg::result<msg::member_record> find_named_member(const msg::cluster_facts& cluster,
+                                                                const std::string& name);
+/// Why `feature` must wait for the format gate; empty if it is available.
+[[nodiscard]] std::string needs_setup_format(const known_facts& known, std::string_view feature);
+/// The stage is "waiting" if `progress` is not empty.
+[[nodiscard]] msg::cluster_answer report_setup(const known_facts& known, const cluster_config& config,
+                                               const std::string& progress);
 
 } // namespace holdfast::cluster

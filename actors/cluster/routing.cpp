@@ -18,7 +18,7 @@ void routing::show() {
   now->clustered = known_.state->consensus_enabled;
   now->self_id = known_.state->consensus_id;
   now->disk_full = known_.role.disk_full || known_.role.deletions_only;
-  if (const auto own = net::parse_endpoint(known_.state->consensus_addr))
+  if (const auto own = net::parse_endpoint(known_.state->local_addr()))
     now->own_ip = own->address;
   if (known_.members()) {
     now->removed = known_.members()->removed || known_.told_out;

@@ -1,6 +1,7 @@
 #include "actors/cluster/vip_calls.hpp"
 
 #include "actors/cluster/trust_view.hpp"
+#include "net/resolver.hpp"
 #include "nodefiles/host_facts.hpp"
 #include "util/json_text.hpp"
 
@@ -23,11 +24,14 @@ void vip_calls::tell() {
   if (member && (state.consensus_enabled || pair) && !state.virt_addr.empty()) {
     out.cluster_id = to_string(known_.members()->cluster);
     out.self = known_.own_raft_id();
-    out.own_address = state.consensus_addr;
+    out.own_address = state.local_addr();
     for (const auto& one : known_.members()->members) {
       out.members.emplace(to_string(one.id), known_.to_consensus_id(to_string(one.id)));
-      if (one.id != known_.members()->self && !one.address.empty())
-        out.targets.push_back(one.address);
+      const auto target = one.id != known_.members()->self ? net::parse_host_port(one.address) : std::nullopt;
+      if (!target)
+        continue;
+      for (const auto& ip : net::last_resolved(target->address, {})) // the guard must not wait for DNS
+        out.targets.push_back(to_string(net::ip_endpoint{ip, target->port}));
     }
     out.root_keys = keys_for_tickets(state.roots, known_.records.trust.cut_below);
     if (!state.load_balanced) {
@@ -35,6 +39,12 @@ void vip_calls::tell() {
       out.cidr = state.virt_addr;
       out.interface = link_of_label(state.virt_interface);
       out.script = state.virt_interface_script;
+      for (const auto& extra : state.extra_virt_addrs) {
+        const auto link = known_.vip_interfaces.find(extra);
+        if (link == known_.vip_interfaces.end())
+          return; // own_addresses is about to find it
+        out.extra.push_back({msg::virtual_ip::parse(extra).cidr, link->second});
+      }
     }
   }
   if (told_ && *told_ == out)

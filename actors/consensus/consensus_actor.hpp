@@ -10,6 +10,7 @@
 #include "actors/consensus/digest_book.hpp"
 #include "actors/consensus/held_entries.hpp"
 #include "actors/consensus/own_health.hpp"
+#include "actors/consensus/priority_rule.hpp"
 #include "actors/consensus/proposal_indexes.hpp"
 #include "actors/consensus/redundancy.hpp"
 #include "actors/consensus/role_lines.hpp"
@@ -48,6 +49,7 @@ struct role_memory {
   raft::node_id active;     ///< the last one known, until another member leads
   raft::cluster_id cluster; ///< in which it was
   std::string last_cause;
+  msg::role_preferences preferences;
 };
 
 struct consensus_config {
@@ -156,6 +158,7 @@ private:
   [[nodiscard]] std::vector<successor_candidate> candidates() const;
   [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;
   [[nodiscard]] bool hands_over_by_rule(const activation_facts& facts);
+  [[nodiscard]] bool yields_to_priority(const activation_facts& facts);
   [[nodiscard]] std::string objection_to(raft::node_id target) const;
   void note_active();
   void take_disk_state(bool full, bool low);
@@ -233,6 +236,8 @@ private:
   std::string leaving_figures_; ///< of own_.leaves_for
   raft::instant leaving_until_;
   raft::term_t attempt_term_; ///< of the last hand-over by a rule
+  priority_rule priority_;
+  raft::term_t priority_term_; ///< of priority_
   raft::instant rest_from_rules_;
   bool group_failed_ = false;
   msg::host_vitals host_;

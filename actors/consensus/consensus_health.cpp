@@ -152,7 +152,7 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
     if (digest && digest->leaves_for == "asked") // a person who names a member that kept ending knows better
       present.activated = true;
     present.others.push_back(
-        {one.peer.id, std::move(digest), can_take_over(one, config_.limits), one.peer.behind});
+        {one.peer.id, std::move(digest), can_take_over(one, config_.limits), one.peer.behind, one.priority});
   }
   return role_rules(present, config_.memory->moves, now());
 }
@@ -293,8 +293,7 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
     into.write_refusal = "no majority replicates the log";
   into.failure_tolerance = into.write_refusal.empty() ? failure_tolerance(replicas, into.voters) : 0;
 
-  std::ranges::sort(followers, {},
-                    [](const successor_candidate& one) { return std::tuple(one.health, one.peer.behind); });
+  std::ranges::sort(followers, {}, preference_order);
   for (const auto& one : followers) {
     // A new leader counts every member as just heard; only an acknowledgement proves it.
     if (one.peer.match.value > 0 && !one.observer && one.health != standing::useless &&

@@ -1,6 +1,8 @@
 // The part of the consensus actor that chooses a successor when neither a person nor a rule has named one.
 #include "actors/consensus/consensus_actor.hpp"
 
+#include "util/log_line.hpp"
+
 #include <algorithm>
 #include <vector>
 
@@ -54,7 +56,8 @@ std::vector<successor_candidate> consensus_impl::candidates() const {
                    .silent = now() - peer.last_heard,
                    .linked = now() - linked->second,
                    .health = standing_of(digest_of(peer.id), vip_.managed),
-                   .stalled = is_stalled(peer.id)});
+                   .stalled = is_stalled(peer.id),
+                   .priority = config_.memory->preferences.priority_of(peer.id)});
   }
   return all;
 }
@@ -69,6 +72,43 @@ raft::node_id consensus_impl::successor(const std::vector<raft::node_id>* among)
       return std::find(among->begin(), among->end(), one.peer.id) == among->end();
     });
   return settled_successor(all, config_.limits);
+}
+
+/// True if a hand-over began, or the activation must wait for the decision.
+bool consensus_impl::yields_to_priority(const activation_facts& facts) {
+  const auto& memory = *config_.memory;
+  const auto term = core_->term();
+  if (memory.preferences.priorities.empty() || !facts.leader || !facts.own_term_applied ||
+      facts.transferring || letting_go_ > 0)
+    return false;
+  // A hand-over has chosen this member on purpose, and a re-election is no failover.
+  const bool failover = !facts.holds_activation && !facts.proposed && handed_term_ != term &&
+                        attempt_term_ != term && memory.active != core_->self();
+  const bool failback =
+      facts.holds_activation && memory.preferences.failback && !memory.moves.too_often(now());
+  if (std::exchange(priority_term_, term) != term || (!failover && !failback))
+    priority_ = {};
+  if (!failover && !failback)
+    return false;
+  auto higher = candidates();
+  std::erase_if(higher, [&](const successor_candidate& one) {
+    return one.priority <= memory.preferences.priority_of(core_->self()) ||
+           std::ranges::count(files_.roomy, one.peer.id) == 0;
+  });
+  const auto delay = msg::rule_number(memory.last_cause) != 0 || attempt_term_ == term
+                         ? failback_delay_after_fault
+                         : failback_delay;
+  const auto target = failover ? priority_.after_election(std::move(higher), config_.limits, now())
+                               : priority_.failback(std::move(higher), config_.limits, delay, now());
+  if (!target || target->is_nil())
+    return !target;
+  attempt_term_ = term;
+  priority_ = {};
+  const std::string reason = "another member has a higher priority";
+  msg::log_line("hand_over").with("term", term.value).with("reason", reason).info();
+  announce_leaving("priority", reason);
+  begin_transfer(next_context_++, *target, config_.limits.election_timeout_min);
+  return true;
 }
 
 } // namespace holdfast::consensus

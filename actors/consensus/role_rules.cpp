@@ -113,7 +113,7 @@ std::optional<role_move> role_rules(const role_situation& present, const past_mo
       (is_outage(rule) ? past.outage_follows_role(now) : past.too_often(now) || past.lately_by(cause, now)))
     return std::nullopt;
   const auto order = [&](const role_candidate& one) {
-    return std::tuple(standing_of(one.digest, present.needs_address), one.behind);
+    return std::tuple(standing_of(one.digest, present.needs_address), ~one.priority, one.behind);
   };
   const role_candidate* best = nullptr;
   for (const auto& other : present.others) {

@@ -41,6 +41,7 @@ struct role_candidate {
   std::optional<msg::member_digest> digest; ///< nothing: none came in the last two seconds
   bool ready = false;                       ///< it could take over at once (successor.hpp)
   std::uint64_t behind = 0;                 ///< entries
+  std::uint64_t priority = 0;
 };
 
 /// The changes of the active member that this member saw. Every member keeps them, for each move is another one's decision.

@@ -20,7 +20,13 @@ struct successor_candidate {
   raft::duration linked{0}; ///< since its link came up
   standing health = standing::well;
   bool stalled = false; ///< it is behind and stores nothing
+  std::uint64_t priority = 0;
 };
+
+/// Smaller is better.
+[[nodiscard]] inline auto preference_order(const successor_candidate& one) {
+  return std::tuple(one.observer, one.health, ~one.priority, one.peer.behind);
+}
 
 /// It votes, is heard and is nearly caught up.
 [[nodiscard]] inline bool keeps_up(const successor_candidate& one, const raft::limits& bounds) {
@@ -34,20 +40,17 @@ struct successor_candidate {
   return keeps_up(one, bounds) && one.linked > bounds.election_timeout_max;
 }
 
-/// The member that can take over at once. Observers come last; of the others the least ill comes first, then who is less
+/// The member that can take over at once. Observers come last; of the others the least ill comes first, then the higher priority, then who is less
 /// behind. One that was just started is waited for when only worse ones could take over at once. Nil: none is like that, let
 /// the core choose.
 [[nodiscard]] inline raft::node_id settled_successor(const std::vector<successor_candidate>& all,
                                                      const raft::limits& bounds) {
-  const auto order = [](const successor_candidate& one) {
-    return std::tuple(one.observer, one.health, one.peer.behind);
-  };
   const successor_candidate* at_once = nullptr;
   const successor_candidate* soon = nullptr;
   bool some_are_worse = false;
   for (const auto& one : all) {
     auto& best = can_take_over(one, bounds) ? at_once : soon;
-    if (keeps_up(one, bounds) && (best == nullptr || order(one) < order(*best)))
+    if (keeps_up(one, bounds) && (best == nullptr || preference_order(one) < preference_order(*best)))
       best = &one;
   }
   if (soon != nullptr && !soon->observer) {

@@ -148,6 +148,7 @@ std::string to_json(const msg::vip_report& report) {
       .text("ConsensusID", report.consensus_id)
       .text("Mode", report.mode)
       .text("VirtAddr", report.address)
+      .raw("Addresses", json::encode(vip.addresses))
       .text("VirtInterface", report.interface)
       .text("VirtInterfaceScript", report.script)
       .text("Holder", report.holder)

@@ -29,8 +29,11 @@ public:
     return true;
   }
 
-  void answered(bool by_somebody, mono_ns now) {
+  /// Several `addresses` are asked for in turn, each until it is answered.
+  void answered(bool by_somebody, mono_ns now, std::size_t addresses = 1) {
     if (by_somebody) {
+      if (++answers_ % addresses != 0)
+        next_ = now + soon;
       unanswered_ = 0;
       apart_ = false;
     } else if (counts_) {
@@ -40,6 +43,7 @@ public:
   }
 
   [[nodiscard]] bool apart() const { return apart_; }
+  [[nodiscard]] std::size_t answers() const { return answers_; }
 
 private:
   static constexpr mono_ns soon = 1000 * mono_ms;
@@ -49,6 +53,7 @@ private:
   std::string holder_;
   mono_ns next_ = 0;
   int unanswered_ = 0;
+  std::size_t answers_ = 0;
   bool counts_ = false; ///< the holder is still the one of the last question
   bool apart_ = false;
 };

@@ -1,4 +1,5 @@
-vip_sources = files('guard/claim_frame.cpp', 'guard/guard_keeper.cpp', 'guard/guard_network.cpp', 'guard/guard_off.cpp',
+vip_sources = files('guard/address_guard.cpp', 'guard/claim_frame.cpp', 'guard/guard_keeper.cpp',
+  'guard/guard_network.cpp', 'guard/guard_off.cpp',
   'guard/guard_protocol.cpp', 'guard/guard_rules.cpp', 'guard/guard_worker.cpp', 'guard/kernel_watch.cpp',
   'guard/link_snapshot.cpp', 'guard/owner_search.cpp', 'guard/packet_socket.cpp', 'guard/script_file.cpp',
   'guard/script_runner.cpp', 'guard/ticket_sender.cpp', 'guard/vip_address.cpp', 'guard_link.cpp', 'release_ticket.cpp',

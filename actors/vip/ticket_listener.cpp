@@ -1,6 +1,7 @@
 #include "actors/vip/ticket_listener.hpp"
 
 #include "net/address.hpp"
+#include "net/peer/udp_probe.hpp"
 
 #include <utility>
 
@@ -39,7 +40,7 @@ void ticket_listener::receive() {
       [self = shared_from_this()](const boost::system::error_code& failed, std::size_t got) {
         if (failed == boost::asio::error::operation_aborted || !self->to_)
           return;
-        if (!failed)
+        if (!failed && !net::answer_udp_probe(self->socket_, self->from_, {self->buffer_.data(), got}))
           self->to_(std::string(self->buffer_.data(), got));
         self->receive();
       });

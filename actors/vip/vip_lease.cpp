@@ -59,7 +59,8 @@ vip_lease::actions vip_lease::configured(mono_ns now, const msg::vip_setup& setu
   by_script_ = !setup.script.empty();
   config_.emplace();
   if (managed_)
-    *config_ = {.cidr = setup.cidr, .interface = setup.interface, .script = setup.script};
+    *config_ = {
+        .cidr = setup.cidr, .interface = setup.interface, .script = setup.script, .extra = setup.extra};
   forget_hold(); // the guard takes the old address off by itself when the configuration is another one
   ticket_epoch_ = 0;
   failed_at_ = 0;

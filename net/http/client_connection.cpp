@@ -4,6 +4,7 @@
 #include "net/http/http_status.hpp"
 #include "net/http/http_wire.hpp"
 #include "net/peer/dial_map.hpp"
+#include "net/resolver.hpp"
 
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/empty_body.hpp>
@@ -100,6 +101,12 @@ asio::awaitable<client_failure> client_connection::connect_tcp(std::string host,
   if (!ec) {
     const auto target = dial_target({literal.to_string(), port}); // a test may put a proxy in between
     ends.emplace_back(asio::ip::make_address(target.ip, ec), target.port);
+  } else if (options_->verify == verify_mode::cluster_roots) {
+    const auto found = co_await resolve_host(host, options_->bind_ip);
+    if (found.empty() || timed_out_)
+      co_return fail(client_error::resolve, "cannot resolve " + host);
+    for (const auto& ip : found)
+      ends.emplace_back(asio::ip::make_address(ip, ec), port);
   } else {
     const auto found =
         co_await resolver_.async_resolve(host, std::to_string(port), redirect_error(use_awaitable, ec));

@@ -10,6 +10,7 @@
 #include <boost/asio/ip/v6_only.hpp>
 
 #include <algorithm>
+#include <map>
 
 namespace holdfast::net {
 
@@ -40,10 +41,14 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   steady_clock::time_point date_made{};
   bool sweeping = false;
   bool dead = false;
-  tcp::acceptor* floating = nullptr; ///< one of `acceptors`
-  std::string vacated_ip;
+  tcp::acceptor* primary = nullptr;               ///< one of `acceptors`
+  std::map<std::string, tcp::acceptor*> floating; ///< others of them, by IP
+  std::vector<std::string> vacated_ips;
   steady_clock::time_point vacated_until{};
 
+  [[nodiscard]] bool is_vacated(http_connection& one) const {
+    return std::ranges::any_of(vacated_ips, [&one](const auto& ip) { return one.arrived_at(ip); });
+  }
   tcp::acceptor& open_acceptor(const net_address& where, bool nonlocal);
   void take(tcp::socket socket);
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
@@ -111,7 +116,7 @@ void http_server::state::take(tcp::socket socket) {
   ++common.stats.accepted;
   start_sweep();
   auto connection = std::make_shared<http_connection>(shared, std::move(socket));
-  if (steady_clock::now() < vacated_until && connection->arrived_at(vacated_ip))
+  if (steady_clock::now() < vacated_until && is_vacated(*connection))
     return connection->reset(); // before the handshake, so the client knows that it sent no request
   connection->at = common.open.insert(common.open.end(), connection);
   asio::co_spawn(common.executor, connection->run(),
@@ -255,35 +260,65 @@ tcp::acceptor& http_server::state::open_acceptor(const net_address& where, bool 
 }
 
 net_address http_server::listen(const net_address& where) {
-  return from_endpoint(state_->open_acceptor(where, false).local_endpoint());
+  auto& acceptor = state_->open_acceptor(where, false);
+  if (state_->primary == nullptr)
+    state_->primary = &acceptor;
+  return from_endpoint(acceptor.local_endpoint());
+}
+
+void http_server::move_listener(const std::string& ip) {
+  if (state_->shared->stopping || state_->primary == nullptr)
+    return;
+  const auto before = from_endpoint(state_->primary->local_endpoint());
+  if (same_ip(before.ip, ip))
+    return;
+  // A wildcard and a specific address cannot both listen on one port.
+  listen_floating_all({});
+  std::exchange(state_->primary, nullptr)->close();
+  try {
+    listen({ip, before.port});
+  } catch (const std::runtime_error&) {
+    state_->primary = &state_->open_acceptor(before, true);
+    throw;
+  }
 }
 
 void http_server::listen_floating(const std::string& ip) {
-  if (state_->shared->stopping || state_->acceptors.empty())
+  listen_floating_all({ip});
+}
+
+void http_server::listen_floating_all(const std::vector<std::string>& ips) {
+  if (state_->shared->stopping || state_->primary == nullptr)
     return;
-  if (auto* previous = state_->floating) {
-    if (same_ip(previous->local_endpoint().address().to_string(), ip))
-      return;
-    previous->close();
-    state_->floating = nullptr;
+  for (const auto& [ip, acceptor] : state_->floating) {
+    if (std::ranges::count(ips, ip) == 0)
+      acceptor->close();
   }
-  const auto first = state_->acceptors.front().local_endpoint();
-  const bool wildcard =
-      first.address().is_unspecified() && (first.address().is_v6() || ip.find(':') == std::string::npos);
-  if (!ip.empty() && !wildcard && !same_ip(first.address().to_string(), ip))
-    state_->floating = &state_->open_acceptor({ip, first.port()}, true);
+  std::erase_if(state_->floating, [](const auto& row) { return !row.second->is_open(); });
+  const auto first = state_->primary->local_endpoint();
+  for (const auto& ip : ips) {
+    const bool wildcard =
+        first.address().is_unspecified() && (first.address().is_v6() || ip.find(':') == std::string::npos);
+    if (!ip.empty() && !wildcard && !same_ip(first.address().to_string(), ip) &&
+        !state_->floating.contains(ip))
+      state_->floating.emplace(ip, &state_->open_acceptor({ip, first.port()}, true));
+  }
 }
 
 asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseconds limit) {
+  return vacate_all({std::move(ip)}, limit);
+}
+
+asio::awaitable<void> http_server::vacate_all(std::vector<std::string> ips, std::chrono::milliseconds limit) {
   constexpr auto removal_time = std::chrono::milliseconds(100);
   const auto self = state_;
   const auto end = steady_clock::now() + limit;
   const auto patient_until = steady_clock::now() + std::chrono::milliseconds(20);
-  self->vacated_ip = ip;
+  self->vacated_ips = std::move(ips);
   self->vacated_until = end + removal_time;
   std::vector<std::shared_ptr<http_connection>> affected;
   std::ranges::copy_if(self->shared->open, std::back_inserter(affected),
-                       [&ip](const auto& one) { return one->arrived_at(ip); });
+                       [&self](const auto& one) { return self->is_vacated(*one); });
   asio::steady_timer pause(self->shared->executor);
   for (;;) {
     const bool patient = steady_clock::now() < patient_until;

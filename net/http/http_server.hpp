@@ -101,10 +101,14 @@ public:
   /// Also listens on an address that need not be on this host yet, in place of the previous such address. Empty: none.
   /// Does nothing if a listener covers it already. Throws as listen() does.
   void listen_floating(const std::string& ip);
+  void listen_floating_all(const std::vector<std::string>& ips);
+  /// Moves the first listener to another IP address. Connections stay open. Throws as listen() does, and then listens as before.
+  void move_listener(const std::string& ip);
 
   /// Ends the connections to a local address that is about to be removed; afterwards their clients would hear nothing.
   /// Websockets are closed, short requests are answered, and what is left after `limit` is reset, as are new connections.
   boost::asio::awaitable<void> vacate(std::string ip, std::chrono::milliseconds limit);
+  boost::asio::awaitable<void> vacate_all(std::vector<std::string> ips, std::chrono::milliseconds limit);
 
   [[nodiscard]] http_server_stats stats() const;
 

@@ -1,5 +1,6 @@
 #include "net/peer/dial_map.hpp"
 #include "net/peer/peer_session.hpp"
+#include "net/resolver.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -33,6 +34,8 @@ struct dial_job : std::enable_shared_from_this<dial_job> {
   std::shared_ptr<peer_network::state> net;
   std::string peer_id;
   net_address where;
+  std::string host = where.ip; ///< a DNS name or an IP; `where` has the IP of the latest attempt
+  std::multiset<std::string>::iterator known; ///< its place among the members' addresses, until it is stopped
   link_purpose purpose;
   asio::steady_timer wait; ///< back-off
   std::shared_ptr<tcp::socket> connecting;
@@ -88,6 +91,13 @@ asio::awaitable<error_code> dial_job::connect(tcp::socket& socket, std::shared_p
 asio::awaitable<attempt_result> dial_job::attempt() {
   attempt_result result;
   ++net->stats.dials;
+  const auto found = co_await resolve_host(host, net->settings.own.ip);
+  if (found.empty() || over()) {
+    result.message = "the name " + host + " does not resolve to an address of this node's IP version";
+    co_return result;
+  }
+  where.ip = found[failures % found.size()];
+  net->members.erase(std::exchange(known, net->members.insert(where.ip)));
   connecting = std::make_shared<tcp::socket>(net->executor);
   const auto socket = connecting;
   const auto late = std::make_shared<bool>(false);
@@ -167,10 +177,11 @@ void dial_job::stop() {
 
 class dialler_handle final : public peer_dialler {
 public:
-  explicit dialler_handle(std::shared_ptr<dial_job> job)
-      : job_(std::move(job)), known_(job_->net->members.insert(job_->where.ip)) {}
+  explicit dialler_handle(std::shared_ptr<dial_job> job) : job_(std::move(job)) {
+    job_->known = job_->net->members.insert(job_->where.ip);
+  }
   ~dialler_handle() override {
-    job_->net->members.erase(known_);
+    job_->net->members.erase(job_->known);
     job_->stop();
   }
   [[nodiscard]] peer_link_ptr link() const override {
@@ -184,7 +195,6 @@ public:
 
 private:
   std::shared_ptr<dial_job> job_;
-  std::multiset<std::string>::iterator known_; ///< its place among the members' addresses
 };
 
 } // namespace

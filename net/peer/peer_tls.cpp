@@ -210,7 +210,8 @@ std::optional<proven_peer> prove_peer(SSL* ssl, const std::string& remote_ip, st
   proven_peer peer;
   peer.certificate = certificate::adopt(shown).info();
   const auto remote = plain_address(remote_ip);
-  const auto fits = [&](const std::string& ip) { return plain_address(ip) == remote; };
+  // A member with an advertised address cannot know from where others see it connect. Its key still identifies it.
+  const auto fits = [&](const std::string& ip) { return ip == "0.0.0.0" || plain_address(ip) == remote; };
   const auto* trust = trust_of(ssl);
   const bool any_address = trust != nullptr && trust->any_address;
   if (!any_address && std::ranges::none_of(peer.certificate.ips, fits)) {

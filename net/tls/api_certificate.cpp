@@ -49,14 +49,6 @@ void add_extension(X509* cert, int nid, const std::string& value) {
     fail_certificate("cannot make the API certificate");
 }
 
-/// Letters, digits, '-' and '.' (RFC 1123 §2.1).
-bool is_host_name(std::string_view text) {
-  constexpr std::size_t longest = 253;
-  return !text.empty() && text.size() <= longest && std::ranges::all_of(text, [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.';
-  });
-}
-
 std::string subject_names(const certificate_names& names) {
   std::string text;
   for (const auto& name : names.dns)

@@ -2,6 +2,8 @@
 
 #include "util/ip_text.hpp"
 
+#include <algorithm>
+
 namespace holdfast::net {
 
 namespace {
@@ -27,7 +29,11 @@ api_identity choose_identity(std::string_view local_ip, std::string_view server_
                              const cluster_front& front) {
   if (const auto asked = asked_identity(server_name))
     return *asked;
-  const bool cluster = front.load_balanced || same_ip(without_mapping(local_ip), front.virtual_ip);
+  const auto arrived_at = [local_ip](const std::string& ip) {
+    return same_ip(without_mapping(local_ip), ip);
+  };
+  const bool cluster =
+      front.load_balanced || arrived_at(front.virtual_ip) || std::ranges::any_of(front.extra_ips, arrived_at);
   return cluster ? api_identity::of_cluster : api_identity::own;
 }
 

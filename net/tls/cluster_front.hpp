@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace holdfast::net {
 
@@ -21,6 +22,7 @@ inline constexpr const char* node_server_name = "node.holdfast.internal";
 struct cluster_front {
   std::string virtual_ip;     ///< literal; empty: none
   bool load_balanced = false; ///< a balancer has it, and sends clients to any address of the members
+  std::vector<std::string> extra_ips{};
   bool operator==(const cluster_front&) const = default;
 };
 

@@ -58,6 +58,13 @@ class Rig:
         self.vip = "fd77::200" if ipv6 else "10.77.0.200"
         self.cidr = self.vip + ("/64" if ipv6 else "/24")
         self.client = f"{self.prefix}-cl"
+        self.extra = {}  # further virtual IPs, with their links
+
+    def use_several(self):
+        self.extra = {"fd77::200/64": "c0", "10.88.0.200/24": "r0"}
+
+    def vips(self):
+        return {self.vip: "c0", **{cidr.split("/")[0]: link for cidr, link in self.extra.items()}}
 
     def ns(self, k):
         return f"{self.prefix}-{k}"
@@ -100,9 +107,10 @@ class Rig:
         for link, bridge in (("c0", "brC"), ("r0", "brR")):
             sh(f"ip -n {self.prefix}-sw link set {link}p{k} " + ("nomaster" if on else f"master {bridge}"))
 
-    def holders(self):
-        return [k for k in range(1, self.count + 1)
-                if f" {self.vip}/" in sh(f"ip -n {self.ns(k)} -o addr", check=False)]
+    def holders(self, of=any):
+        """The nodes that have any, or all, of the virtual IPs."""
+        listed = {k: sh(f"ip -n {self.ns(k)} -o addr", check=False) for k in range(1, self.count + 1)}
+        return [k for k, text in listed.items() if of(f" {vip}/" in text for vip in self.vips())]
 
     def tear_down(self):
         if LIBC.setns(self.home, CLONE_NEWNET) != 0:
@@ -210,6 +218,8 @@ class VipCluster:
                            "ServerHostname", "ActiveUri", "Token", "HaID", "Valid", "Roots")})
         else:
             state.update({"HaID": "testers", "LoadBalanced": False, "VirtAddr": self.rig.cidr})
+            if self.rig.extra:
+                state["ExtraVirtAddrs"] = list(self.rig.extra)
         state.update({"ConsensusAddr": node.consensus, "VirtInterface": "c0", "VirtInterfaceScript": script})
         state.update(more)
         return state
@@ -241,7 +251,7 @@ class VipCluster:
             if len(named) != 1 or "" in named:
                 return None
             found = self.ids[named.pop()]
-            return found if self.rig.holders() == [found.k] else None
+            return found if self.rig.holders() == [found.k] and (not self.rig.extra or self.rig.holders(all)) else None
         return wait_for(look, seconds, "an active node that holds the address", step=0.1)
 
 
@@ -259,7 +269,7 @@ def holds(link, family, wanted):
     found = False
     while True:
         data = link.recv(65536)
-        if data.find(wanted) >= 0:
+        if any(one in data for one in wanted):
             found = True
         at, done = 0, False
         while at + 16 <= len(data):
@@ -308,15 +318,15 @@ class Watch:
             pass
         home = os.open("/proc/self/ns/net", os.O_RDONLY)
         links = [open_netlink(rig.ns(k), home) for k in range(1, rig.count + 1)]
-        family = socket.AF_INET6 if ":" in rig.vip else socket.AF_INET
+        families = {vip: socket.AF_INET6 if ":" in vip else socket.AF_INET for vip in rig.vips()}
+        family = socket.AF_UNSPEC if rig.extra else families[rig.vip]
         # IFA_ADDRESS (1) with the address: header of the attribute included, so that nothing else matches.
-        raw = socket.inet_pton(family, rig.vip)
-        wanted = struct.pack("=HH", 4 + len(raw), 1) + raw
+        wanted = [struct.pack("=HH", 4 + len(raw), 1) + raw for raw in map(socket.inet_pton, families.values(), families)]
         monitors = [open_netlink(rig.ns(k), home) for k in range(1, rig.count + 1)]
         for monitor in monitors:
             monitor.bind((0, RTMGRP_IPV4_IFADDR))
         # The kernel may announce an IPv6 address only after duplicate detection, so those are polled.
-        interval = 0.003 if family == socket.AF_INET6 else 0.05
+        interval = 0.003 if family != socket.AF_INET else 0.05
         last, samples, ready = None, 0, []
         with open(self.path, "w", buffering=1) as out:
             while self.stop_read not in ready:

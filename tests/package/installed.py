@@ -88,6 +88,7 @@ def from_apt_to_a_fail_over(site):
     for host in site.hosts:
         host.run(f"{APT} install /srv/packages/1/holdfastd_*.deb /srv/packages/1/holdfast_*.deb")
         expect(listens_on(host) == "127.0.0.1:8092", f"a fresh node listens on {listens_on(host)}")
+        host.run("sed -i /^RS_REMOTE_DEFAULT_PASSWORD/d /etc/default/holdfast")  # as in a file kept from 0.2.0
         host.run(f"sed -i s/^RS_STATIC_IP=.*/RS_STATIC_IP={host.address}/ /etc/default/holdfast; systemctl restart holdfastd")
     site.form()
     site.write()

@@ -19,7 +19,7 @@ from hosts import Host
 
 # isort: split
 from cluster_tools import expect
-from harness import PASSWORD, USER, wait_for
+from harness import USER, wait_for
 from timing import DEADLINE
 from vip_rig import Rig, sh
 
@@ -35,11 +35,12 @@ def form_cluster(rig, hosts, source):
     for host in hosts:
         host.wait_booted()
         host.run(INSTALL[source])
-        host.run(f"sed -i s/^RS_STATIC_IP=.*/RS_STATIC_IP={host.address}/ /etc/default/holdfast; systemctl restart holdfastd")
-        host.run("holdfast info get")  # the unit is ready only once logins work
-        cluster = f"HaID site VirtAddr {rig.cidr}" if host is hosts[0] else ""
-        hosts[0].run(f"holdfast system ha enroll https://{host.address}:8092 {USER} {PASSWORD} "
-                     f"ConsensusAddr 10.88.0.1{host.k}:8093 VirtInterface c0 {cluster}")
+    # This needs no wait, because the unit is ready only once logins work.
+    report = hosts[0].ask(f"ha init --vip {rig.cidr}")
+    for host in hosts[1:]:
+        host.run(report["JoinCommand"])
+    for host in hosts:
+        host.write("/root/.drpclirc", f"RS_KEY={USER}:{report['Password']}\n", "600")
 
 
 def active_among(rig, hosts):
@@ -107,7 +108,7 @@ def use_unit_features(host):
     """On a new standalone node: port 443, a login directly after the start, reload, and a check that looks for root's process."""
     host.write("/usr/local/bin/check", "#!/bin/sh\ntest -d /proc/1 && touch /var/lib/dr-provision/checked\n", "755")
     host.write("/etc/default/holdfast", "RS_API_PORT=443\nRS_HEALTH_CHECK=/usr/local/bin/check\n")
-    host.run("systemctl stop holdfastd; rm -r /var/lib/dr-provision; systemctl start holdfastd; "
+    host.run("systemctl stop holdfastd; rm -r /var/lib/dr-provision /root/.drpclirc; systemctl start holdfastd; "
              f"holdfast -E https://127.0.0.1:443 users password {USER} a-new-password")
     before = host.unit("MainPID")
     host.run("systemctl reload holdfastd")
@@ -117,9 +118,10 @@ def use_unit_features(host):
 
 def upgrade_from_another_folder(host):
     before = host.unit("MainPID")
+    host.run("echo RS_LOG_LEVEL=warn >>/etc/default/holdfast")
     host.run("cp -a /opt/holdfast-* '/srv/next release'; '/srv/next release/install.sh'")
     expect(host.unit("MainPID") == before, "install.sh restarted the daemon")
-    expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "install.sh replaced the settings")
+    expect("RS_LOG_LEVEL=warn" in host.run("cat /etc/default/holdfast"), "install.sh replaced the settings")
     wait_for(lambda: " installed, " in host.unit("StatusText"), DEADLINE, "the daemon to notice the new program", step=0.5)
     host.run("rm -r /opt/holdfast-*; systemctl restart holdfastd")
     host.wait_until("holdfast profiles show after")

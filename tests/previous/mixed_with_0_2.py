@@ -58,9 +58,30 @@ def rolling(place, old, holdfast):
             rows = wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass", step=0.2)
             expect(not any("by hand" in row["Step"] for row in rows), f"0.2.0 was mistaken for 0.1.0: {rows}")
             report, order = upgrade(cli, first), services.restarted()
-            expect(report.count(step) == 3 and "--finish" not in report, report)
+            expect(report.count(step) == 3 and (program == old or "--finish" in report), report)
             expect(len(order) == len(set(order)) == 3, f"restarts: {[node.address for node in order]}")
             expect(all((health(node)["Version"] == "0.1.0") == (program == old) for node in cluster.nodes), "a member kept its version")
+
+
+def format_gate(place, old, holdfast):
+    """What 0.2.0 cannot handle is refused until the upgrade is finished."""
+    cluster, cli = Cluster(place, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
+    for node in cluster.nodes:
+        node.daemon = old
+    cluster.form()
+    first = cluster.nodes[0]
+    commands = [("join-token", "--list"), ("priority", "server-2", "200"), ("renumber", f"{first.address}={cluster.net}.9")]
+    for node in cluster.nodes:
+        node.terminate()
+        node.daemon = place.daemon
+        wait_member(cluster, node.start())
+        cluster.wait_at_rest()
+        for words in [*commands, ("address", "--add", "10.0.0.9/24")]:
+            expect("--finish" in cli.refused(first, *words), f"{words} does not wait for the format gate")
+    expect(wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--finish")), 30, "the finish") == {"Format": 3}, "another format")
+    cluster.wait_at_rest()
+    for words in commands:
+        cli.ha(first, *words)
 
 
 def mixed_pair(place, old, _):
@@ -94,7 +115,7 @@ def mixed_pair(place, old, _):
 
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    pair_tools.run_apart([mixed_cluster, rolling, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast, chosen=sys.argv[3:])
+    pair_tools.run_apart([mixed_cluster, rolling, format_gate, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast, chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <memory>
+#include <set>
 #include <thread>
 
 namespace holdfast::daemon {
@@ -69,7 +70,9 @@ private:
   void start_loops();
   void feed_watchdog();
   /// With --metrics-listen. Throws std::runtime_error when it cannot listen.
-  void offer_metrics();
+  void offer_metrics(const std::string& ip);
+  /// See cluster_config::listen_for.
+  [[nodiscard]] std::string listen_for(const msg::ha_state& state);
   [[nodiscard]] api::node_figures figures();
   boost::asio::awaitable<void> keep_status_text();
   boost::asio::awaitable<void> await_logins();
@@ -136,7 +139,9 @@ private:
   boost::asio::steady_timer watchdog_;
   std::uint64_t core_job_ = 0; ///< that the core had in hand when the watchdog last looked; loop thread
   signal_inbox signals_;
-  bool ending_ = false; ///< loop thread
+  bool ending_ = false;               ///< loop thread
+  std::string listen_ip_;             ///< of the API; empty: every address
+  std::set<std::string> metrics_ips_; ///< where metrics are served
 };
 
 } // namespace holdfast::daemon

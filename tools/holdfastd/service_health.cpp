@@ -2,6 +2,7 @@
 #include "actors/checkup/checkup_actor.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/own_ends.hpp"
+#include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/ip_text.hpp"
 
 #include <utility>
@@ -30,7 +31,7 @@ node::child_group service::checkup_child() {
     config.consensus = group_.consensus();
     config.syncs = group_.syncs();
     config.log_directory = with_.layout.wal;
-    config.api_ip = settings_.static_ip.empty() ? settings_.listen : settings_.static_ip;
+    config.current_api_ip = [this] { return addresses_for(settings_, *ha_state_->get()).advertised; };
     config.program = settings_.health_check;
     config.crashes_count_until = crashes;
     return std::vector<caf::actor>{

@@ -39,14 +39,14 @@ boost::asio::awaitable<void> count_turns(std::shared_ptr<std::atomic<std::uint64
 
 } // namespace
 
-void service::offer_metrics() {
-  if (settings_.metrics_port == 0)
+void service::offer_metrics(const std::string& ip) {
+  if (settings_.metrics_port == 0 || metrics_ips_.contains(ip))
     return;
-  const net::net_address where{settings_.metrics_ip.empty() ? net::any_address() : settings_.metrics_ip,
-                               settings_.metrics_port};
+  const net::net_address where{ip.empty() ? net::any_address() : ip, settings_.metrics_port};
   const auto bound = net::offer_text(loop_.context().get_executor(), where,
                                      {"/metrics", std::string(api::metrics_content_type),
                                       [this] { return metrics_of(listener_->instance()); }});
+  metrics_ips_.insert(ip);
   msg::log_line("metrics_offered").with("address", bound.text()).info();
 }
 

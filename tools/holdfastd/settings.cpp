@@ -80,6 +80,8 @@ std::string check_together(settings& all) {
   if (!all.drp_id.empty() && all.drp_id == all.ha_id)
     return "--drp-id and --ha-id are both '" + all.drp_id +
            "': the server's id must differ from the cluster's";
+  if (!all.ha_join_token_file.empty() && all.ha_enabled && all.ha_consensus_addr.empty())
+    return "--ha-enabled starts a pair, and --ha-join-token-file joins a cluster: remove one of them";
   if (all.lease > std::chrono::minutes(1))
     return "--lease is longer than a minute, the maximum that the virtual IP guard accepts";
   if (all.root_life < 2 * all.root_rotation)

@@ -60,6 +60,8 @@ struct settings : cluster::ha_options {
   bool core_thread = true; ///< consensus, replay, links and the virtual address have a thread of their own
   std::size_t request_loops = 0; ///< 0: as many as the load is worth, up to the usable cores
   std::uint64_t log_limit = std::uint64_t{64} << 20; ///< bytes; the log is not cut below it (WAL-05)
+  std::string ha_join_token_file;
+  bool remote_default_password = true;
 
   /// Address the API listens on; empty means every address. With a loopback static_ip and no --listen, that
   /// one.

@@ -249,6 +249,9 @@ constexpr auto rows = std::to_array<option_row>({
      "file whose first line is the initial password of the user rocketskates, instead of the default "
      "password",
      take_path<&settings::admin_password_file>},
+    {"--remote-default-password", "", "RS_REMOTE_DEFAULT_PASSWORD", kind::flag, "", "true", "Node",
+     "accept the default password from other hosts; never if --static-ip restricts the API to loopback",
+     take_flag<&settings::remote_default_password>},
     {"--io-threads", "", "RS_IO_THREADS", kind::text, "N", "0", "Node",
      "request threads, in addition to the consensus thread; 0: scale with load, up to the usable cores; "
      "none: one thread does both",
@@ -327,6 +330,9 @@ constexpr auto rows = std::to_array<option_row>({
      "in a synchronous pair, SIGUSR1 promotes this node and SIGUSR2 demotes it; otherwise they are only "
      "logged",
      take_flag<&settings::ha_signals>},
+    {"--ha-join-token-file", "", "RS_HA_JOIN_TOKEN_FILE", kind::text, "FILE", "", "High availability",
+     "file with a join token; a fresh node joins that cluster as soon as it can, and never creates one",
+     take_path<&settings::ha_join_token_file>},
     {"--ha-consensus-addr", "", "RS_HA_CONSENSUS_ADDR", kind::text, "IP:PORT", "", "High availability",
      "address for all traffic between members; the default ConsensusAddr at enrolment",
      take_consensus_address},

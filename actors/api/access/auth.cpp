@@ -10,6 +10,7 @@
 #include "crypto/random.hpp"
 #include "store/cluster_records.hpp"
 #include "util/hex.hpp"
+#include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -169,14 +170,25 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   }
   if (!given)
     throw api_error(credentials_missing());
+  const auto* login = std::get_if<basic_credential>(&*given);
+  // Never cached, because the cache does not know addresses.
+  const bool local_only = login != nullptr && !shared_.remote_default_password &&
+                          login->user == default_user && login->password == default_password;
+  if (local_only && !net::is_loopback(net::without_port(client_of(head)))) {
+    ++counters_.refused;
+    auto error = access_denied();
+    error.messages.emplace_back("The default password is not accepted over the network. To set another one, "
+                                "run as root on a member: holdfast users password rocketskates");
+    throw api_error(error);
+  }
   // Rights may change while this coroutine waits. An identity made from an older view is used once and not
   // kept.
   const std::uint64_t changes = shared_.rights_changes;
   const auto uncounted = uncounted_batches_;
   entry made;
   identity_ptr who;
-  if (const auto* pair = std::get_if<basic_credential>(&*given))
-    who = co_await basic(head, *pair, made);
+  if (login != nullptr)
+    who = co_await basic(head, *login, made);
   else
     who = co_await bearer(head, std::get<bearer_credential>(*given), made);
   made.who = who;
@@ -185,7 +197,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
     if (uncounted != uncounted_batches_) // it may have been of this machine
       ++shared_.rights_changes;
   }
-  if (!header.empty() && changes == shared_.rights_changes)
+  if (!header.empty() && !local_only && changes == shared_.rights_changes)
     remember(header, std::move(made));
   co_return who;
 }

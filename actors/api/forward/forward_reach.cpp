@@ -5,6 +5,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "net/peer/dial_map.hpp"
+#include "net/resolver.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
@@ -23,6 +24,8 @@ boost::asio::awaitable<bool> port_is_shut(net::net_address meant, std::string ow
                                           std::chrono::milliseconds limit) {
   namespace ip = boost::asio::ip;
   const auto loop = co_await boost::asio::this_coro::executor;
+  if (const auto known = net::last_resolved(meant.ip, own_ip); !known.empty())
+    meant.ip = known.front();
   const auto target = net::dial_target(meant);
   const auto socket = std::make_shared<ip::tcp::socket>(loop);
   boost::system::error_code failed;

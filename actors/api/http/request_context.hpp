@@ -160,6 +160,8 @@ struct services {
   msg::apply_gate_ptr gate{};
   /// This node's place in its synchronous pair; empty or null: it is in none.
   std::function<msg::standby_place_ptr()> place{};
+  bool remote_default_password = true; ///< false: it is accepted only from loopback
+
   /// Has every standby that is in sync hold content before it gets a name. Null: as on a node without a pair.
   std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
   write_book* writes = nullptr; ///< null: nobody keeps their times

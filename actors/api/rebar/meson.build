@@ -1,7 +1,8 @@
 # Digital Rebar's provisioning rules.
 rebar_sources = files('absent_routes.cpp', 'content/backing_store.cpp', 'content/builtin_objects.cpp',
   'content/content_layers.cpp', 'content/content_meta.cpp', 'content/content_routes.cpp', 'content/feature_flags.cpp',
-  'content/flag_sweep.cpp', 'content/pack_versions.cpp', 'default_rules.cpp', 'jobs/job_actions.cpp', 'jobs/job_log.cpp',
+  'content/flag_sweep.cpp', 'content/pack_versions.cpp', 'content/user_data.cpp',
+  'default_rules.cpp', 'jobs/job_actions.cpp', 'jobs/job_log.cpp',
   'jobs/job_log_moving.cpp', 'jobs/job_purging.cpp', 'jobs/job_routes.cpp', 'jobs/job_rules.cpp', 'jobs/log_head.cpp',
   'jobs/log_parts.cpp', 'jobs/log_reader.cpp', 'jobs/machine_progress.cpp', 'jobs/task_list.cpp', 'kind_table.cpp',
   'machines/machine_match.cpp', 'machines/machine_routes.cpp', 'machines/pool_moves.cpp', 'network/network_rules.cpp',

@@ -3,6 +3,7 @@
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/actor_calls.hpp"
+#include "actors/api/system/cluster_requests.hpp"
 #include "actors/api/system/deferred_switchover.hpp"
 #include "actors/api/system/given_reason.hpp"
 #include "actors/api/system/system_json.hpp"
@@ -112,18 +113,6 @@ awaitable<net::http_response> get_fullstate(request_context&, system_services& w
   co_return json_response(fullstate_json(with.node.facts(), *with.node.ha_state(), status));
 }
 
-/// Passes a call on to the actor `cluster`, and its answer back.
-awaitable<net::http_response> ask_cluster(request_context& ctx, system_services& with,
-                                          msg::cluster_call call) {
-  const std::string name(name_of(call));
-  auto answer = co_await with.node.cluster(std::move(call));
-  co_return render(ctx, name, answer);
-}
-
-std::string caller_of(const request_context& ctx) {
-  return ctx.who ? std::string(ctx.who->name()) : std::string();
-}
-
 constexpr std::size_t operator_body = std::size_t{1} << 20;
 constexpr std::size_t short_wish_body = 1024;
 /// For the open routes: a member, or a node that is to become one, proves itself with what it sends.
@@ -152,6 +141,9 @@ msg::enrol_node parse_enrolment(const request_context& ctx, std::string_view bod
                      {"The posted HA state cannot be read: " + *why},
                      http_status::bad_request});
   msg::enrol_node call{std::move(std::get<msg::parsed_ha_state>(parsed).state)};
+  // Only init, join and renumber set these, after their checks.
+  call.state.bind_addr.clear();
+  call.state.option_overrides.clear();
   for (const auto& [key, text] : std::exchange(call.state.unknown, {})) {
     if (key == "Ticket")
       call.ticket = json::decode<msg::join_ticket>(text).value_or(msg::join_ticket{});
@@ -167,15 +159,6 @@ awaitable<net::http_response> get_introduction(request_context& ctx, system_serv
 awaitable<net::http_response> get_vip(request_context& ctx, system_services& with) {
   const auto asked = co_await with.node.vip_report();
   co_return json_response(protocol::to_json(require_report(ctx, "vip", asked)));
-}
-/// Checks the password now. with.default_password comes from the last look, and a node that has just started
-/// had none.
-awaitable<bool> everybody_knows_password(system_services& with) {
-  const auto read = co_await with.shared.store.read(msg::consistency::local);
-  if (!read.view)
-    co_return with.default_password;
-  auto look = [view = read.view] { return default_password_stands(*view); };
-  co_return co_await with.auth.run_blocking(std::move(look));
 }
 awaitable<net::http_response> post_enroll(request_context& ctx, system_services& with) {
   const bool open_to_all = co_await everybody_knows_password(with);
@@ -225,10 +208,6 @@ awaitable<net::http_response> post_ticket(request_context& ctx, system_services&
   const auto body = co_await ctx.json_body(operator_body);
   auto call = json::decode<msg::make_ticket>(body).value_or(msg::make_ticket{});
   call.principal = caller_of(ctx);
-  co_return co_await ask_cluster(ctx, with, std::move(call));
-}
-awaitable<net::http_response> post_redeem(request_context& ctx, system_services& with) {
-  auto call = parse_call<msg::redeem_ticket>(ctx, co_await ctx.json_body(member_body));
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 awaitable<net::http_response> post_transfer(request_context& ctx, system_services& with) {
@@ -304,15 +283,6 @@ awaitable<net::http_response> post_finish_upgrade(request_context& ctx, system_s
 awaitable<net::http_response> post_restart(request_context& ctx, system_services& with) {
   co_await ctx.json_body(operator_body); // nothing in it is asked for
   msg::restart_node call{ctx.force(), caller_of(ctx)};
-  co_return co_await ask_cluster(ctx, with, std::move(call));
-}
-
-awaitable<net::http_response> post_address(request_context& ctx, system_services& with) {
-  const auto body = co_await ctx.json_body(short_wish_body);
-  const auto wish = json::parse(body);
-  if (!wish)
-    throw api_error(undecodable(ctx.head().method_name, wish.error()));
-  msg::change_address call{std::string(json::text_at(*wish, "VirtAddr")), ctx.force(), caller_of(ctx)};
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 
@@ -394,22 +364,6 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
   co_return net::http_response{};
 }
 
-/// Tells the journal who asks for the change and why, before it is tried: what comes of it has entries of its own.
-plain_handler with_reason_noted(plain_handler run, std::string_view pattern) {
-  const auto path = pattern.substr(0, pattern.find("/{"));
-  const std::string what(path.ends_with("/node") ? "remove" : path.substr(path.rfind('/') + 1));
-  return [run = std::move(run), what](request_context& ctx) {
-    if (const auto why = given_reason(ctx); !why.empty())
-      msg::log_line("change_asked")
-          .with("change", what)
-          .with("principal", caller_of(ctx))
-          .with("why", why)
-          .journal(caller_of(ctx) + " asked for `" + what + "`: " + why)
-          .info();
-    return run(ctx);
-  };
-}
-
 } // namespace
 
 awaitable<msg::api_health> health_of_api(system_services& with) {
@@ -432,11 +386,8 @@ awaitable<msg::api_health> health_of_api(system_services& with) {
 }
 
 void add_consensus_routes(router& into, system_services& with) {
-  const auto add = [&](net::http_method method, const char* path, const admit& who, system_handler run) {
-    const bool controls = who.what() == admit::rule::superuser && method != net::http_method::get;
-    const auto handler = bind_handler(run, with);
-    into.add(method, path, who, controls ? with_reason_noted(handler, path) : handler);
-  };
+  const auto add = std::bind_front(add_cluster_route, std::ref(into), std::ref(with));
+  add_setup_routes(into, with);
   const auto anybody = admit::anybody();
   const auto account = admit::every_account();
   const auto look = admit::right("system", "list");
@@ -457,13 +408,11 @@ void add_consensus_routes(router& into, system_services& with) {
   add(http_method::post, "system/consensus/trust", anybody, post_trust);
   add(http_method::post, "system/consensus/members", anybody, post_members);
   add(http_method::post, "system/consensus/member", anybody, post_member);
-  add(http_method::post, "system/consensus/redeem", anybody, post_redeem);
   add(http_method::post, "system/consensus/ticket", control, post_ticket);
   add(http_method::post, "system/consensus/transfer", control, post_transfer);
   add(http_method::post, "system/consensus/transfer/{id}", control, post_transfer);
   add(http_method::del, "system/consensus/node/{id}", control, delete_node);
   add(http_method::post, "system/consensus/finishUpgrade", control, post_finish_upgrade);
-  add(http_method::post, "system/consensus/address", control, post_address);
   add(http_method::post, "system/consensus/leave", control, post_leave);
   add(http_method::post, "system/consensus/dissolve", control, post_dissolve);
   add(http_method::post, "system/consensus/backup", admit::right("system", "backup"), post_backup_turn);

@@ -1,6 +1,7 @@
 #include "actors/api/system/deferred_switchover.hpp"
 
 #include "actors/runtime/tasks.hpp"
+#include "store/virtual_ip.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_value.hpp"
 #include "util/log_line.hpp"
@@ -31,7 +32,10 @@ void run_after_response(request_context& ctx, boost::asio::awaitable<Answer> cha
 
 bool arrived_at_virtual_ip(const request_context& ctx, system_services& with) {
   const auto state = with.node.ha_state();
-  return !state->load_balanced && net::same_ip(ctx.head().local_ip, net::without_prefix(state->virt_addr));
+  return !state->load_balanced &&
+         std::ranges::any_of(msg::all_virt_addrs(*state), [&ctx](const std::string& address) {
+           return net::same_ip(ctx.head().local_ip, net::without_prefix(address));
+         });
 }
 
 void start_switchover(request_context& ctx, system_services& with, net::http_response& response) {

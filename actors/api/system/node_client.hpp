@@ -34,6 +34,8 @@ struct node_facts {
   std::string hostname;
   std::string version = HOLDFAST_VERSION;
   std::uint16_t api_port = 0;
+  bool remote_default_password = true;
+  bool joins_unattended = false; ///< it is not active until it has joined
 };
 
 class node_client {

@@ -57,6 +57,7 @@ awaitable<net::http_response> get_active(request_context&, system_services& with
   const auto place = with.shared.place ? with.shared.place() : nullptr;
   const bool active = status.has_value() && !status->active_id.empty() &&
                       status->active_id == status->node_id && !msg::awaits_enrolment(*with.node.ha_state()) &&
+                      (!with.node.facts().joins_unattended || with.node.ha_state()->consensus_enabled) &&
                       (!place || !place->paired || place->serves);
   co_return json_response(active ? R"({"active":true})" : R"({"active":false})",
                           active ? http_status::ok : http_status::service_unavailable);

@@ -32,7 +32,8 @@ candidate candidate_of(const msg::admit_node& call) {
           call.virt_addr,
           std::max(call.oldest_protocol, call.newest_protocol),
           call.oldest_protocol,
-          {call.log_index, static_cast<std::uint32_t>(call.log_chain)}};
+          {call.log_index, static_cast<std::uint32_t>(call.log_chain)},
+          call.replaces.value_or("")};
 }
 
 /// Without a vote, at the newcomer's address, under another id.
@@ -74,8 +75,8 @@ std::string proof_text(const std::string& nonce, const std::string& fingerprint)
 /// A handshake from this node's consensus address with the candidate's door. Empty, or why not.
 awaitable<std::string> admission::reach(std::string candidate_id, std::string address) {
   std::string why;
-  const auto where = net::parse_address(address, why);
-  const auto own = net::parse_address(known_.state->consensus_addr, why);
+  const auto where = net::parse_target_address(address, why);
+  const auto own = net::parse_address(known_.state->local_addr(), why);
   if (!where || !own)
     co_return why;
   if (!known_.credentials)
@@ -85,7 +86,11 @@ awaitable<std::string> admission::reach(std::string candidate_id, std::string ad
   settings.node_id = known_.own_raft_id();
   settings.own = *own;
   const auto shown = *known_.credentials; // they may be renewed meanwhile
-  co_return co_await try_reach(config_.executor, settings, shown, candidate_id, *where);
+  const auto error = co_await try_reach(config_.executor, settings, shown, candidate_id, *where);
+  // A member refuses the trial's cluster id, but only after both certificates were accepted.
+  const bool member = known_.records.by_raft_id(candidate_id) != nullptr;
+  co_return member&& error.starts_with(net::to_string(net::hello_verdict::wrong_cluster)) ? std::string()
+                                                                                          : error;
 }
 
 /// Open to everybody: it says nothing but that this node holds the cluster's root key.
@@ -95,13 +100,18 @@ awaitable<msg::cluster_answer> admission::prove(msg::prove_cluster call) {
     co_return refused(outcome::malformed, "Nonce must have 16 to 128 characters");
   if (!known_.state->consensus_enabled || known_.state->roots.empty())
     co_return refused(outcome::conflict, "This node is not in a cluster");
-  const auto root = net::to_credential(known_.state->roots.front());
+  const auto& roots = known_.state->roots;
+  const auto asked = std::ranges::find_if(roots, [&call](const msg::trust_root& one) {
+    return net::to_certificate(one).info().fingerprint == call.root;
+  });
+  const auto& signer = asked == roots.end() ? roots.front() : *asked;
+  const auto root = net::to_credential(signer);
   const auto fingerprint =
       nonce.starts_with(own_certificate_nonce) ? config_.own_fingerprint() : config_.api_fingerprint();
   const auto signature = net::sign(root.key, proof_text(nonce, fingerprint));
   co_return msg::cluster_answer::of(
       msg::cluster_proof{net::to_base64({reinterpret_cast<const char*>(signature.data()), signature.size()}),
-                         known_.state->roots.front().data.front()});
+                         signer.data.front(), std::move(call.padding)});
 }
 
 /// One candidate at a time (ENR-16): from its check until it was added, gave up, or took too long.
@@ -147,7 +157,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
     const auto mine = ++number_;
     auto out = co_await check(who);
     if (mine == number_)
-      under_way_ = out.ok();
+      under_way_ = out.ok() && who.replaces.empty();
     co_return out;
   }
   if (call.phase != msg::admission_phase::add || !under_way_ || consensus_id_ != who.record.consensus_id)
@@ -167,7 +177,8 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
     co_return refused(outcome::unavailable, "The cluster cannot be read now: try again in a moment");
   if (!known_.members() || known_.members()->joint)
     co_return refused(outcome::conflict, "The membership is changing right now: try again in a moment");
-  const auto cluster = members_only(msg::read_cluster_facts(*read.value->view), *known_.members());
+  auto cluster = members_only(msg::read_cluster_facts(*read.value->view), *known_.members());
+  cluster.members.erase(who.replaces);
   const auto reasons =
       refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members);
   if (!reasons.empty())
@@ -187,13 +198,16 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   const auto members = known_.members(); // they may change while one is asked
   for (const auto& member : members->members) {
     const auto id = to_string(member.id);
+    if (known_.to_consensus_id(id) == who.replaces)
+      continue;
     const auto* record = cluster.by_raft_id(id);
     list.push_back({id, member.address, record != nullptr ? record->api_url : "", 0,
                     known_.to_consensus_id(id), record != nullptr ? record->public_key : ""});
     if (record == nullptr || id == known_.own_raft_id() || !known_.is_linked(id))
       continue; // a member that is down may be enrolled around
     const auto where = *record;
-    const msg::member_request request = msg::check_reach{who.record.consensus_id, address};
+    const msg::member_request request =
+        msg::check_reach{who.record.consensus_id, address, who.record.api_url};
     const auto seen = co_await others_.ask(where, request, 5s);
     if (seen.status == outcome::invalid)
       co_return refused(outcome::invalid, "Member " + where.consensus_addr + " cannot reach the node at " +

@@ -114,13 +114,35 @@ awaitable<std::string> enrolment::owner_of(msg::ha_state state) {
 }
 
 /// A mistyped address would take another server off the network, and nobody would be told.
-awaitable<std::string> enrolment::in_use(const msg::ha_state& posted) {
-  const auto owner = co_await owner_of(posted);
+awaitable<std::string> enrolment::in_use(msg::ha_state state, std::string address) {
+  if (address != state.virt_addr) {
+    const auto here = co_await ground();
+    const auto vip = msg::virtual_ip::parse(address);
+    const auto link = choose_interface(here.host, vip, net::without_port(state.local_addr()));
+    state.virt_addr = vip.cidr;
+    state.virt_interface = link ? *link : state.virt_interface;
+  }
+  const auto owner = co_await owner_of(state);
   if (owner.empty())
     co_return std::string{};
-  co_return "VirtAddr " + posted.virt_addr + " is in use: the host with the MAC " + owner +
-      " responds to it on " + posted.virt_interface +
-      ". Choose a free address, or remove it from that host. To use it anyway, add Force true";
+  co_return state.virt_addr + " is in use: the host with the MAC " + owner + " responds to it on " +
+      state.virt_interface;
+}
+
+awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, bool force) {
+  if (!config_.join_token_file.empty())
+    co_return "This node is set to join a cluster, so it creates none: remove RS_HA_JOIN_TOKEN_FILE and "
+              "restart it first";
+  if (force)
+    co_return std::string{};
+  for (const auto& address : msg::all_virt_addrs(next)) {
+    const auto used = co_await in_use(next, address);
+    if (!used.empty())
+      co_return "VirtAddr " + used +
+          ". Choose a free address, or remove it from that host. To use it anyway, add Force true";
+  }
+  const auto error = co_await try_api(config_.executor, next.api_url);
+  co_return error.empty() ? error : error + ". If only other hosts can reach that address, add Force true";
 }
 
 awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
@@ -130,6 +152,11 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
   if (net::is_ip(posted.consensus_addr) && posted.consensus_addr.find(':') == std::string::npos)
     posted.consensus_addr = to_string(net::ip_endpoint{posted.consensus_addr, config_.consensus_port});
   posted.consensus_addr = net::canonical_address(posted.consensus_addr);
+  if (posted.bind_addr.empty() && posted.consensus_addr == known_.state->consensus_addr &&
+      call.by_token.secret_hash.empty())
+    posted.bind_addr = known_.state->bind_addr;
+  if (posted.option_overrides.empty())
+    posted.option_overrides = known_.state->option_overrides;
   if (!posted
            .consensus_enabled) // a joining node repeats the cluster's spelling, which older members compare as text
     posted.virt_addr = net::canonical_address(posted.virt_addr);
@@ -161,6 +188,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
   auto& posted = call.state;
   const auto ticket = ticket_of(call);
   auto here = co_await ground();
+  here.current = state_to_enrol(*known_.state, posted, config_);
   const bool inside = here.current.consensus_enabled && !here.removed;
   auto word = membership::removed;
   if (inside) {
@@ -193,7 +221,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
     co_await links_.drop();
   }
   here.script_defect = co_await script_defect(posted.virt_interface_script);
-  const auto problem = try_listen(config_.executor, posted.consensus_addr);
+  const auto problem = try_listen(config_.executor, posted.local_addr());
   const auto reasons = joins ? refuse_join(posted, here) : refuse_bootstrap(posted, here);
   if (!reasons.empty())
     co_return refused(joins || !known_.state->consensus_enabled ? outcome::invalid : outcome::conflict,
@@ -202,21 +230,15 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
     co_return refused(outcome::invalid, "ConsensusAddr " + posted.consensus_addr +
                                             " cannot be listened on: " + problem +
                                             ": free the port or choose another");
-  std::string used_by;
-  if (!joins && !call.force)
-    used_by = co_await in_use(posted);
-  if (!used_by.empty())
-    co_return refused(outcome::invalid, used_by);
-  const auto api_url = enrolled_state(here.current, posted, config_.api_port).api_url;
-  std::string api_error;
-  if (!joins && !call.force) // the active member probes a joining node
-    api_error = co_await try_api(config_.executor, api_url);
-  if (!api_error.empty())
-    co_return refused(outcome::invalid,
-                      api_error + ". If only other hosts can reach that address, add Force true");
+  auto obstacle = config_.listen_for(posted); // undone by own_addresses if the enrolment fails
+  const auto next = enrolled_state(here.current, posted, config_.api_port);
+  if (obstacle.empty() && !joins)
+    obstacle = co_await check_founder(next, call.force);
+  if (!obstacle.empty())
+    co_return refused(outcome::invalid, obstacle);
   msg::cluster_answer out;
   if (joins)
-    out = co_await joins_.enter_cluster(std::move(posted));
+    out = co_await joins_.enter_cluster(std::move(posted), call.by_token);
   else
     out = co_await found(std::move(posted));
   if (!ticket.empty() && out.ok()) {
@@ -316,7 +338,7 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
 /// What the operator's settings make of this node's own state, with the first root and token of the cluster.
 msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
                                        const std::vector<msg::trust_root>& earlier) const {
-  auto next = enrolled_state(without_inferred_url(*known_.state, config_), posted, config_.api_port);
+  auto next = enrolled_state(state_to_enrol(*known_.state, posted, config_), posted, config_.api_port);
   // HST-10: the address clients use.
   next.active_uri = net::https_url(net::without_prefix(posted.virt_addr), config_.api_port);
   next.consensus_join = next.api_url;
@@ -334,6 +356,8 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   // First what no log tells again: should this process end now, the next start completes the rest.
   auto local = old;
   local.consensus_addr = next.consensus_addr;
+  local.bind_addr = next.bind_addr;
+  local.option_overrides = next.option_overrides;
   local.virt_interface = next.virt_interface;
   local.virt_interface_script = next.virt_interface_script;
   local.observer = next.observer;

@@ -19,6 +19,8 @@ public:
   boost::asio::awaitable<enrolment_ground> ground();
   /// The MAC of the host that answers for the virtual address of `state` on its link; empty: nobody does.
   boost::asio::awaitable<std::string> owner_of(msg::ha_state state);
+  /// Says who else has `address`, one of the virtual IPs of `state`; empty: nobody responds.
+  boost::asio::awaitable<std::string> in_use(msg::ha_state state, std::string address);
 
 private:
   /// What the cluster says of this node; its own settings and log may be old.
@@ -35,8 +37,8 @@ private:
   answer_t write_founding(const msg::ha_state& next);
   answer_t settle_founding(msg::ha_state next);
   boost::asio::awaitable<std::string> script_defect(std::string path);
-  /// Why the virtual address cannot be taken; empty: the network knows nobody who has it.
-  boost::asio::awaitable<std::string> in_use(const msg::ha_state& posted);
+  /// Empty if this node may create a cluster with that state.
+  boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, bool force);
 
   member_links& links_;
   entitlement_check& entitlement_;

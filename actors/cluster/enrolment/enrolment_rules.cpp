@@ -1,11 +1,13 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 
 #include "crypto/digest.hpp"
+#include "nodefiles/address_choice.hpp"
 #include "nodefiles/ha_state_store.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/ip_text.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace holdfast::cluster {
 
@@ -20,7 +22,7 @@ void check_consensus_addr(const msg::ha_state& posted, const enrolment_ground& g
                      "for example 10.0.0.5:8093");
     return;
   }
-  const auto at = net::parse_endpoint(posted.consensus_addr);
+  const auto at = net::parse_endpoint(posted.local_addr());
   if (!at) {
     out.push_back("ConsensusAddr '" + posted.consensus_addr +
                   "' is not an IP address with a port from 1 to 65535, such as 10.0.0.5:8093 or "
@@ -41,11 +43,6 @@ void check_consensus_addr(const msg::ha_state& posted, const enrolment_ground& g
                   "and restart it");
 }
 
-/// In either direction, because a virtual IP is often a /32 or /128. The guard applies the same rule.
-bool share_subnet(const std::string& one, const std::string& other) {
-  return net::same_network(one, other) || net::same_network(other, one);
-}
-
 /// True when the link has an address of the same network; also when VirtAddr is malformed, which is said
 /// elsewhere.
 bool fits(const msg::ha_state& posted, const host_facts& host) {
@@ -53,7 +50,7 @@ bool fits(const msg::ha_state& posted, const host_facts& host) {
   if (!wanted)
     return true;
   return std::ranges::any_of(host.addresses_on(posted.virt_interface), [&posted](const std::string& own) {
-    return share_subnet(posted.virt_addr, own);
+    return net::share_subnet(posted.virt_addr, own);
   });
 }
 
@@ -70,7 +67,7 @@ std::string own_address(const msg::ha_state& posted, const enrolment_ground& gro
   for (const auto& text : ground.host.addresses_on(posted.virt_interface)) {
     if (net::same_ip(net::without_prefix(text), virt))
       here = true;
-    else if (share_subnet(posted.virt_addr, text))
+    else if (net::share_subnet(posted.virt_addr, text))
       return {};
   }
   return here ? "is the only address of its network on VirtInterface " + posted.virt_interface
@@ -127,6 +124,18 @@ void check_virt_addr(const msg::ha_state& posted, texts& out) {
   }
 }
 
+void check_extra_addresses(const msg::ha_state& posted, enrolment_ground ground, texts& out) {
+  if (out.empty() && !posted.extra_virt_addrs.empty())
+    out = refuse_address_list(msg::all_virt_addrs(posted), posted.load_balanced);
+  const auto api_url = ground.current.api_url;
+  ground.current = posted;
+  ground.current.api_url = api_url;
+  for (const auto& address : posted.extra_virt_addrs) {
+    if (out.empty())
+      out = refuse_extra_address(address, ground);
+  }
+}
+
 void check_identity(const msg::ha_state& posted, const enrolment_ground& ground, texts& out) {
   if (!posted.consensus_id.empty() && posted.consensus_id != ground.current.consensus_id)
     out.push_back("ConsensusID " + posted.consensus_id + " is not this node's, which is " +
@@ -170,6 +179,7 @@ std::vector<std::string> refuse_bootstrap(const msg::ha_state& posted, const enr
   check_consensus_addr(posted, ground, out);
   check_virt_addr(posted, out);
   check_virtual_address(posted, ground, out);
+  check_extra_addresses(posted, ground, out);
   if (posted.observer)
     out.emplace_back("Observer is true on the first node, but an observer can never become active: enroll it "
                      "as an ordinary member first"); // SEL-13
@@ -192,7 +202,9 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
   if (!out.empty())
     return out;
   const auto ip = net::without_prefix(address);
-  const bool carried = net::same_ip(ip, net::without_prefix(ground.current.virt_addr));
+  const bool carried = std::ranges::any_of(msg::all_virt_addrs(ground.current), [ip](const std::string& one) {
+    return net::same_ip(ip, net::without_prefix(one));
+  });
   if ((ground.host.has_address(ip) && !carried && !wanted.load_balanced) ||
       net::same_ip(ip, net::without_port(wanted.consensus_addr)))
     out.push_back(std::string(ip) + " is an address of its host, which would lose it: choose a free one");
@@ -201,6 +213,32 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
   else if (!wanted.observer)
     check_virtual_address(wanted, ground, out);
   return out;
+}
+
+std::vector<std::string> refuse_extra_address(const std::string& address, enrolment_ground ground) {
+  const auto vip = msg::virtual_ip::parse(address);
+  const auto link = choose_interface(ground.host, vip, net::without_port(ground.current.local_addr()));
+  if (link)
+    ground.current.virt_interface = *link;
+  return link || ground.current.observer ? refuse_address(vip.cidr, ground) : texts{link.error()};
+}
+
+std::vector<std::string> refuse_address_list(const std::vector<std::string>& addresses, bool load_balanced) {
+  if (load_balanced && addresses.size() > 1)
+    return {"A cluster behind a load balancer has one address: configure further ones on the balancer"};
+  if (addresses.empty() || addresses.size() > msg::max_virtual_ips)
+    return {"A cluster needs from 1 to " + std::to_string(msg::max_virtual_ips) + " virtual IPs"};
+  std::set<std::string> seen;
+  for (const auto& address : addresses) {
+    const auto vip = msg::virtual_ip::parse(address);
+    if (seen.empty() && !vip.interface.empty())
+      return {"The first virtual IP is on each member's VirtInterface: omit @" + vip.interface};
+    if (auto out = refuse_address_form(vip.cidr, load_balanced); !out.empty())
+      return out;
+    if (!seen.insert(vip.ip()).second)
+      return {"The virtual IP " + vip.ip() + " would be there twice: name it once, or remove the old one"};
+  }
+  return {};
 }
 
 std::vector<std::string> refuse_join(const msg::ha_state& posted, const enrolment_ground& ground) {
@@ -213,6 +251,7 @@ std::vector<std::string> refuse_join(const msg::ha_state& posted, const enrolmen
   }
   check_consensus_addr(posted, ground, out);
   check_virtual_address(posted, ground, out);
+  check_extra_addresses(posted, ground, out);
   if (posted.consensus_join.empty())
     out.emplace_back("ConsensusJoin is empty: the introduction names no active node; get a new one once the "
                      "cluster has an active node");
@@ -232,9 +271,11 @@ msg::ha_state enrolled_state(msg::ha_state own, const msg::ha_state& posted, std
   own.virt_interface = posted.virt_interface;
   own.virt_interface_script = posted.virt_interface_script;
   own.consensus_addr = posted.consensus_addr;
+  own.bind_addr = posted.bind_addr;
+  own.extra_virt_addrs = posted.extra_virt_addrs;
   own.observer = posted.observer;
   if (own.api_url.empty())
-    own.api_url = net::https_url(net::parse_endpoint(posted.consensus_addr)->address, api_port);
+    own.api_url = net::https_url(net::parse_endpoint(posted.local_addr())->address, api_port);
   return own;
 }
 
@@ -298,7 +339,7 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
     const auto taken_by =
         member_label(id, member) +
         ": if this node replaces that member, remove the member first (holdfast ha remove " + id +
-        "); otherwise ";
+        ") or join with --replace; otherwise ";
     if (id == record.consensus_id)
       out.push_back("ConsensusID " + id + " is already a member: remove it first (holdfast ha remove)");
     if (!record.drp_id.empty() && member.drp_id == record.drp_id)

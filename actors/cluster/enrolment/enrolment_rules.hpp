@@ -43,6 +43,13 @@ struct enrolment_ground {
 [[nodiscard]] std::vector<std::string> refuse_address(const std::string& address,
                                                       const enrolment_ground& ground);
 
+/// The same for a further virtual IP, "ip/prefix[@interface]".
+[[nodiscard]] std::vector<std::string> refuse_extra_address(const std::string& address,
+                                                            enrolment_ground ground);
+/// Why these cannot be the virtual IPs of one cluster, on any host.
+[[nodiscard]] std::vector<std::string> refuse_address_list(const std::vector<std::string>& addresses,
+                                                           bool load_balanced);
+
 /// What any enrolment makes of the state of a node: `own`, with the settings posted for it. The first member
 /// and one that joins add what differs.
 [[nodiscard]] msg::ha_state enrolled_state(msg::ha_state own, const msg::ha_state& posted,
@@ -72,6 +79,7 @@ struct candidate {
   std::uint64_t protocol = net::newest_protocol;        ///< newest it speaks with members (VER-03)
   std::uint64_t oldest_protocol = net::oldest_protocol; ///< and the oldest
   log_end log{};
+  std::string replaces{}; ///< see msg::token_join
 };
 [[nodiscard]] std::vector<std::string> refuse_candidate(const candidate& who,
                                                         const msg::cluster_facts& cluster,

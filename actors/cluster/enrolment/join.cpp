@@ -1,6 +1,7 @@
 #include "actors/cluster/enrolment/join.hpp"
 
 #include "actors/cluster/enrolment/admission.hpp"
+#include "actors/cluster/enrolment/cluster_proof.hpp"
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/trust_view.hpp"
@@ -32,31 +33,16 @@ constexpr std::size_t answer_limit = std::size_t{1} << 20;
 
 } // namespace
 
-/// Whoever holds a root's key and the certificate this connection shows is the cluster; before that it is
-/// told nothing.
-awaitable<std::string> join::prove(net::http_client& client, const net::http_url& url,
-                                   const std::vector<msg::trust_root>& roots, std::string& fingerprint) {
-  const auto nonce = std::string(own_certificate_nonce) + net::random_hex(32);
-  net::client_request request;
-  request.method = "POST";
-  request.target = "/api/v3/system/consensus/prove";
-  request.headers.emplace_back("Content-Type", "application/json");
-  request.body = msg::json_object().text("Nonce", nonce).take();
-  const auto response = co_await client.send(url, request, call_limit, answer_limit);
-  if (response.failure)
-    co_return response.failure.message;
-  rapidjson::Document doc;
-  if (response.status != 200 || !msg::parse_object(response.body, doc))
-    co_return protocol::decode_error(response.status, response.body).messages.front();
-  fingerprint = client.last_fingerprint();
-  const auto raw = net::from_base64(msg::text_at(doc, "Signature")).value_or("");
-  const std::vector<std::uint8_t> signature(raw.begin(), raw.end());
-  for (const auto& root : roots_that_prove(roots)) {
-    if (net::signature_holds(root, proof_text(nonce, fingerprint), signature))
-      co_return std::string{};
-  }
-  co_return "it cannot prove that it belongs to the cluster of the introduction: get a new introduction, and "
-            "check which server has that address";
+/// Pins `client` to the node at intent.join_url, if that holds a root's key. Empty, or why not.
+awaitable<std::string> join::prove(net::http_client& client, join_intent& intent) {
+  std::vector<std::string> roots;
+  for (const auto& root : roots_that_prove(intent.state.roots))
+    roots.push_back(root.info().fingerprint);
+  const auto proven = co_await verify_cluster(client, intent.join_url, roots, call_limit);
+  if (!proven)
+    co_return "The node at " + intent.join_url + " was not accepted as the cluster: " + proven.error();
+  intent.fingerprint = *proven;
+  co_return std::string{};
 }
 
 awaitable<msg::cluster_answer> join::tell_active(net::http_client& client, const join_intent& intent,
@@ -75,16 +61,18 @@ awaitable<msg::cluster_answer> join::tell_active(net::http_client& client, const
   request.target = "/api/v3/system/consensus/members";
   request.headers.emplace_back("Content-Type", "application/json");
   request.headers.emplace_back("Authorization", "Bearer " + intent.state.token);
-  request.body = protocol::encode_admission({phase,
-                                             {},
-                                             record,
-                                             intent.state.ha_id,
-                                             intent.state.load_balanced,
-                                             intent.state.virt_addr,
-                                             net::oldest_protocol,
-                                             net::newest_protocol,
-                                             own_log.index,
-                                             own_log.chain});
+  request.body =
+      protocol::encode_admission({phase,
+                                  {},
+                                  record,
+                                  intent.state.ha_id,
+                                  intent.state.load_balanced,
+                                  intent.state.virt_addr,
+                                  net::oldest_protocol,
+                                  net::newest_protocol,
+                                  own_log.index,
+                                  own_log.chain,
+                                  phase == msg::admission_phase::check ? replaces_ : std::nullopt});
   const auto response = co_await client.send(*url, request, call_limit, answer_limit);
   if (response.failure)
     co_return refused(response.failure.sent ? outcome::unknown : outcome::unavailable,
@@ -112,14 +100,14 @@ net::peer_settings join::trial_settings(const msg::ha_state& posted) const {
   net::peer_settings out;
   out.cluster_id = trial_cluster;
   out.node_id = known_.state->consensus_id;
-  if (const auto own = net::parse_address(posted.consensus_addr, why))
+  if (const auto own = net::parse_address(posted.local_addr(), why))
     out.own = *own;
   return out;
 }
 
 /// What the operator's settings make of this node's own state.
 msg::ha_state join::joined_state(const msg::ha_state& posted) const {
-  auto next = enrolled_state(without_inferred_url(*known_.state, config_), posted, config_.api_port);
+  auto next = enrolled_state(state_to_enrol(*known_.state, posted, config_), posted, config_.api_port);
   next.consensus_join = posted.consensus_join;
   next.active_uri = posted.active_uri;
   next.roots = posted.roots;
@@ -128,8 +116,10 @@ msg::ha_state join::joined_state(const msg::ha_state& posted) const {
   return next;
 }
 
-awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
+awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const msg::token_join& by_token) {
   join_intent intent;
+  intent.token_hash = by_token.secret_hash;
+  replaces_ = by_token.replaces.empty() ? std::nullopt : std::optional(by_token.replaces);
   intent.before = *known_.state;
   intent.old_raft_id = known_.own_raft_id();
   intent.join_url = posted.consensus_join;
@@ -138,10 +128,9 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
   auto url = net::parse_url(intent.join_url, 8092, why);
   if (!url)
     co_return refused(outcome::invalid, "ConsensusJoin " + intent.join_url + ": " + why);
-  url->own_certificate = true;
   std::string unfit;
   try {
-    (void)make_credentials(posted.roots, known_.state->consensus_id, posted.consensus_addr, config_);
+    (void)credentials_for(posted, known_.state->consensus_id, config_);
   } catch (const std::exception& error) {
     unfit = error.what();
   }
@@ -149,13 +138,8 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
     co_return refused(outcome::invalid, "Roots cannot be used: " + unfit +
                                             ": get a new introduction from the cluster as a superuser");
   net::http_client client(config_.executor, {});
-  if (const auto error = co_await prove(client, *url, posted.roots, intent.fingerprint); !error.empty())
-    co_return refused(outcome::bad_peer,
-                      "The node at " + intent.join_url + " was not accepted as the cluster: " + error);
-  net::http_client_options pinned;
-  pinned.verify = net::verify_mode::fingerprint;
-  pinned.fingerprint = intent.fingerprint;
-  client.reconfigure(pinned);
+  if (const auto error = co_await prove(client, intent); !error.empty())
+    co_return refused(outcome::bad_peer, error);
 
   auto agreed = co_await agree(client, intent, posted);
   const auto names_own_id = [&intent](const std::string& reason) {
@@ -171,7 +155,7 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted) {
         .warn();
     agreed = co_await agree(client, intent, posted);
   }
-  if (!agreed.ok())
+  if (!agreed.ok() || replaces_)
     co_return agreed;
   intent.backup_dir = new_backup_dir(config_.base_root, config_.wal, std::time(nullptr));
   if (const auto error = co_await enter(intent); !error.empty()) {
@@ -196,7 +180,7 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
   std::optional<reach_door> door;
   std::string unfit;
   try {
-    shown = make_credentials(posted.roots, settings.node_id, posted.consensus_addr, config_);
+    shown = credentials_for(posted, settings.node_id, config_);
     door.emplace(config_.executor, settings, *shown);
   } catch (const std::exception& error) {
     unfit = error.what();
@@ -219,7 +203,7 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
   settings.cluster_id = intent.cluster_id;
   std::string why;
   for (const auto& member : intent.members) {
-    const auto where = net::parse_address(member.consensus_addr, why);
+    const auto where = net::parse_target_address(member.consensus_addr, why);
     auto error = why;
     if (where)
       error = co_await try_reach(config_.executor, settings, *shown, member.raft_id, *where);
@@ -239,7 +223,8 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
 awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
   auto& progress = known_.enrolment;
   progress.end_enrolment(); // the join that is under way keeps others out from here on
-  const auto deadline = runtime::clock::now() + vote_limit;
+  const auto deadline =
+      runtime::clock::now() + (intent.token_hash.empty() ? vote_limit : 0s); // a token's holder polls
   while ((progress.join() != nullptr || progress.returns()) && runtime::clock::now() < deadline &&
          !known_.closed)
     co_await progress.changed(deadline);

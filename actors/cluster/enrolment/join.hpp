@@ -18,7 +18,7 @@ public:
       : cluster_part(with), links_(links), records_(records), repair_(repair), backups_(backups) {}
 
   /// Goes into the cluster at posted.consensus_join. Status 202: it is still catching up.
-  answer_t enter_cluster(msg::ha_state posted);
+  answer_t enter_cluster(msg::ha_state posted, const msg::token_join& by_token = without_token);
   /// Tells the cluster at posted.consensus_join this member's key, and takes the trust that was posted; id and log
   /// stay. Status 404: the cluster has no such member (any more).
   answer_t renew(msg::ha_state posted);
@@ -26,9 +26,7 @@ public:
   boost::asio::awaitable<bool> settle(const msg::consensus_status& status);
 
 private:
-  boost::asio::awaitable<std::string> prove(net::http_client& client, const net::http_url& url,
-                                            const std::vector<msg::trust_root>& roots,
-                                            std::string& fingerprint);
+  boost::asio::awaitable<std::string> prove(net::http_client& client, join_intent& intent);
   answer_t tell_active(net::http_client& client, const join_intent& intent, msg::admission_phase phase,
                        log_end own_log = {});
   boost::asio::awaitable<log_end> find_log_end();
@@ -47,6 +45,8 @@ private:
   member_records& records_;
   state_repair& repair_;
   backup_care& backups_;
+  std::optional<std::string> replaces_; ///< of the current attempt
+  static inline const msg::token_join without_token{};
 };
 
 } // namespace holdfast::cluster

@@ -73,10 +73,11 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
   std::string hostname;
   if (known_.records.global)
     hostname = known_.records.global->server_hostname;
-  co_return msg::cluster_answer::of(
-      msg::introduction{state.load_balanced, state.enabled, state.consensus_enabled,
-                        to_join != nullptr ? to_join->api_url : state.consensus_join, state.virt_addr,
-                        hostname, state.active_uri, state.token, state.ha_id, state.valid, state.roots});
+  co_return msg::cluster_answer::of(msg::introduction{
+      state.load_balanced, state.enabled, state.consensus_enabled,
+      to_join != nullptr ? to_join->api_url : state.consensus_join, state.virt_addr, hostname,
+      state.active_uri, state.token, state.ha_id, state.valid, state.roots,
+      state.extra_virt_addrs.empty() ? std::nullopt : std::optional(state.extra_virt_addrs)});
 }
 
 awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
@@ -121,7 +122,8 @@ awaitable<msg::cluster_answer> join_tickets::redeem(msg::redeem_ticket call) {
                           : msg::object_ref{};
   msg::ticket_record ticket;
   const std::string not_good = "The ticket is unknown, used or expired: get a new one";
-  if (nonce.size() < 16 || !object || !msg::parse_record(object->json, ticket) ||
+  // A join token has no stored secret, so anybody could compute this proof for it.
+  if (nonce.size() < 16 || !object || !msg::parse_record(object->json, ticket) || ticket.secret.empty() ||
       ticket.expires_ms < static_cast<std::uint64_t>(msg::wall_ms()) ||
       !net::same_secret(
           call.proof, net::hmac_sha256_hex(ticket.secret, ticket_text(id, nonce, config_.own_fingerprint()))))
@@ -169,13 +171,16 @@ awaitable<std::string> join_tickets::use(const msg::join_ticket& ticket, msg::ha
     co_return "the issuing node could not be contacted (see join_ticket_not_used in this node's log); check "
               "that this node reaches the cluster's API, then get a new ticket";
   }
-  auto parsed = msg::parse_ha_state(response.body);
-  const auto* given = std::get_if<msg::parsed_ha_state>(&parsed);
+  const auto given = json::decode<msg::introduction>(response.body);
   if (response.status == 503)
     co_return "the cluster cannot be joined right now: try again in a moment";
-  if (response.status != 200 || given == nullptr)
+  if (response.status != 200 || !given)
     co_return "the cluster did not accept the ticket: get a new one";
-  const auto& from = given->state;
+  adopt_introduction(*given, posted);
+  co_return std::string{};
+}
+
+void adopt_introduction(const msg::introduction& from, msg::ha_state& posted) {
   posted.enabled = from.enabled;
   posted.consensus_enabled = from.consensus_enabled;
   posted.consensus_join = from.consensus_join;
@@ -185,7 +190,7 @@ awaitable<std::string> join_tickets::use(const msg::join_ticket& ticket, msg::ha
   posted.active_uri = from.active_uri;
   posted.roots = from.roots;
   posted.token = from.token;
-  co_return std::string{};
+  posted.extra_virt_addrs = from.extra_virt_addrs.value_or(std::vector<std::string>());
 }
 
 } // namespace holdfast::cluster

@@ -10,6 +10,9 @@ namespace holdfast::cluster {
 [[nodiscard]] std::vector<std::string> find_expired_tickets(const msg::object_view& view,
                                                             std::uint64_t now_ms);
 
+/// Copies the settings of the cluster.
+void adopt_introduction(const msg::introduction& from, msg::ha_state& posted);
+
 class join_tickets : cluster_part {
 public:
   explicit join_tickets(const cluster_tools& with) : cluster_part(with) {}

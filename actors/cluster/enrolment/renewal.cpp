@@ -27,16 +27,10 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   if (!url || posted.roots.empty() || posted.token.empty())
     co_return refused(outcome::invalid,
                       "ConsensusJoin, Roots or Token of the introduction are missing: get a new one");
-  url->own_certificate = true;
   net::http_client client(config_.executor, {});
-  const auto stranger = co_await prove(client, *url, posted.roots, who.fingerprint);
+  const auto stranger = co_await prove(client, who);
   if (!stranger.empty())
-    co_return refused(outcome::bad_peer,
-                      "The node at " + who.join_url + " was not accepted as the cluster: " + stranger);
-  net::http_client_options pinned;
-  pinned.verify = net::verify_mode::fingerprint;
-  pinned.fingerprint = who.fingerprint;
-  client.reconfigure(pinned);
+    co_return refused(outcome::bad_peer, stranger);
   auto told = co_await tell_active(client, who, msg::admission_phase::renew);
   if (!told.ok())
     co_return told;

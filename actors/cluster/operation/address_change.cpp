@@ -5,6 +5,8 @@
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 
+#include <fmt/ranges.h>
+
 namespace holdfast::cluster {
 
 using boost::asio::awaitable;
@@ -14,23 +16,57 @@ namespace {
 constexpr std::chrono::seconds carry_answer_limit{3};
 constexpr std::chrono::seconds address_change_limit{45}; ///< what the active may take
 
+/// The virtual IPs after `call`. Adding one that is there changes nothing.
+std::vector<std::string> addresses_after(msg::global_record global, const msg::change_address& call) {
+  const std::vector<std::string> none;
+  global.extra_virt_addrs = call.extra.value_or(global.extra_virt_addrs);
+  if (!call.address.empty())
+    global.virt_addr = call.address;
+  auto out = msg::all_virt_addrs(global);
+  for (auto& address : out)
+    address = msg::virtual_ip::parse(address).text();
+  for (const auto& address : call.remove.value_or(none))
+    std::erase_if(out, [&address](const std::string& one) {
+      return net::same_ip(net::without_prefix(one), net::without_prefix(address));
+    });
+  for (const auto& address : call.add.value_or(none)) {
+    if (const auto text = msg::virtual_ip::parse(address).text(); std::ranges::count(out, text) == 0)
+      out.push_back(text);
+  }
+  return out;
+}
+
+std::vector<std::string> refuse_address_call(const msg::global_record& global,
+                                             const msg::change_address& call) {
+  if (call.address.empty() && !call.extra && !call.add && !call.remove)
+    return refuse_address_form({}, global.load_balanced);
+  for (const auto& address : call.remove.value_or(std::vector<std::string>())) {
+    const auto is_it = [&address](const std::string& one) {
+      return net::same_ip(net::without_prefix(one), net::without_prefix(address));
+    };
+    if (std::ranges::none_of(msg::all_virt_addrs(global), is_it))
+      return {"'" + address + "' is not a virtual IP of this cluster: holdfast vip status lists them"};
+  }
+  return refuse_address_list(addresses_after(global, call), global.load_balanced);
+}
+
 } // namespace
 
-awaitable<msg::cluster_answer> address_change::judge(std::string address) {
+awaitable<msg::cluster_answer> address_change::judge(std::string address, bool extra) {
   const auto here = co_await enrols_.ground();
-  auto reasons = refuse_address(address, here);
+  auto reasons = extra ? refuse_extra_address(address, here) : refuse_address(address, here);
   co_return reasons.empty() ? msg::cluster_answer{} : refused(outcome::invalid, std::move(reasons));
 }
 
 /// Members without a vote are asked too: a guard takes the address off its host, also when that is the host's own.
-awaitable<std::vector<std::string>> address_change::objections(std::string address, bool force) {
+awaitable<std::vector<std::string>> address_change::objections(std::string address, bool extra, bool force) {
   std::vector<std::string> out;
-  const msg::member_request request = msg::check_address{address};
+  const msg::member_request request = msg::check_address{address, extra};
   const auto members = known_.records.members;
   for (const auto& [id, record] : members) {
     msg::cluster_answer told;
     if (id == known_.state->consensus_id)
-      told = co_await judge(address);
+      told = co_await judge(address, extra);
     else
       told = co_await others_.ask(record, request, carry_answer_limit);
     if (told.status == outcome::invalid) {
@@ -43,15 +79,16 @@ awaitable<std::vector<std::string>> address_change::objections(std::string addre
     }
   }
   auto wanted = *known_.state;
-  const bool same_host = net::same_ip(net::without_prefix(wanted.virt_addr), net::without_prefix(address));
-  wanted.virt_addr = address;
+  const bool same_host = std::ranges::any_of(msg::all_virt_addrs(wanted), [&address](const std::string& one) {
+    return net::same_ip(net::without_prefix(one), net::without_prefix(address));
+  });
+  if (!extra)
+    wanted.virt_addr = address;
   if (!out.empty() || force || same_host)
     co_return out;
-  const auto owner = co_await enrols_.owner_of(wanted);
-  if (!owner.empty())
-    out.push_back(address + " is in use: the host with the MAC " + owner + " responds to it on " +
-                  wanted.virt_interface +
-                  ". Choose a free address, or repeat with ?force=true to use it anyway");
+  const auto used = co_await enrols_.in_use(wanted, address);
+  if (!used.empty())
+    out.push_back(used + ". Choose a free address, or repeat with ?force=true to use it anyway");
   co_return out;
 }
 
@@ -60,8 +97,9 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
   if (!known_.state->consensus_enabled || !known_.records.global)
     co_return refused(outcome::conflict,
                       config_.name + " is not in a cluster: set the virtual IP when you enroll it");
-  if (const auto reasons = refuse_address_form(call.address, known_.state->load_balanced); !reasons.empty())
-    co_return refused(outcome::invalid, reasons);
+  if (const auto why = needs_setup_format(known_, "several virtual IPs");
+      !why.empty() && (call.extra || call.add || call.remove))
+    co_return refused(outcome::conflict, why);
   const auto raw = co_await node_.status_for_command();
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
     co_return co_await others_.relay(call, address_change_limit);
@@ -71,15 +109,28 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
   const auto closed = gate_.keep_newcomers_out();
   if (!closed || !known_.records.global)
     co_return refused(outcome::conflict, std::string(format_gate::busy_text));
-  const auto before = known_.records.global->virt_addr;
-  auto out = msg::cluster_answer::of(msg::changed_address{call.address, before});
-  if (net::same_address(before, call.address))
-    co_return out;
-  auto reasons = co_await objections(call.address, call.force);
+  const auto view = co_await node_.view(msg::consistency::local); // known_ may lack the previous change
+  const auto present = view ? msg::read_cluster_facts(*view).global : std::nullopt;
+  if (!present)
+    co_return refused(outcome::unavailable,
+                      "The cluster's settings cannot be read now: try again in a moment");
+  auto reasons = refuse_address_call(*present, call);
+  const auto before = addresses_after(*present, {});
+  const auto after = addresses_after(*present, call);
+  for (std::size_t i = 0; i < after.size() && reasons.empty(); ++i) {
+    if (i == 0 ? after[0] != before[0] : std::ranges::count(present->extra_virt_addrs, after[i]) == 0)
+      reasons = co_await objections(after[i], i > 0, call.force);
+  }
   if (!reasons.empty())
     co_return refused(outcome::invalid, std::move(reasons));
-  std::function<void(msg::global_record&)> move_it = [&call](msg::global_record& global) {
-    global.virt_addr = call.address;
+  msg::changed_address changed{after.front(), present->virt_addr};
+  if (after.size() > 1)
+    changed.extra.emplace(after.begin() + 1, after.end());
+  auto out = msg::cluster_answer::of(changed);
+  if (after == before)
+    co_return out;
+  std::function<void(msg::global_record&)> move_it = [&after](msg::global_record& global) {
+    msg::set_virt_addrs(global, after);
   };
   const auto written = co_await gate_.change_global(std::move(move_it), call.principal);
   if (written.status == msg::write_status::unknown)
@@ -88,12 +139,14 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
   if (written.status != msg::write_status::applied)
     co_return refused(outcome::unavailable,
                       "The address was not changed (" + written.reason + "): try again in a moment");
+  const auto from = fmt::format("{}", fmt::join(before, ", "));
+  const auto to = fmt::format("{}", fmt::join(after, ", "));
   msg::log_line("address_changed")
-      .with("from", before)
-      .with("to", call.address)
+      .with("from", from)
+      .with("to", to)
       .with("principal", call.principal)
       .with("index", written.index)
-      .journal("The virtual IP is " + call.address + " now; it was " + before + ".")
+      .journal("The virtual IP is " + to + " now; it was " + from + ".")
       .info();
   co_return out;
 }

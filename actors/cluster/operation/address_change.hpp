@@ -17,10 +17,10 @@ public:
   /// On the active, also when another member was asked.
   answer_t change(msg::change_address call);
   /// 422 with the reasons why this member cannot carry that address.
-  answer_t judge(std::string address);
+  answer_t judge(std::string address, bool extra = false);
 
 private:
-  boost::asio::awaitable<std::vector<std::string>> objections(std::string address, bool force);
+  boost::asio::awaitable<std::vector<std::string>> objections(std::string address, bool extra, bool force);
 
   enrolment& enrols_;
   format_gate& gate_;

@@ -59,6 +59,7 @@ msg::ha_state state_alone(const msg::ha_state& member) {
   out.consensus_id = member.consensus_id;
   out.valid = member.valid;
   out.unknown = member.unknown;
+  out.option_overrides = member.option_overrides;
   return out;
 }
 

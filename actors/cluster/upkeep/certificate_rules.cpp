@@ -33,8 +33,10 @@ net::cluster_front front_at(const std::string& virt_addr, bool load_balanced) {
 }
 
 net::certificate_names names_of_cluster(const msg::global_record& global) {
-  return net::names_among(
-      {std::string(net::without_prefix(global.virt_addr)), global.server_hostname, global.ha_id});
+  auto names = front_of(global).extra_ips;
+  names.insert(names.begin(),
+               {std::string(net::without_prefix(global.virt_addr)), global.server_hostname, global.ha_id});
+  return net::names_among(names);
 }
 
 bool is_locked(const msg::cluster_facts& facts) {

@@ -4,6 +4,7 @@
 
 #include "net/tls/api_certificate.hpp"
 #include "store/cluster_records.hpp"
+#include "util/ip_text.hpp"
 
 #include <chrono>
 #include <optional>
@@ -12,6 +13,13 @@ namespace holdfast::cluster {
 
 /// `virt_addr`: as in the cluster's settings, with or without a prefix.
 [[nodiscard]] net::cluster_front front_at(const std::string& virt_addr, bool load_balanced);
+/// Of an ha_state or a global_record.
+[[nodiscard]] net::cluster_front front_of(const auto& settings) {
+  auto out = front_at(settings.virt_addr, settings.load_balanced);
+  for (const auto& address : settings.extra_virt_addrs)
+    out.extra_ips.emplace_back(net::without_prefix(address));
+  return out;
+}
 /// Under which clients reach the cluster: its virtual address, host name and HaID.
 [[nodiscard]] net::certificate_names names_of_cluster(const msg::global_record& global);
 

@@ -23,8 +23,7 @@ void cluster_certificate::show(const msg::cluster_facts& facts) {
   if (member && (!facts.global || is_locked(facts))) // what was shown last goes on
     return;
   shown_ = member ? facts.certificate : msg::certificate_record{};
-  const auto where =
-      member ? front_at(facts.global->virt_addr, facts.global->load_balanced) : net::cluster_front{};
+  const auto where = member ? front_of(*facts.global) : net::cluster_front{};
   config_.show_cluster(net::pem_pair(shown_.cert, shown_.key), where);
 }
 

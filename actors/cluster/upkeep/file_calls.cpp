@@ -29,7 +29,7 @@ void file_calls::tell() {
   out->self = known_.own_raft_id();
   out->alone = !known_.state->consensus_enabled;
   out->credentials = links_.shown();
-  if (const auto own = net::parse_endpoint(known_.state->consensus_addr))
+  if (const auto own = net::parse_endpoint(known_.state->local_addr()))
     out->own_ip = own->address;
   if (!known_.role.active.is_nil()) {
     out->active_raft = to_string(known_.role.active);

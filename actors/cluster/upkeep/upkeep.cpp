@@ -49,6 +49,7 @@ awaitable<bool> upkeep::look() {
     co_return false;
   if (read && read.value->view) {
     known_.records = msg::read_cluster_facts(*read.value->view);
+    with_.addresses.map_records();
     known_.backup_made_ms = msg::read_backup_record(*read.value->view).made_ms;
     expired_tickets_ = find_expired_tickets(*read.value->view, static_cast<std::uint64_t>(msg::wall_ms()));
   }
@@ -69,6 +70,7 @@ awaitable<bool> upkeep::look() {
     co_await follow_with_state(view, seen);
   if (known_.closed)
     co_return false;
+  co_await with_.addresses.follow(seen);
   const auto link_error = co_await with_.links.set_up();
   msg::log_line("links_not_set_up").track(link_error);
   with_.begin_errands();
@@ -170,6 +172,7 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
   next.ha_id = global.ha_id;
   next.load_balanced = global.load_balanced;
   next.virt_addr = global.virt_addr;
+  next.extra_virt_addrs = global.extra_virt_addrs;
   next.active_uri = net::https_url(net::without_prefix(global.virt_addr), config_.api_port);
   take_trust(next);
   if (const auto own = known_.records.members.find(next.consensus_id); own != known_.records.members.end()) {
@@ -203,14 +206,19 @@ awaitable<bool> upkeep::lead(const msg::consensus_status& status) {
     if (active && gone && members->is_gone(*gone))
       co_await with_.records.forget(record, "system");
   }
-  const auto* self = find_member(members, known_.own_raft_id());
-  if (self != nullptr && !net::same_address(self->address, known_.state->consensus_addr)) {
+  for (const auto& member : members->members) {
+    const auto* record = active ? known_.records.by_raft_id(to_string(member.id)) : nullptr;
+    const auto address = member.id == members->self ? known_.state->consensus_addr
+                         : record != nullptr        ? record->consensus_addr
+                                                    : member.address;
+    if (net::same_address(member.address, address))
+      continue;
     raft::membership_change change;
     change.kind = raft::change_kind::set_address;
-    change.id = self->id;
-    change.address = known_.state->consensus_addr;
-    co_await node_.change_members(change);
-    co_return false;
+    change.id = member.id;
+    change.address = address;
+    const auto changed = co_await node_.change_members(change);
+    co_return changed.done;
   }
   const auto learner = std::find_if(members->members.begin(), members->members.end(),
                                     [](const msg::member_info& member) { return !member.votes; });

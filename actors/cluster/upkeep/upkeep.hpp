@@ -4,6 +4,7 @@
 
 #include "actors/cluster/enrolment/admission.hpp"
 #include "actors/cluster/enrolment/join.hpp"
+#include "actors/cluster/operation/own_addresses.hpp"
 #include "actors/cluster/routing.hpp"
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 #include "actors/cluster/upkeep/copies.hpp"
@@ -28,6 +29,7 @@ public:
     state_repair& repair;
     copies& copied;
     backup_care& backups;
+    own_addresses& addresses;
     std::function<void()> begin_errands; ///< what takes longer than a look may, once the links are set up
   };
   upkeep(const cluster_tools& with, parts others) : cluster_part(with), with_(std::move(others)) {}

@@ -242,8 +242,8 @@ awaitable<std::string> contact_host::put_trust_into_log(msg::transaction& tx) {
   const std::string key(msg::global_key);
   if (read.value->view->get(prefix, key))
     co_return std::string();
-  const auto gate = co_await config_.ask->ask(config_.replay, registration_limit, msg::gate_atom::value,
-                                              msg::newest_format);
+  const auto gate =
+      co_await config_.ask->ask(config_.replay, registration_limit, msg::gate_atom::value, msg::pair_format);
   if (!gate || gate.value->status != msg::write_status::applied)
     co_return "The log could not be moved to its newest format";
   const auto state = config_.ha_state();
@@ -253,7 +253,7 @@ awaitable<std::string> contact_host::put_trust_into_log(msg::transaction& tx) {
   global.virt_addr = state->virt_addr;
   global.enabled = true;
   global.cluster_id = state->consensus_id; // as the first root is called
-  global.format = msg::newest_format;
+  global.format = msg::pair_format;
   msg::token_record token;
   token.current = state->token;
   const std::string secrets(msg::cluster_secrets_prefix);

@@ -99,6 +99,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](vitals_atom, const host_vitals&) {},
       [](listener_atom, std::uint32_t) {},
       [](unreached_atom, const std::string&) {},
+      [](prefer_atom, const role_preferences&) {},
       [](digest_atom, const std::string&, const std::string&) {},
       [refusal](drain_atom, std::uint32_t) { return refusal; },
       [](files_atom, const files_fitness&) {},

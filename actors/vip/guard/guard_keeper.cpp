@@ -180,7 +180,9 @@ private:
   /// How long the worker may go on after the daemon's end. It waits for the script that removes the address,
   /// and the script has a limit of its own.
   [[nodiscard]] mono_ns farewell_until() const {
-    const mono_ns script = page_.script_until.load(std::memory_order_acquire);
+    mono_ns script = 0;
+    for (std::size_t i = 0; i < page_.used; ++i)
+      script = std::max(script, page_.address(i).script_until.load(std::memory_order_acquire));
     const mono_ns itself = replaced_ ? spawned_at_ + last_farewell_limit : gone_at_ + farewell_limit;
     return std::max(itself, script == 0 ? 0 : script + farewell_limit);
   }

@@ -1,4 +1,4 @@
-// The half of the guard's worker that speaks with the kernel and the network: what became of the link and of
+// The part of address_guard that speaks with the kernel and the network: what became of the link and of
 // the address, who else claims it, and the announcements and questions that go out.
 #include "actors/vip/guard/guard_worker.hpp"
 
@@ -10,7 +10,7 @@
 
 namespace holdfast::vip {
 
-void guard_worker::look_at_link() {
+void address_guard::look_at_link() {
   if (!netlink_ || !address_)
     return;
   const auto now = config_.script.empty() ? netlink_->find_link_for(config_.interface, *address_)
@@ -18,22 +18,23 @@ void guard_worker::look_at_link() {
   if (!now)
     return; // no answer is no news: the link counts as before, and the watch asks again
   const bool changed = now->index != link_.index || now->mac != link_.mac;
-  if (now->index != link_.index && now->index != 0 && packets_)
-    (void)packets_->hear(now->index, *address_);
+  const bool other_link = now->index != link_.index && now->index != 0;
   link_ = *now;
+  if (other_link)
+    worker_.listen_for_claims();
   perform(rules_.link(mono_now(), now->usable(), changed));
 }
 
 /// Has the watch look again and again, because events alone do not do: the kernel drops them when many come
 /// at once.
-void guard_worker::look_regularly() {
+void address_guard::look_regularly() {
   if (watch_)
     watch_->look_at(
         address_ ? std::optional{kernel_watch::subject{config_.interface, *address_, !config_.script.empty()}}
                  : std::nullopt);
 }
 
-void guard_worker::on_sight() {
+void address_guard::on_sight() {
   const auto seen = watch_->take();
   if (!seen.macs.empty())
     own_macs_ = seen.macs;
@@ -57,27 +58,27 @@ void guard_worker::on_sight() {
 }
 
 /// Takes the address off when somebody put it on although this node does not hold it.
-void guard_worker::remove_stray() {
-  if (rules_.holding() || !config_.script.empty() || !missing_.empty() || !may_stand())
+void address_guard::remove_stray() {
+  if (done_ || rules_.holding() || !config_.script.empty() || !worker_.missing_.empty() || !may_stand())
     return;
   if (owed_.empty())
     once_off_ = {{guard_act::tell_daemon, guard_note::stray}};
   remove();
 }
 
-bool guard_worker::may_stand() {
+bool address_guard::may_stand() {
   const auto found = netlink_->find_address(*address_);
   return !found || !found->empty();
 }
 
-bool guard_worker::surely_stands() {
+bool address_guard::surely_stands() {
   const auto found = netlink_->find_address(*address_);
   return found && !found->empty();
 }
 
-void guard_worker::on_netlink(const netlink_event& event) {
+void address_guard::on_netlink(const netlink_event& event) {
   using what = netlink_event::what;
-  if (!address_)
+  if (!address_ || !watch_)
     return;
   const bool of_address = event.kind == what::address_deleted || event.kind == what::address_added;
   if (of_address && event.address.index == link_.index)
@@ -108,8 +109,8 @@ void guard_worker::on_netlink(const netlink_event& event) {
   }
 }
 
-void guard_worker::on_frame(std::span<const std::uint8_t> bytes) {
-  if (!address_)
+void address_guard::on_frame(int link, std::span<const std::uint8_t> bytes) {
+  if (!address_ || link != link_.index)
     return;
   const auto who = claimed_by(bytes, *address_);
   if (!who || *who == link_.mac)
@@ -127,7 +128,7 @@ void guard_worker::on_frame(std::span<const std::uint8_t> bytes) {
   }
 }
 
-void guard_worker::announce() {
+void address_guard::announce() {
   if (!packets_ || !address_ || link_.index == 0)
     return;
   bool sent = false;
@@ -139,44 +140,18 @@ void guard_worker::announce() {
     tell(guard_note::announced, {});
 }
 
-void guard_worker::handle(const to_guard::probe& m) {
+void address_guard::handle(const to_guard::probe& m) {
   if (!address_ || !packets_ || link_.index == 0 ||
       packets_->send(link_.index, probe(*address_, link_.mac)) != 0) {
-    send(to_daemon::probe_result{});
+    worker_.send(to_daemon::probe_result{});
     return;
   }
   probe_until_ = mono_now() + std::min<std::uint16_t>(m.wait_ms, 1000) * mono_ms;
 }
 
-void guard_worker::handle(const to_guard::find_owner& m) {
-  const auto address = parse_cidr(m.cidr);
-  const auto link = netlink_ && address && valid_interface_name(m.interface)
-                        ? netlink_->find_link(m.interface)
-                        : std::nullopt;
-  if (!link || link->index == 0)
-    return send(to_daemon::answer{m.nonce, {}}); // a missing link is reported by other means
-  if (search_) // one search at a time: the earlier question goes without an answer
-    send(to_daemon::answer{search_for_, {}});
-  search_for_ = m.nonce;
-  try {
-    search_.emplace(mono_now(), *address, *link, netlink_->list_macs());
-  } catch (const std::system_error&) {
-    search_.reset();
-    send(to_daemon::answer{m.nonce, {}});
-  }
-}
-
-void guard_worker::on_search() {
-  if (search_->poll(mono_now())) {
-    const auto owner = search_->owner();
-    search_.reset();
-    send(to_daemon::answer{search_for_, owner ? to_text(*owner) : std::string{}});
-  }
-}
-
-void guard_worker::finish_probe(const std::string& mac) {
+void address_guard::finish_probe(const std::string& mac) {
   probe_until_ = 0;
-  send(to_daemon::probe_result{mac});
+  worker_.send(to_daemon::probe_result{mac});
 }
 
 } // namespace holdfast::vip

@@ -1,4 +1,4 @@
-// The half of the guard's worker that makes sure that an address is off: removals are owed until they worked,
+// The part of address_guard that makes sure that an address is off: removals are owed until they worked,
 // by the kernel at once, by the operator's script when it has ended well. What follows from the address being
 // off (a word to the daemon, tickets to the members, the readiness of an heir) waits for that.
 #include "actors/vip/guard/guard_worker.hpp"
@@ -23,7 +23,7 @@ constexpr int most_repeats = 20;
 
 } // namespace
 
-void guard_worker::remove() {
+void address_guard::remove() {
   add_wanted_ = false;
   if (watch_)
     watch_->stop_renewing(); // a renewal under way would put the address back
@@ -38,7 +38,7 @@ void guard_worker::remove() {
   settle();
 }
 
-void guard_worker::owe(const to_guard::configure& what) {
+void address_guard::owe(const to_guard::configure& what) {
   const auto known =
       std::find_if(owed_.begin(), owed_.end(), [&](const removal& owed) { return owed.what == what; });
   if (known == owed_.end()) {
@@ -51,7 +51,7 @@ void guard_worker::owe(const to_guard::configure& what) {
 
 /// Writes down for the next worker what it has to take off. The earlier addresses come first, and their slots
 /// are emptied last: a worker that is killed in between leaves one address too many, never one too few.
-void guard_worker::remember() {
+void address_guard::remember() {
   auto slot = page_.earlier.begin();
   for (const auto& owed : owed_) {
     if (owed.what != config_ && slot != page_.earlier.end())
@@ -62,7 +62,7 @@ void guard_worker::remember() {
     slot->write({});
 }
 
-void guard_worker::settle() {
+void address_guard::settle() {
   while (!script_.running() && !done_) {
     const auto now = mono_now();
     const auto next =
@@ -98,18 +98,15 @@ void guard_worker::settle() {
   }
 }
 
-void guard_worker::settled() {
-  if (!ready_said_) {
-    ready_said_ = true;
-    send(to_daemon::ready{missing_}); // only now: the daemon takes it as proof that the address is off
-  }
+void address_guard::settled() {
+  worker_.report_ready();
   if (!once_off_.empty()) {
-    show_deadline();
+    worker_.show_deadline();
     perform(std::exchange(once_off_, {}));
   }
 }
 
-bool guard_worker::take_off(const to_guard::configure& what) {
+bool address_guard::take_off(const to_guard::configure& what) {
   const auto address = parse_cidr(what.cidr);
   if (!netlink_ || !address)
     return true;
@@ -134,13 +131,13 @@ bool guard_worker::take_off(const to_guard::configure& what) {
       (void)beside->put_back(*netlink_);
   }
   // Without the right to take an address off, this worker had none to put it on.
-  return off || !missing_.empty();
+  return off || !worker_.missing_.empty();
 }
 
-void guard_worker::not_off(std::size_t which, bool killed) {
+void address_guard::not_off(std::size_t which, bool killed) {
   tell(guard_note::failed, failure_);
   auto& owed = owed_[which];
-  if (daemon_open_) {
+  if (worker_.daemon_open_) {
     owed.due = mono_now() + off_spacing;
   } else if (killed && owed.repeats < most_repeats) {
     ++owed.repeats;
@@ -152,12 +149,13 @@ void guard_worker::not_off(std::size_t which, bool killed) {
 
 /// Gives a removal up. The next daemon on this host looks after the address, and another try could take it
 /// away from that daemon. The members get no ticket, so they wait until the lease has run out.
-void guard_worker::leave_to_successor(std::size_t which) {
+void address_guard::leave_to_successor(std::size_t which) {
   owed_.erase(owed_.begin() + static_cast<std::ptrdiff_t>(which));
   once_off_ = {{guard_act::finish, guard_note::none}};
+  worker_.removal_abandoned_ = true;
 }
 
-bool guard_worker::already(const std::string& action, const to_guard::configure& what) {
+bool address_guard::already(const std::string& action, const to_guard::configure& what) {
   const auto address = parse_cidr(what.cidr);
   const auto found = netlink_ && address ? netlink_->find_address(*address) : std::nullopt;
   if (action == "remove")
@@ -166,7 +164,7 @@ bool guard_worker::already(const std::string& action, const to_guard::configure&
                               [this](const address_info& at) { return at.index == link_.index; });
 }
 
-bool guard_worker::start_script(const std::string& action, const to_guard::configure& what) {
+bool address_guard::start_script(const std::string& action, const to_guard::configure& what) {
   nothing_to_do_ = already(action, what);
   if (!script_.start(mono_now(), what.script, action, what.interface, what.cidr, failure_))
     return false;
@@ -178,7 +176,7 @@ bool guard_worker::start_script(const std::string& action, const to_guard::confi
   return true;
 }
 
-void guard_worker::on_script() {
+void address_guard::on_script() {
   const auto result = script_.poll(mono_now());
   if (!result)
     return;
@@ -194,7 +192,7 @@ void guard_worker::on_script() {
 
 /// A failed script counts as done when there was nothing to do: `ip addr del` and `ip addr add` fail then,
 /// and so do scripts made of them.
-void guard_worker::on_removed(const script_result& result) {
+void address_guard::on_removed(const script_result& result) {
   const auto owed = std::find_if(owed_.begin(), owed_.end(),
                                  [this](const removal& one) { return one.what == script_for_; });
   if (owed == owed_.end())
@@ -211,7 +209,7 @@ void guard_worker::on_removed(const script_result& result) {
   }
 }
 
-void guard_worker::on_added(const script_result& result) {
+void address_guard::on_added(const script_result& result) {
   const bool idle = result.end == script_end::failed && nothing_to_do_ && already("add", script_for_);
   if (result.end != script_end::done && !idle)
     return perform(rules_.add_failed(mono_now(), true));

@@ -28,17 +28,25 @@ struct page_slot {
   }
 };
 
-struct guard_page {
+struct address_page {
   page_slot configure;
   /// Earlier configurations whose address is not surely off.
   std::array<page_slot, 3> earlier;
-  page_slot tickets;
-  /// Until when the worker may hold (mono_ns); 0: it does not hold. The keeper kills a worker that overstays.
-  std::atomic<mono_ns> deadline{0};
   /// The process group of the script that runs; 0: none runs.
   std::atomic<pid_t> script_group{0};
   /// When the running script's time is over, or when the last script ended; 0: there was none.
   std::atomic<mono_ns> script_until{0};
+};
+
+/// The base is the page of the first address.
+struct guard_page : address_page {
+  page_slot tickets;
+  /// Until when the worker may hold (mono_ns); 0: it does not hold. The keeper kills a worker that overstays.
+  std::atomic<mono_ns> deadline{0};
+  std::array<address_page, msg::max_virtual_ips - 1> extra;
+  std::atomic<std::size_t> used{1}; ///< address pages
+
+  [[nodiscard]] address_page& address(std::size_t index) { return index == 0 ? *this : extra.at(index - 1); }
 };
 
 } // namespace holdfast::vip

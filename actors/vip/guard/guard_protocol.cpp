@@ -61,6 +61,9 @@ constexpr std::size_t longest_text = 256;
 
 void fields(packer& p, const to_guard::configure& m) {
   p.add(m.cidr), p.add(m.interface), p.add(m.script);
+  p.add(static_cast<std::uint8_t>(m.extra.size()));
+  for (const auto& one : m.extra)
+    p.add(one.cidr), p.add(one.interface);
 }
 void fields(packer& p, const to_guard::hold& m) {
   p.add(m.deadline), p.add(m.epoch), p.add(m.order);
@@ -103,6 +106,13 @@ void fields(packer& p, const to_daemon::answer& m) {
 
 void fields(unpacker& u, to_guard::configure& m) {
   u.read(m.cidr, longest_text), u.read(m.interface, longest_text), u.read(m.script, max_script_text);
+  std::uint8_t count = 0;
+  u.read(count);
+  if (count >= msg::max_virtual_ips)
+    return u.refuse();
+  m.extra.resize(count);
+  for (auto& one : m.extra)
+    u.read(one.cidr, longest_text), u.read(one.interface, longest_text);
 }
 void fields(unpacker& u, to_guard::hold& m) {
   u.read(m.deadline), u.read(m.epoch), u.read(m.order);

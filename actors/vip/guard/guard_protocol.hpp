@@ -7,7 +7,7 @@
 //   byte 1  kind: the position in the variant, from 0
 //   ..      the fields of the kind; strings are u16 length + bytes
 //
-//   to the guard:   0 configure     address text, interface, script
+//   to the guard:   0 configure     address text, interface, script, u8 count + further addresses and interfaces
 //                   1 hold          deadline ns, epoch, order
 //                   2 release       order
 //                   3 probe         wait ms
@@ -27,6 +27,7 @@
 
 #include "actors/vip/guard/guard_rules.hpp"
 #include "actors/vip/guard/vip_address.hpp"
+#include "store/virtual_ip.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -43,6 +44,7 @@ struct configure {
   std::string cidr;
   std::string interface;
   std::string script; ///< runs instead of the kernel calls when not empty (VIP-08)
+  std::vector<msg::virtual_ip> extra{};
   bool operator==(const configure&) const = default;
 };
 struct hold {

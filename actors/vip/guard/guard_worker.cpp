@@ -30,7 +30,6 @@ std::string guard_worker::open_sockets() {
   std::string missing;
   try {
     netlink_ = std::make_unique<netlink>();
-    watch_ = std::make_unique<kernel_watch>();
     monitor_ = std::make_unique<netlink_monitor>();
     packets_ = std::make_unique<packet_socket>();
     if (const int refused = netlink_->try_permission(); refused != 0)
@@ -41,87 +40,82 @@ std::string guard_worker::open_sockets() {
   return missing;
 }
 
+std::unique_ptr<kernel_watch> guard_worker::make_watch() {
+  try {
+    return std::make_unique<kernel_watch>();
+  } catch (const std::system_error& error) {
+    missing_ = error.what();
+    return nullptr;
+  }
+}
+
+address_guard& guard_worker::add_guard() {
+  auto& guard = guards_.emplace_back(*this, page_.address(guards_.size()));
+  if (guards_.size() > page_.used)
+    page_.used = guards_.size();
+  return guard;
+}
+
 int guard_worker::run() {
   missing_ = open_sockets();
-  take_over();
+  while (guards_.size() < page_.used)
+    add_guard().take_over();
+  if (const auto m = page_.tickets.read(); m && std::holds_alternative<to_guard::tickets>(*m))
+    tickets_ = std::get<to_guard::tickets>(*m);
   show_deadline();
-  settle();
-  while (!done_)
+  for (auto& guard : guards_)
+    guard.poll(false);
+  while (!std::ranges::all_of(guards_, &address_guard::done))
     wait();
+  // Without a ticket the members wait for the lease to expire.
+  if (!removal_abandoned_ && !tickets_.payload.empty() && released_epoch_ == tickets_.epoch)
+    send_release_tickets(tickets_);
   return 0;
 }
 
-void guard_worker::take_over() {
-  // The address must not outlive the worker that put it there (VIP-04), and that worker's script must not put
-  // it there after all.
-  if (const pid_t group = page_.script_group.load(std::memory_order_acquire); group > 0)
-    script_.stop_group(mono_now(), group);
-  std::vector<to_guard::configure> left; // read before anything is written
-  for (const auto& slot : page_.earlier) {
-    if (const auto m = slot.read(); m && std::holds_alternative<to_guard::configure>(*m))
-      left.push_back(std::get<to_guard::configure>(*m));
-  }
-  if (const auto m = page_.configure.read(); m && std::holds_alternative<to_guard::configure>(*m)) {
-    config_ = std::get<to_guard::configure>(*m);
-    if (valid_interface_name(config_.interface))
-      address_ = parse_cidr(config_.cidr);
-  }
-  for (const auto& earlier : left)
-    owe(earlier);
-  if (address_) {
-    owe(config_);
-    look_at_link();
-    look_regularly();
-  }
-  if (const auto m = page_.tickets.read(); m && std::holds_alternative<to_guard::tickets>(*m))
-    tickets_ = std::get<to_guard::tickets>(*m);
-}
-
 void guard_worker::wait() {
-  std::array<pollfd, 6> fds{{{daemon_open_ ? daemon_.get() : -1, POLLIN, 0},
-                             {monitor_ ? monitor_->fd() : -1, POLLIN, 0},
-                             {packets_ ? packets_->fd() : -1, POLLIN, 0},
-                             {script_.fd(), POLLIN, 0},
-                             {watch_ ? watch_->fd() : -1, POLLIN, 0},
-                             {search_ ? search_->fd() : -1, POLLIN, 0}}};
+  std::vector<pollfd> fds{{daemon_open_ ? daemon_.get() : -1, POLLIN, 0},
+                          {monitor_ ? monitor_->fd() : -1, POLLIN, 0},
+                          {packets_ ? packets_->fd() : -1, POLLIN, 0},
+                          {search_ ? search_->fd() : -1, POLLIN, 0}};
+  const auto first_watch = fds.size();
+  const auto polled = guards_.size();
+  for (const auto& guard : guards_)
+    fds.push_back({guard.watch_fd(), POLLIN, 0});
+  for (const auto& guard : guards_)
+    fds.push_back({guard.script_fd(), POLLIN, 0});
   ::poll(fds.data(), fds.size(), poll_timeout(mono_now()));
   // The deadline first: after a pause of this process nothing that waited in a queue may extend it.
-  perform(rules_.tick(mono_now()));
+  for (auto& guard : guards_)
+    guard.tick();
   show_deadline();
   if (fds[0].revents != 0)
     receive();
   if (fds[1].revents != 0)
-    monitor_->drain([this](const netlink_event& event) { on_netlink(event); });
+    monitor_->drain([this](const netlink_event& event) {
+      for (auto& guard : guards_)
+        guard.on_netlink(event);
+    });
   if (fds[2].revents != 0)
-    packets_->drain([this](std::span<const std::uint8_t> bytes) { on_frame(bytes); });
-  if (fds[4].revents != 0)
-    on_sight();
+    packets_->drain([this](int link, std::span<const std::uint8_t> bytes) {
+      for (auto& guard : guards_)
+        guard.on_frame(link, bytes);
+    });
   if (search_)
     on_search();
-  if (script_.running())
-    on_script();
-  settle();
-  if (probe_until_ != 0 && probe_until_ <= mono_now())
-    finish_probe("");
+  for (std::size_t i = 0; i < polled; ++i)
+    guards_[i].poll(fds[first_watch + i].revents != 0);
   pet_keeper(mono_now());
 }
 
 int guard_worker::poll_timeout(mono_ns now) const {
   mono_ns next = now + 3600'000 * mono_ms;
-  if (const auto due = rules_.next_deadline())
-    next = std::min(next, *due);
+  for (const auto& guard : guards_)
+    next = std::min(next, guard.wake_at(now));
   if (busy())
     next = std::min(next, pet_at_);
-  for (const auto& owed : owed_) {
-    if (!script_.running())
-      next = std::min(next, owed.due);
-  }
-  if (probe_until_ != 0)
-    next = std::min(next, probe_until_);
   if (search_)
     next = std::min(next, search_->wake_at());
-  if (script_.running())
-    next = std::min(next, script_.wake_at(now));
   return static_cast<int>(std::clamp<mono_ns>((next - now + mono_ms - 1) / mono_ms, 0, 3600'000));
 }
 
@@ -138,7 +132,12 @@ void guard_worker::pet_keeper(mono_ns now) {
 /// The keeper kills a worker that overstays this deadline. So a new one is shown only after the rules acted
 /// on it.
 void guard_worker::show_deadline() {
-  page_.deadline.store(rules_.holding() ? rules_.deadline() : 0, std::memory_order_release);
+  mono_ns earliest = 0;
+  for (const auto& guard : guards_) {
+    if (guard.rules().holding() && (earliest == 0 || guard.rules().deadline() < earliest))
+      earliest = guard.rules().deadline();
+  }
+  page_.deadline.store(earliest, std::memory_order_release);
 }
 
 void guard_worker::receive() {
@@ -151,7 +150,8 @@ void guard_worker::receive() {
       return;
     if (got <= 0) {
       daemon_open_ = false;
-      perform(rules_.daemon_gone(mono_now()));
+      for (auto& guard : guards_)
+        guard.on_daemon_exit();
       show_deadline();
       return;
     }
@@ -163,31 +163,36 @@ void guard_worker::receive() {
 }
 
 void guard_worker::handle(const to_guard::configure& m) {
-  if (address_ && m == config_) { // a new life of the daemon's actor: nothing changes for the address
-    if (!owed_.empty()) {         // the removal is still under way: the daemon hears of its end
-      once_off_ = {{guard_act::tell_daemon, guard_note::released}};
-    } else if (rules_.stands() || !rules_.holding()) { // otherwise an add is under way, which tells it
-      tell(rules_.holding() ? guard_note::held : guard_note::released, {});
+  std::vector<to_guard::configure> wanted{{m.cidr, m.interface, m.script}};
+  for (const auto& extra : m.extra)
+    wanted.push_back({extra.cidr, extra.interface, m.script});
+  while (guards_.size() < wanted.size())
+    add_guard();
+  // An address stays with its guard. Otherwise one guard would remove what another has just added.
+  std::vector<to_guard::configure> assigned(guards_.size());
+  for (std::size_t i = 0; i < guards_.size(); ++i) {
+    const auto found =
+        std::ranges::find_if(wanted, [&](const auto& one) { return guards_[i].manages(one.cidr); });
+    if (found != wanted.end()) {
+      assigned[i] = *found;
+      wanted.erase(found);
     }
-    if (!link_.usable())
-      tell(guard_note::link_lost, detail_of(guard_note::link_lost));
-    return;
   }
-  if (address_)
-    perform(rules_.release(mono_now()));
-  config_ = m;
-  address_ = m.cidr.empty() ? std::nullopt : parse_cidr(m.cidr);
-  if (!m.cidr.empty() && (!address_ || !valid_interface_name(m.interface))) {
-    address_.reset();
-    tell(guard_note::failed, fmt::format("cannot guard '{}' on '{}'", m.cidr, m.interface));
-  }
-  remember();
-  look_regularly();
-  if (address_) {
-    remove();
-    link_ = {};
-    look_at_link();
-  }
+  for (std::size_t i = 0, next = 0; i < guards_.size(); ++i)
+    guards_[i].handle(assigned[i].cidr.empty() && next < wanted.size() ? wanted[next++] : assigned[i]);
+  // The address that was dropped may be the only one that could not be added.
+  if (guards_.size() > 1 && std::ranges::any_of(guards_, &guard_rules::stands, &address_guard::rules))
+    report(guards_.front(), guard_note::held, {});
+  // The address whose link is lost may have been added or dropped.
+  const auto lost = std::ranges::find_if(guards_, &address_guard::lacks_link);
+  if (lost != guards_.end() && !link_lost_)
+    report(*lost, guard_note::link_lost, lost->detail_of(guard_note::link_lost));
+  else if (link_lost_)
+    report(guards_.front(), guard_note::link_back, {});
+}
+
+void guard_worker::handle(const to_guard::probe& m) {
+  guards_.front().handle(m);
 }
 
 void guard_worker::handle(const to_guard::hold& m) {
@@ -195,15 +200,17 @@ void guard_worker::handle(const to_guard::hold& m) {
   if (m.deadline > mono_now() + guard_timing{}.longest_hold)
     tell(guard_note::failed, "the daemon's lease exceeds the maximum length and was rejected");
   // A hold that comes before this worker said `ready` was meant for an earlier one.
-  if (address_ && ready_said_) {
-    perform(rules_.hold(mono_now(), m.deadline, m.epoch));
+  if (ready_said_) {
+    for (auto& guard : guards_)
+      guard.hold(m);
     show_deadline();
   }
 }
 
 void guard_worker::handle(const to_guard::release& m) {
   order_ = m.order;
-  perform(rules_.release(mono_now()));
+  for (auto& guard : guards_)
+    guard.release();
   show_deadline();
 }
 
@@ -220,88 +227,68 @@ void guard_worker::handle(const to_guard::judge_script& m) {
   send(to_daemon::answer{m.nonce, script_defect(m.path).substr(0, max_script_text)});
 }
 
-void guard_worker::perform(const guard_rules::actions& todo) {
-  for (auto action = todo.begin(); action != todo.end(); ++action) {
-    switch (action->what) {
-    case guard_act::add_address:
-      if (!add())
-        return;
-      break;
-    case guard_act::renew_address:
-      // What a script puts on has no lifetime.
-      if (config_.script.empty() && watch_)
-        watch_->renew(link_.index, *address_, guard_timing{}.kernel_lifetime_s);
-      break;
-    case guard_act::remove_address:
-      // The rest may be done once the address is surely off, which can take a script's time: settled() does
-      // it.
-      once_off_.assign(std::next(action), todo.end());
-      remove();
-      return;
-    case guard_act::announce:
-      announce();
-      break;
-    case guard_act::ask_network:
-      if (packets_ && address_ && link_.index != 0)
-        (void)packets_->send(link_.index, vip::probe(*address_, link_.mac));
-      break;
-    case guard_act::send_tickets:
-      // No ticket for this epoch was left with us: the members wait the lease out.
-      if (!tickets_.payload.empty() && tickets_.epoch == rules_.epoch())
-        send_release_tickets(tickets_);
-      break;
-    case guard_act::tell_daemon:
-      tell(action->note, detail_of(action->note));
-      break;
-    case guard_act::finish:
-      done_ = true;
-      break;
-    }
+void guard_worker::handle(const to_guard::find_owner& m) {
+  const auto address = parse_cidr(m.cidr);
+  const auto link = netlink_ && address && valid_interface_name(m.interface)
+                        ? netlink_->find_link(m.interface)
+                        : std::nullopt;
+  if (!link || link->index == 0)
+    return send(to_daemon::answer{m.nonce, {}}); // a missing link is reported by other means
+  if (search_) // one search at a time: the earlier question goes without an answer
+    send(to_daemon::answer{search_for_, {}});
+  search_for_ = m.nonce;
+  try {
+    search_.emplace(mono_now(), *address, *link, netlink_->list_macs());
+  } catch (const std::system_error&) {
+    search_.reset();
+    send(to_daemon::answer{m.nonce, {}});
   }
 }
 
-bool guard_worker::add() {
-  // The keeper must watch before the address is on: this worker may be stopped right after it put the address
-  // on.
-  show_deadline();
-  pet_keeper(mono_now());
-  // An owed removal of this address is void now, unless its script is running already.
-  const auto over = std::erase_if(owed_, [this](const removal& owed) {
-    return owed.what == config_ && !(script_.running() && script_for_ == config_);
-  });
-  if (over != 0)
-    remember(); // only on a change: a worker killed while it writes leaves its heir without the address
-  if (!config_.script.empty()) {
-    // One script runs at a time: settle() starts the add when no removal is left.
-    add_wanted_ = !(script_.running() && script_.action() == "add" && !script_.cancelled());
-    settle();
-    return false;
+void guard_worker::on_search() {
+  if (search_->poll(mono_now())) {
+    const auto owner = search_->owner();
+    search_.reset();
+    send(to_daemon::answer{search_for_, owner ? to_text(*owner) : std::string{}});
   }
-  once_off_.clear();
-  const int error = link_.index == 0 || !netlink_
-                        ? ENODEV
-                        : netlink_->add_address(link_.index, *address_, guard_timing{}.kernel_lifetime_s);
-  if (error != 0) {
-    failure_ = fmt::format("{} on {}: {}", config_.cidr, config_.interface, std::strerror(error));
-    perform(rules_.add_failed(mono_now()));
-    return false;
-  }
-  rules_.added();
-  return true;
 }
 
-std::string guard_worker::detail_of(guard_note note) const {
-  if (note == guard_note::link_lost && !link_.placed)
-    return fmt::format("the interface {} has no address of its own in the network of {}, so it cannot reply "
-                       "to clients; restore that address",
-                       config_.interface, config_.cidr);
-  if (note == guard_note::link_lost)
-    return fmt::format("the interface {} is missing, down or without a carrier", config_.interface);
-  return note == guard_note::failed ? failure_ : std::string{};
+void guard_worker::listen_for_claims() {
+  std::vector<packet_socket::subject> subjects;
+  for (const auto& guard : guards_) {
+    if (guard.address() && guard.link_index() != 0)
+      subjects.push_back({guard.link_index(), *guard.address()});
+  }
+  if (packets_)
+    (void)packets_->hear(subjects);
+}
+
+void guard_worker::report_ready() {
+  // The daemon takes it as proof that all addresses are off.
+  if (!busy() && !std::exchange(ready_said_, true))
+    send(to_daemon::ready{missing_});
+}
+
+void guard_worker::report(const address_guard& from, guard_note what, const std::string& detail) {
+  using enum guard_note;
+  const auto other_is_on = [&from](const address_guard& one) { return &one != &from && one.busy(); };
+  const auto is_missing = [](const address_guard& one) { return one.address() && !one.rules().stands(); };
+  if ((what == released || what == lapsed) && std::ranges::any_of(guards_, other_is_on))
+    return;
+  if ((what == held || what == restored) && std::ranges::any_of(guards_, is_missing))
+    return;
+  if (what == link_back && std::ranges::any_of(guards_, &address_guard::lacks_link))
+    return;
+  if (what == link_lost || what == link_back)
+    link_lost_ = what == link_lost;
+  tell(what, detail);
 }
 
 void guard_worker::tell(guard_note what, const std::string& detail) {
-  send(to_daemon::note{what, rules_.epoch(), detail.substr(0, 250), order_});
+  std::uint64_t epoch = 0;
+  for (const auto& guard : guards_)
+    epoch = std::max(epoch, guard.rules().epoch());
+  send(to_daemon::note{what, epoch, detail.substr(0, 250), order_});
 }
 
 void guard_worker::send(const to_daemon::message& m) {

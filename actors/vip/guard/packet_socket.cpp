@@ -23,12 +23,14 @@ class frame_filter {
 public:
   void wants(unsigned width, std::uint32_t at, std::uint32_t value) {
     code_.push_back({static_cast<std::uint16_t>(BPF_LD | width | BPF_ABS), 0, 0, at});
-    code_.push_back({BPF_JMP | BPF_JEQ | BPF_K, 1, 0, value});
-    code_.push_back({BPF_RET | BPF_K, 0, 0, 0});
+    code_.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 0, value});
   }
   [[nodiscard]] std::vector<sock_filter> take() {
     constexpr std::uint32_t longest_frame = 256;
     code_.push_back({BPF_RET | BPF_K, 0, 0, longest_frame});
+    // A mismatch continues behind this code, so that filters can be concatenated.
+    for (std::size_t at = 1; at < code_.size(); at += 2)
+      code_[at].jf = static_cast<std::uint8_t>(code_.size() - at - 1);
     return std::move(code_);
   }
 
@@ -80,7 +82,17 @@ packet_socket::packet_socket() : socket_(::socket(AF_PACKET, SOCK_RAW | SOCK_CLO
 }
 
 int packet_socket::hear(int index, const vip_address& vip) {
-  auto code = claims_of(vip);
+  return hear(std::array{subject{index, vip}});
+}
+
+int packet_socket::hear(std::span<const subject> subjects) {
+  int index = subjects.empty() ? 0 : subjects.front().index;
+  std::vector<sock_filter> code;
+  for (const auto& one : subjects) {
+    std::ranges::copy(claims_of(one.vip), std::back_inserter(code));
+    index = one.index == index ? index : 0;
+  }
+  code.push_back({BPF_RET | BPF_K, 0, 0, 0});
   const sock_fprog program{static_cast<unsigned short>(code.size()), code.data()};
   if (::setsockopt(socket_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0)
     return errno;
@@ -98,6 +110,10 @@ int packet_socket::send(int index, const frame& bytes) {
 }
 
 void packet_socket::drain(const std::function<void(std::span<const std::uint8_t>)>& each) {
+  drain([&each](int, std::span<const std::uint8_t> bytes) { each(bytes); });
+}
+
+void packet_socket::drain(const std::function<void(int, std::span<const std::uint8_t>)>& each) {
   std::array<std::uint8_t, 512> space{};
   for (int frames = 0; frames < most_frames; ++frames) {
     sockaddr_ll from{};
@@ -107,7 +123,7 @@ void packet_socket::drain(const std::function<void(std::span<const std::uint8_t>
     if (got < 0)
       return;
     if (from.sll_pkttype != PACKET_OUTGOING)
-      each(std::span{space}.first(static_cast<std::size_t>(got)));
+      each(from.sll_ifindex, std::span{space}.first(static_cast<std::size_t>(got)));
   }
 }
 

@@ -16,12 +16,20 @@ public:
   packet_socket();
   /// Hears claims of this address on this link from now on. Returns errno.
   [[nodiscard]] int hear(int index, const vip_address& vip);
+  struct subject {
+    int index = 0;
+    vip_address vip;
+  };
+  /// The same for several addresses. If their links differ, frames of all links are received.
+  [[nodiscard]] int hear(std::span<const subject> subjects);
   /// Returns errno; a link that is down answers ENETDOWN.
   [[nodiscard]] int send(int index, const frame& bytes);
   [[nodiscard]] int fd() const { return socket_.get(); }
   /// What was received and not sent by this host, some of it at a time: fd() stays readable while there is
   /// more.
   void drain(const std::function<void(std::span<const std::uint8_t>)>& each);
+  /// The same, with the index of the link.
+  void drain(const std::function<void(int, std::span<const std::uint8_t>)>& each);
 
 private:
   net::unique_fd socket_;

@@ -10,6 +10,7 @@ msg::transaction founding_transaction(const msg::ha_state& state, const std::str
   global.ha_id = state.ha_id;
   global.load_balanced = state.load_balanced;
   global.virt_addr = state.virt_addr;
+  global.extra_virt_addrs = state.extra_virt_addrs;
   global.server_hostname = hostname;
   global.enabled = global.consensus_enabled = true;
   global.cluster_id = cluster_id;

@@ -37,7 +37,7 @@ msg::ha_state state_from_settings(const ha_options& from, std::string& refusal,
 }
 
 std::string missing_address(const msg::ha_state& state, const host_facts& host) {
-  const auto at = net::parse_endpoint(state.consensus_addr);
+  const auto at = net::parse_endpoint(state.local_addr());
   if (!at || host.has_address(at->address) || net::is_loopback(at->address))
     return {};
   return "ConsensusAddr " + at->address + " is not on any interface of this host";
@@ -45,11 +45,11 @@ std::string missing_address(const msg::ha_state& state, const host_facts& host) 
 
 std::string check_addresses(const msg::ha_state& state, const host_facts& host) {
   const std::string virt(net::without_prefix(state.virt_addr));
-  if (const auto at = net::parse_endpoint(state.consensus_addr)) {
+  if (const auto at = net::parse_endpoint(state.local_addr())) {
     if (const auto defect = net::unicast_defect(at->address); !defect.empty())
       return "ConsensusAddr " + at->address + " " + std::string(defect) +
              ": use a static address of this host";
-    if (net::same_ip(virt, at->address))
+    if (net::same_ip(virt, at->address) || net::same_ip(virt, net::without_port(state.consensus_addr)))
       return "ConsensusAddr and VirtAddr are both " + virt +
              ": the consensus address must stay with the node, choose another one";
   }
@@ -75,7 +75,7 @@ std::string check_addresses(const msg::ha_state& state, const host_facts& host) 
 std::string check_against_host(const msg::ha_state& state, const host_facts& host) {
   if (!state.enabled && state.consensus_addr.empty())
     return {};
-  if (!state.consensus_addr.empty() && !net::parse_endpoint(state.consensus_addr))
+  if (!state.consensus_addr.empty() && !net::parse_endpoint(state.local_addr()))
     return "ConsensusAddr '" + state.consensus_addr + "' is not ip:port";
   const auto defect = check_addresses(state, host);
   return defect.empty() ? missing_address(state, host) : defect;

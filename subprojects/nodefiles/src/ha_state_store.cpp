@@ -1,6 +1,7 @@
 #include "nodefiles/ha_state_store.hpp"
 
 #include "crypto/digest.hpp"
+#include "nodefiles/address_choice.hpp"
 #include "store/enrolment_state.hpp"
 #include "util/ip_text.hpp"
 #include "util/uuid.hpp"
@@ -53,18 +54,16 @@ void refresh_api_url(msg::ha_state& state, const ha_options& from, const host_fa
   if (!state.consensus_enabled &&
       !state.virt_addr.empty()) // a cluster derives it from its replicated settings
     state.active_uri = net::https_url(net::without_prefix(state.virt_addr), from.api_port);
-  if (!from.static_ip.empty())
-    state.api_url = net::https_url(from.static_ip, from.api_port);
-  else if (const auto at = net::parse_endpoint(state.consensus_addr))
-    state.api_url = net::https_url(at->address, from.api_port);
+  if (auto url = advertised_api_url(state, from.static_ip, from.api_port); !url.empty())
+    state.api_url = std::move(url);
   else if (state.enabled)
     state.api_url = net::https_url(host.first_address(), from.api_port);
 }
 
 /// The others of a synchronous pair count at every start.
 bool stands_in_file(const std::string& flag) {
-  constexpr std::array<std::string_view, 5> own = {"--ha-join", "--ha-token", "--ha-sync", "--ha-sync-wait",
-                                                   "--ha-signals"};
+  constexpr std::array<std::string_view, 6> own = {"--ha-join",      "--ha-token",   "--ha-sync",
+                                                   "--ha-sync-wait", "--ha-signals", "--ha-join-token-file"};
   return flag.starts_with("--ha-") && std::ranges::find(own, flag) == own.end();
 }
 
@@ -126,7 +125,8 @@ void heed_options(msg::ha_state& state, const ha_options& from, const host_facts
 std::string check_content(const msg::ha_state& state) {
   if (!msg::is_uuid(state.consensus_id))
     return "ConsensusID is not a UUID";
-  if (!state.consensus_addr.empty() && !net::parse_endpoint(state.consensus_addr))
+  if (!state.consensus_addr.empty() &&
+      (!net::parse_endpoint(state.local_addr()) || !net::parse_host_port(state.consensus_addr)))
     return "ConsensusAddr is not ip:port";
   return {};
 }
@@ -179,6 +179,19 @@ io_error ha_state_store::save(msg::ha_state state) {
   const auto digest = net::sha256_hex(text);
   return write_atomically(files_, root_ + "/raft", std::string(copy_name),
                           std::string(copy_mark) + " " + digest + " " + digest + "\n\n" + text);
+}
+
+std::optional<msg::ha_state> ha_state_store::peek() const {
+  io_error error;
+  const auto bytes = read_state_file(files_, path_, largest_state, error).value_or("");
+  const auto parsed = msg::parse_ha_state(bytes);
+  const auto* file = std::get_if<msg::parsed_ha_state>(&parsed);
+  if (file == nullptr || !file->state.valid || !check_content(file->state).empty())
+    return std::nullopt;
+  const auto copy = read_copy();
+  if (copy && net::sha256_hex(bytes) == copy->previous_digest)
+    return copy->state;
+  return !copy || edited_field(file->state, copy->state).empty() ? std::optional(file->state) : std::nullopt;
 }
 
 bool ha_state_store::has_role_file() const {

@@ -99,6 +99,7 @@ std::string to_json(const join_intent& intent) {
       .text("JoinUrl", intent.join_url)
       .text("Fingerprint", intent.fingerprint)
       .flag("KeepsLog", intent.keeps_log)
+      .text("TokenHash", intent.token_hash)
       .raw("Members", to_json(intent.members))
       .raw("Before", msg::to_json(intent.before, msg::secrets::keep))
       .raw("State", msg::to_json(intent.state, msg::secrets::keep))
@@ -125,6 +126,7 @@ std::optional<join_intent> parse_join_intent(const std::string& text) {
   out.join_url = msg::text_at(doc, "JoinUrl");
   out.fingerprint = msg::text_at(doc, "Fingerprint");
   out.keeps_log = msg::flag_at(doc, "KeepsLog");
+  out.token_hash = msg::text_at(doc, "TokenHash");
   const auto members = doc.FindMember("Members");
   if (members == doc.MemberEnd() || !members->value.IsArray())
     return std::nullopt;

@@ -8,6 +8,7 @@
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>
 
+#include <algorithm>
 #include <set>
 #include <type_traits>
 
@@ -22,6 +23,11 @@ constexpr std::size_t deepest_record = 32;
 template <class Record, class Visit>
 void each_field(Record& record, Visit&& visit) {
   using plain = std::remove_const_t<Record>;
+  // Fields of later formats are written only when they are set.
+  [[maybe_unused]] const auto visit_if_set = [&visit]<class Value>(const char* name, Value& value) {
+    if (!std::is_const_v<Record> || value != Value{})
+      visit(name, value);
+  };
   if constexpr (std::is_same_v<plain, global_record>) {
     visit("ApiFingerprint", record.api_fingerprint);
     visit("ClusterID", record.cluster_id);
@@ -33,6 +39,9 @@ void each_field(Record& record, Visit&& visit) {
     visit("ServerHostname", record.server_hostname);
     visit("Upgraded", record.upgraded_ms);
     visit("VirtAddr", record.virt_addr);
+    visit_if_set("ExtraVirtAddrs", record.extra_virt_addrs);
+    visit_if_set("Failback", record.failback);
+    visit_if_set("Priorities", record.priorities);
   } else if constexpr (std::is_same_v<plain, member_record>) {
     visit("ApiFingerprint", record.api_fingerprint);
     visit("ApiUrl", record.api_url);
@@ -73,6 +82,9 @@ void each_field(Record& record, Visit&& visit) {
     visit("Expires", record.expires_ms);
     visit("Secret", record.secret);
     visit("Trust", record.trust);
+    visit_if_set("SecretHash", record.secret_hash);
+    visit_if_set("Replaced", record.replaced);
+    visit_if_set("Removing", record.removing);
   }
 }
 
@@ -105,6 +117,35 @@ bool take(const rapidjson::Value& value, std::uint64_t& out) {
   if (value.IsUint64())
     out = value.GetUint64();
   return value.IsUint64();
+}
+
+void put(json_writer& out, const std::vector<std::string>& values) {
+  out.StartArray();
+  for (const auto& value : values)
+    put(out, value);
+  out.EndArray();
+}
+
+void put(json_writer& out, const std::map<std::string, std::uint64_t>& values) {
+  out.StartObject();
+  for (const auto& [name, value] : values) {
+    put_key(out, name);
+    put(out, value);
+  }
+  out.EndObject();
+}
+
+bool take(const rapidjson::Value& value, std::vector<std::string>& out) {
+  out.clear();
+  return value.IsArray() && std::all_of(value.Begin(), value.End(),
+                                        [&out](const auto& one) { return take(one, out.emplace_back()); });
+}
+
+bool take(const rapidjson::Value& value, std::map<std::string, std::uint64_t>& out) {
+  out.clear();
+  return value.IsObject() && std::all_of(value.MemberBegin(), value.MemberEnd(), [&out](const auto& one) {
+           return take(one.value, out[one.name.GetString()]);
+         });
 }
 
 template <class Record>

@@ -1,6 +1,7 @@
 #include "store/ha_state.hpp"
 
 #include "util/json_depth.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_numbers.hpp"
 #include "util/json_value.hpp"
 
@@ -27,9 +28,10 @@ struct bool_field {
   bool ha_state::*at;
 };
 
-constexpr std::array<string_field, 10> string_fields{
+constexpr std::array<string_field, 11> string_fields{
     {{"ActiveUri", &ha_state::active_uri},
      {"ApiUrl", &ha_state::api_url},
+     {"BindAddr", &ha_state::bind_addr},
      {"ConsensusAddr", &ha_state::consensus_addr},
      {"ConsensusID", &ha_state::consensus_id},
      {"ConsensusJoin", &ha_state::consensus_join},
@@ -44,6 +46,10 @@ constexpr std::array<bool_field, 6> bool_fields{{{"ConsensusEnabled", &ha_state:
                                                  {"Observer", &ha_state::observer},
                                                  {"Passive", &ha_state::passive},
                                                  {"Valid", &ha_state::valid}}};
+
+constexpr std::array list_fields{std::pair{"ExtraVirtAddrs", &ha_state::extra_virt_addrs},
+                                 std::pair{"OptionOverrides", &ha_state::option_overrides},
+                                 std::pair{"Renumbering", &ha_state::renumbering}};
 
 std::string read_roots(const rapidjson::Value& value, std::vector<trust_root>& out) {
   if (value.IsNull())
@@ -96,6 +102,17 @@ bool read_known(std::string_view name, const rapidjson::Value& value, ha_state& 
         error = std::string(name) + " is not true or false";
       return true;
     }
+  }
+  for (const auto& [key, at] : list_fields) {
+    if (name != key)
+      continue;
+    (out.*at).clear();
+    if (value.IsArray() &&
+        std::all_of(value.Begin(), value.End(), [](const auto& one) { return one.IsString(); }))
+      json::read_value(value, out.*at);
+    else if (!value.IsNull())
+      error = std::string(name) + " is not a list of strings";
+    return true;
   }
   if (name == "Roots") {
     out.roots.clear();
@@ -199,6 +216,15 @@ std::string to_json(const ha_state& state, secrets how) {
   text("VirtAddr", state.virt_addr);
   text("VirtInterface", state.virt_interface);
   text("VirtInterfaceScript", state.virt_interface_script);
+  if (!state.bind_addr.empty())
+    text("BindAddr", state.bind_addr);
+  for (const auto& [key, at] : list_fields) {
+    if ((state.*at).empty())
+      continue;
+    const auto list = json::encode(state.*at);
+    out.Key(key);
+    out.RawValue(list.data(), list.size(), rapidjson::kArrayType);
+  }
   for (const auto& [name, value] : state.unknown) {
     out.Key(name.data(), static_cast<rapidjson::SizeType>(name.size()));
     out.RawValue(value.data(), value.size(), rapidjson::kObjectType);

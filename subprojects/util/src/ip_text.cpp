@@ -1,5 +1,7 @@
 #include "util/ip_text.hpp"
 
+#include "util/values.hpp"
+
 #include <arpa/inet.h>
 
 #include <algorithm>
@@ -191,6 +193,55 @@ std::string_view unicast_defect(std::string_view address) {
   return host == host_mask ? "is a broadcast address"
          : host == 0       ? "is the address of the network itself"
                            : "";
+}
+
+bool is_host_name(std::string_view text) {
+  constexpr std::size_t longest = 253;
+  return !text.empty() && text.size() <= longest && std::ranges::all_of(text, [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.';
+  });
+}
+
+std::optional<ip_endpoint> parse_host_port(std::string_view text) {
+  if (auto literal = parse_endpoint(text))
+    return literal;
+  const auto colon = text.rfind(':');
+  const auto port = colon == text.npos ? std::nullopt : parse_port(text.substr(colon + 1));
+  auto host = text.substr(0, colon);
+  host.remove_suffix(host.ends_with('.') ? 1 : 0);
+  // A numeric last label is a mistyped IP address (RFC 1123 §2.1).
+  if (!port || !is_host_name(host) ||
+      host.substr(host.rfind('.') + 1).find_first_not_of("0123456789") == host.npos)
+    return std::nullopt;
+  return ip_endpoint{util::to_lower(host), *port};
+}
+
+std::optional<ip_endpoint> parse_host_port(std::string_view text, std::uint16_t port) {
+  if (is_ip(text))
+    return ip_endpoint{canonical_address(text), port};
+  const auto complete = parse_host_port(text);
+  return complete ? complete : parse_host_port(std::string(text) + ":" + std::to_string(port));
+}
+
+bool same_family(std::string_view left_ip, std::string_view right_ip) {
+  const auto left = parse_ip(left_ip);
+  const auto right = parse_ip(right_ip);
+  return left && right && left->family == right->family;
+}
+
+bool share_subnet(std::string_view one_cidr, std::string_view other_cidr) {
+  return same_network(one_cidr, other_cidr) || same_network(other_cidr, one_cidr);
+}
+
+std::string with_network(const ip_prefix& network, std::string_view ip) {
+  const auto high = parse_ip(network.address).value();
+  auto out = parse_ip(ip).value();
+  for (unsigned bit = 0; bit < network.length; ++bit) {
+    const unsigned mask = 0x80U >> (bit % 8U);
+    auto& byte = out.bytes[bit / 8U];
+    byte = static_cast<unsigned char>((byte & ~mask) | (high.bytes[bit / 8U] & mask));
+  }
+  return canonical_text(out);
 }
 
 } // namespace holdfast::net

@@ -307,6 +307,18 @@ def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
     browser.driver.get(page)
 
 
+def offers_the_join_command(cluster, browser):
+    browser.go("members", "Add member")
+    browser.use("Add member")
+    browser.use("Show join command")
+    browser.sees("holdfast ha join hf1.", "dialog")
+    (token,) = cluster.active().client().call("GET", "system/consensus/joinTokens")["Tokens"]
+    expect(f"hf1.{token['Id']}." in browser.text("dialog code"), "the command has another token")
+    browser.check_legible("the join command")
+    close_task(browser)
+    browser.go("overview", "Recent events")
+
+
 def removes_a_member_and_changes_the_password(cluster, browser):
     cluster.node(1).kill()
     active = cluster.active()
@@ -370,7 +382,7 @@ def main():
         shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((rig.vip, 8092)))) not in own and pem, 30,
                           "the cluster's certificate")
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
-            run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text,
+            run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
                        foreign_pages_get_nothing, removes_a_member_and_changes_the_password,

@@ -38,12 +38,12 @@ class Runbook:
         if line.startswith("systemctl "):
             {"systemctl start holdfastd": host.start, "systemctl stop holdfastd": host.terminate}[line]()
             return 0, ""
-        values = {**self.values, "/var/lib/dr-provision": host.root, "sudo -u holdfast ": "", "holdfast:": f"{os.getuid()}",
-                  " rocketskates ": " rocketskates - ", " VirtInterface eth0": ""}
+        values = {**self.values, "/var/lib/dr-provision": host.root, "sudo -u holdfast ": "", "holdfast:": f"{os.getuid()}"}
         line = re.sub("|".join(map(re.escape, values)), lambda found: str(values[found[0]]), line)
         home = self.place.path / f"home-{host.root.name}"
         home.mkdir(exist_ok=True)
-        variables = {"HOME": str(home), "PATH": f"{self.holdfast.parent}:{os.environ['PATH']}", "RS_ENDPOINT": url_of(host)}
+        variables = {"HOME": str(home), "PATH": f"{self.holdfast.parent}:{os.environ['PATH']}", "RS_ENDPOINT": url_of(host),
+                     "RS_BASE_ROOT": str(host.root)}
         done = subprocess.run(["bash", "-ec", line], env=variables, cwd=self.place.path, input=typed + "\n", text=True,
                               capture_output=True, timeout=DEADLINE)
         return done.returncode, done.stdout + done.stderr
@@ -61,11 +61,9 @@ class Runbook:
             wait_for(lambda line=line: succeeds(line), 30, f"`{line}` to succeed", step=1)
 
     def enroll(self, via, node):
-        """Two blocks: one shows the new node's fingerprint, the next enrolls it."""
-        fingerprint = self.run(node).partition("=")[2].strip()
-        self.values |= {"FINGERPRINT": fingerprint, "10.0.0.3:8092": f"{node.address}:{node.api_port}",
-                        "10.0.0.3:8093": f"{node.address}:{node.consensus_port}"}
-        self.run(via)
+        """Two blocks: one prints a join token, the next uses it."""
+        self.values["TOKEN"] = self.run(via).split()[0]
+        self.run(node)
 
 
 def fill(operator, node):
@@ -83,10 +81,9 @@ def test_cluster(place, holdfast, docs):
     fill(operator, first)
     operator.ok(first, "files", "wait", "--all", "100s")
 
-    book = Runbook(place, holdfast, docs / "lost-member.md", {"CONSENSUS_ID": own_id(third)})
+    book = Runbook(place, holdfast, docs / "lost-member.md", {"server-3": own_id(third)})
     third.kill()
     shutil.rmtree(third.root)
-    book.run(first)
     book.run(first)
     book.enroll(first, third.start())
     book.check(first)

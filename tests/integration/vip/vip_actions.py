@@ -78,8 +78,8 @@ def link_down(cluster, node):
 
 
 def delete_address(cluster, node):
-    length = 128 if ":" in cluster.rig.vip else 32
-    sh(f"ip -n {cluster.rig.ns(node.k)} addr del {cluster.rig.vip}/{length} dev c0")
+    for vip, link in cluster.rig.vips().items():
+        sh(f"ip -n {cluster.rig.ns(node.k)} addr del {vip}/{128 if ':' in vip else 32} dev {link}")
     return lambda: None
 
 

@@ -3,6 +3,7 @@
 
     vip_faults.py DAEMON [--ipv6 | --script | --guard]      the short sets of tools/test.sh
     vip_faults.py DAEMON --part faults|recovery|contract    a third of the set that runs without options
+    vip_faults.py DAEMON --several            three virtual IPs on two links; also with --guard, --random and --measure
     vip_faults.py DAEMON --network-lock       holds a lock of the whole kernel: no other test may run meanwhile
     vip_faults.py DAEMON --random N               N random faults in a row on five members
     vip_faults.py DAEMON --measure [--guard] [--trials N] [--json FILE]   every fault N times: gaps, how long nobody
@@ -84,6 +85,8 @@ def check_strays(cluster):
     active = cluster.active()
     other = next(node for node in cluster.nodes if node is not active)
     sh(f"ip -n {cluster.rig.ns(other.k)} addr add {cluster.rig.cidr} dev c0")
+    for cidr, link in cluster.rig.extra.items():
+        sh(f"ip -n {cluster.rig.ns(other.k)} addr add {cidr} dev {link}")
     wait_for(lambda: cluster.rig.holders() == [active.k], 3, "the stray address to be removed")
     wait_for(lambda: other.vip_status()["Counters"]["Strays"] >= 1, 1, "the stray to be counted")
 
@@ -459,12 +462,15 @@ def main():
     parser.add_argument("--ipv6", action="store_true")
     parser.add_argument("--script", action="store_true")
     parser.add_argument("--guard", action="store_true")
+    parser.add_argument("--several", action="store_true")
     parser.add_argument("--network-lock", action="store_true")
     parser.add_argument("--part", choices=PARTS)
     args = parser.parse_args()
-    parts = [args.part] if args.part else PARTS
+    parts = [args.part] if args.part else ["faults"] if args.several else PARTS
     gate = not (SOAK or args.measure or args.serve or args.random or args.network_lock)
     with Rig(5 if args.random else 4 if args.script else 3, ipv6=args.ipv6) as rig, Workplace(os.path.abspath(args.daemon)) as workplace:
+        if args.several:
+            rig.use_several()
         cluster = VipCluster(rig, workplace, GATE_TIMING if gate else ())
         cluster.lease_ms = GATE_LEASE_MS if gate else 400
         if not (args.measure or args.serve):
@@ -503,6 +509,10 @@ def main():
                     check_slow_script(cluster, workplace.path)
                     check_script_guard_hangs(cluster)
                 check_script_alone(cluster, workplace.path / "calls", changes)
+            elif args.several:
+                cluster.settle()
+                check_never_two(cluster)
+                check_strays(cluster)
             elif args.ipv6:
                 for name in ("SIGKILL daemon", "SIGSTOP daemon", "link set down", "address deleted"):
                     gap, overlap, moments, _ = trial(cluster, watch, writer, name)

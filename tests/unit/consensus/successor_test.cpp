@@ -3,6 +3,8 @@
 // Requirements: C-17.
 #include "actors/consensus/successor.hpp"
 
+#include "actors/consensus/priority_rule.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace holdfast;
@@ -52,4 +54,25 @@ TEST_CASE("a learner, a silent, a recovering and a far lagging member are left o
   silent.silent = 500ms;
   recovering.peer.recovering = true;
   CHECK(settled_successor({learner, silent, recovering, lagging}, bounds).is_nil());
+}
+
+TEST_CASE("priority decides only among healthy members that are up to date") {
+  auto all = std::vector{settled(1), settled(2, 1), settled(3, bounds.catch_up_entries + 1), settled(4)};
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    all[i].priority = 101 + i;
+    all[i].peer.match.value = 1;
+  }
+  all[3].health = consensus::standing::ill;
+  const raft::instant start;
+  consensus::priority_rule rule;
+  CHECK(settled_successor(all, bounds) == node(2));
+  CHECK(rule.after_election(all, bounds, start) == node(2));
+  CHECK(rule.after_election({all[3]}, bounds, start) == raft::node_id{});
+  CHECK(rule.failback(all, bounds, 10s, start).is_nil());
+  CHECK(rule.failback({}, bounds, 10s, start + 9s).is_nil());
+  CHECK(rule.failback(all, bounds, 10s, start + 10s).is_nil()); // the interruption restarted the delay
+  CHECK(rule.failback(all, bounds, 10s, start + 20s) == node(2));
+  all[1].peer.match.value = 0;
+  CHECK_FALSE(rule.after_election(all, bounds, start));
+  CHECK(rule.after_election(all, bounds, start + bounds.heartbeat_interval) == node(1));
 }

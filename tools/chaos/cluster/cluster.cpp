@@ -57,7 +57,8 @@ cluster::cluster(asio::any_io_executor executor, cluster_config config)
     own_mounts();
   if (config_.spec.place == place_kind::namespaces) {
     if (config_.spec.virtual_ip)
-      watch_ = std::make_unique<holder_watch>(virtual_address());
+      watch_ = std::make_unique<holder_watch>(
+          virtual_address(), config_.spec.several_ips ? network::extra_ips : std::vector<std::string>());
     network_ = std::make_unique<network>(config_.own_switch, config_.fronts);
     links_ = std::make_unique<noted_links>(*network_);
   } else {
@@ -118,6 +119,8 @@ member& cluster::make_member(bool observer) {
   auto& one = *members_.emplace_back(std::make_unique<member>());
   one.number = static_cast<unsigned>(members_.size());
   one.address = network_ ? network_->add(one.number) : prefix_ + std::to_string(one.number);
+  if (config_.spec.several_ips)
+    network_->add_extra_subnets(one.number);
   one.root = config_.folder / ("n" + std::to_string(one.number));
   one.log = config_.folder / ("n" + std::to_string(one.number) + ".log");
   one.observer = observer;
@@ -263,6 +266,9 @@ asio::awaitable<void> cluster::found(member& one) {
       {"ConsensusAddr", json_string(consensus_address(one))}};
   if (config_.spec.virtual_ip)
     settings["VirtInterface"] = json_string("c0");
+  if (config_.spec.several_ips)
+    settings["ExtraVirtAddrs"] =
+        "[\"" + network::extra_ips[0] + "/24\",\"" + network::extra_ips[1] + "/64\"]";
   const auto body = with_members(state.body, settings);
   const auto got = co_await ask(one, "POST", "/api/v3/system/consensus/enroll", body, limit(60s));
   if (!got.ok())

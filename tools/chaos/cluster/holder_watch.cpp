@@ -61,24 +61,30 @@ struct looked_at {
   net::unique_fd routes;
 };
 
+struct watched_ip {
+  std::uint8_t family;
+  in6_addr bytes; ///< IPv4 uses the first four
+};
+
 /// True when the kernel takes packets to the address for its own. It asks for one route. A list of addresses
 /// would wait for everybody who changes the network just now.
-bool carries(const looked_at& member, in_addr address) {
+bool carries(const looked_at& member, const watched_ip& address) {
+  const std::uint8_t size = address.family == AF_INET ? 4 : 16;
   struct {
     nlmsghdr head;
     rtmsg route;
     rtattr attribute;
-    in_addr to;
+    in6_addr to;
   } question{};
-  question.head.nlmsg_len = sizeof question;
+  question.head.nlmsg_len = static_cast<std::uint32_t>(sizeof question - sizeof question.to + size);
   question.head.nlmsg_type = RTM_GETROUTE;
   question.head.nlmsg_flags = NLM_F_REQUEST;
-  question.route.rtm_family = AF_INET;
-  question.route.rtm_dst_len = 32;
+  question.route.rtm_family = address.family;
+  question.route.rtm_dst_len = static_cast<std::uint8_t>(8 * size);
   question.attribute.rta_type = RTA_DST;
-  question.attribute.rta_len = sizeof question.attribute + sizeof question.to;
-  question.to = address;
-  if (::send(member.routes.get(), &question, sizeof question, 0) < 0)
+  question.attribute.rta_len = sizeof question.attribute + size;
+  question.to = address.bytes;
+  if (::send(member.routes.get(), &question, question.head.nlmsg_len, 0) < 0)
     return false;
   alignas(nlmsghdr) std::array<char, 4096> answer{};
   const auto got = ::recv(member.routes.get(), answer.data(), answer.size(), 0);
@@ -87,10 +93,14 @@ bool carries(const looked_at& member, in_addr address) {
          static_cast<const rtmsg*>(NLMSG_DATA(head))->rtm_type == RTN_LOCAL;
 }
 
+bool carries(const looked_at& member, const std::vector<watched_ip>& addresses) {
+  return std::ranges::any_of(addresses, [&member](const watched_ip& one) { return carries(member, one); });
+}
+
 class watcher {
 public:
-  watcher(net::unique_fd from, in_addr address, watch_page& page)
-      : from_(std::move(from)), address_(address), page_(page) {}
+  watcher(net::unique_fd from, std::vector<watched_ip> addresses, watch_page& page)
+      : from_(std::move(from)), addresses_(std::move(addresses)), page_(page) {}
 
   [[noreturn]] void run() noexcept {
     for (;;) {
@@ -126,7 +136,7 @@ private:
     sample.at = steady_ns();
     sample.count = 0;
     for (const auto& one : members_) {
-      if (sample.count < most_holders && carries(one, address_))
+      if (sample.count < most_holders && carries(one, addresses_))
         sample.holders[sample.count++] = one.number;
     }
     if (sample.count > 1)
@@ -142,13 +152,13 @@ private:
         sample.holders.begin(), sample.holders.begin() + sample.count, [&](std::uint8_t number) {
           const auto at = std::find_if(members_.begin(), members_.end(),
                                        [number](const auto& one) { return one.number == number; });
-          return number != last && !carries(*at, address_);
+          return number != last && !carries(*at, addresses_);
         });
     sample.count = static_cast<std::uint8_t>(end - sample.holders.begin());
   }
 
   net::unique_fd from_;
-  in_addr address_;
+  std::vector<watched_ip> addresses_;
   watch_page& page_;
   std::vector<looked_at> members_;
 };
@@ -164,10 +174,15 @@ void raise_priority() {
 
 } // namespace
 
-holder_watch::holder_watch(const std::string& address) {
-  in_addr wanted{};
-  if (::inet_pton(AF_INET, address.c_str(), &wanted) != 1)
-    throw std::runtime_error("cannot watch '" + address + "': no IPv4 address");
+holder_watch::holder_watch(const std::string& address, std::vector<std::string> extra) {
+  extra.push_back(address);
+  std::vector<watched_ip> wanted;
+  for (const auto& text : extra) {
+    auto& ip = wanted.emplace_back();
+    ip.family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    if (::inet_pton(ip.family, text.c_str(), &ip.bytes) != 1)
+      throw std::runtime_error("cannot watch '" + text + "': not an IP address");
+  }
   void* memory = ::mmap(nullptr, sizeof(watch_page), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED)

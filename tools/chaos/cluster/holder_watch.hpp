@@ -17,8 +17,8 @@ struct watch_page;
 
 class holder_watch {
 public:
-  /// Forks: before this process has threads. `address`: IPv4. Throws std::runtime_error.
-  explicit holder_watch(const std::string& address);
+  /// Forks: before this process has threads. A member that has any of the addresses is a holder. Throws std::runtime_error.
+  explicit holder_watch(const std::string& address, std::vector<std::string> extra = {});
   ~holder_watch();
   holder_watch(const holder_watch&) = delete;
   holder_watch& operator=(const holder_watch&) = delete;

@@ -105,6 +105,13 @@ std::string network::add(unsigned number) {
   return address(number);
 }
 
+void network::add_extra_subnets(unsigned number) const {
+  must_run({"ip", "addr", "replace", "10.78.0.1" + std::to_string(number) + "/24", "dev", "c0"},
+           space(number));
+  must_run({"ip", "addr", "replace", "fd77::1" + std::to_string(number) + "/64", "dev", "c0", "nodad"},
+           space(number));
+}
+
 int network::stranger() {
   if (stranger_.get() < 0) {
     if (switch_) // its ports are the members' numbers

@@ -22,6 +22,9 @@ public:
 
   /// Plugs in a namespace for member `number` (from 1) and returns its address.
   std::string add(unsigned number);
+  /// Further virtual IPs, in subnets that add_extra_subnets() gives to a member.
+  static inline const std::vector<std::string> extra_ips{"10.78.0.200", "fd77::200"};
+  void add_extra_subnets(unsigned number) const;
   [[nodiscard]] int space(unsigned number) const { return spaces_[number - 1].get(); }
   [[nodiscard]] static std::string address(unsigned number);
 

@@ -35,7 +35,8 @@ struct cluster_spec {
   milliseconds heartbeat{100};
   milliseconds election{500};
   milliseconds lease{400};
-  std::string unsafe; ///< fault of the `holdfastd-unsafe` build; empty: the real daemon
+  std::string unsafe;       ///< fault of the `holdfastd-unsafe` build; empty: the real daemon
+  bool several_ips = false; ///< also network::extra_ips
 };
 
 /// Operations on registers; the shares are relative weights.

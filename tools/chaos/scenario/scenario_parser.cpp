@@ -52,6 +52,8 @@ private:
   /// Refuses faults that the chosen place or disk cannot have.
   void check_places(const std::vector<step>& steps) const {
     const auto& c = out_.cluster;
+    if (c.several_ips && c.standby)
+      refuse(1, "'address virtual' for a pair, which has one virtual IP");
     if (c.virtual_ip && c.place != place_kind::namespaces)
       refuse(1, "'cluster … place namespaces' for 'address virtual'");
     for (const auto& one : steps) {
@@ -148,9 +150,11 @@ private:
       else if (what == "place")
         c.place = words.take_one_of("loopback|namespaces") == "loopback" ? place_kind::loopback
                                                                          : place_kind::namespaces;
-      else if (what == "address")
-        c.virtual_ip = words.take_one_of("virtual|load-balanced") == "virtual";
-      else if (what == "log-limit")
+      else if (what == "address") {
+        const auto form = words.take_one_of("virtual|load-balanced|several");
+        c.virtual_ip = form != "load-balanced";
+        c.several_ips = form == "several";
+      } else if (what == "log-limit")
         c.log_limit_kib = words.take_number(64, 1024 * 1024, "KiB");
       else if (what == "unsafe")
         c.unsafe =

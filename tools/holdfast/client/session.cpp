@@ -18,6 +18,7 @@ namespace {
 
 constexpr const char* session_ttl = "7200";
 constexpr const char* default_user = "rocketskates";
+constexpr const char* local_user = "cluster/members";
 
 /// Waits between rounds over all addresses: a daemon that is being restarted is back within seconds.
 constexpr std::array<std::chrono::seconds, 3> waits{1s, 1s, 2s};
@@ -91,6 +92,7 @@ const std::string& session::endpoint() {
 void session::begin_with(const std::string& endpoint) {
   home_ = endpoint_ = endpoint;
   known_ = memory_.load(endpoint);
+  local_ = read_local_member(settings_.base_root, endpoint);
   const auto& expected = settings_.fingerprints;
   if (!expected.empty() && !settings_.two_servers &&
       std::none_of(expected.begin(), expected.end(),
@@ -100,10 +102,33 @@ void session::begin_with(const std::string& endpoint) {
 }
 
 bool session::try_cached_token() {
-  const auto found = known_.tokens.find(settings_.username);
-  if (found == known_.tokens.end())
+  const auto cached = [this](const std::string& user) {
+    return known_.tokens.contains(user) && try_token(known_.tokens[user]);
+  };
+  return cached(settings_.username) || (!local_.token.empty() && !settings_.password_given &&
+                                        settings_.username == default_user && cached(local_user));
+}
+
+/// After the default password was refused.
+bool session::try_local_token() {
+  if (local_.token.empty() || settings_.password_given || settings_.username != default_user ||
+      !local_.fingerprints.contains(home_certificate_))
     return false;
-  token_ = found->second;
+  // A removal revokes the token, and the member stores the next one a moment later.
+  for (int attempt = 0; !try_token(local_.token); ++attempt) {
+    how_->pause(250ms);
+    local_ = read_local_member(settings_.base_root, home_);
+    if (attempt == 20 || local_.token.empty())
+      return false;
+  }
+  known_.tokens.erase(settings_.username);
+  known_.tokens[local_user] = token_; // further failed logins would be throttled
+  memory_.save(home_, known_);
+  return true;
+}
+
+bool session::try_token(const std::string& token) {
+  token_ = token;
   request probe;
   probe.path = "info";
   probe.one_node = false;
@@ -135,6 +160,9 @@ void session::fetch_token() {
     return reach(ask, [&](const std::string& address) { return how_->perform(address, ask); });
   };
   reply answer = log_in();
+  if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden) &&
+      try_local_token())
+    return;
   if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden) && can_ask &&
       !settings_.password_given) {
     ask_person();

@@ -4,6 +4,7 @@
 // Blocking and single-threaded: the CLI has nothing else to do while it waits.
 #pragma once
 
+#include "tools/holdfast/client/local_member.hpp"
 #include "tools/holdfast/client/node_memory.hpp"
 #include "tools/holdfast/client/settings.hpp"
 #include "tools/holdfast/client/socket_set.hpp"
@@ -95,6 +96,8 @@ private:
   void connect();
   bool try_endpoint(const std::string& endpoint, bool last);
   bool try_cached_token();
+  bool try_token(const std::string& token);
+  bool try_local_token();
   void fetch_token();
   void begin_with(const std::string& endpoint);
   void decorate(request& what) const;
@@ -123,6 +126,8 @@ private:
   bool answered_ = false;
   std::string token_;
   std::string last_error_;
+  local_member local_;
+  std::string home_certificate_;              ///< as last seen
   std::map<std::string, std::string> silent_; ///< silence_of(), by place_of()
 };
 

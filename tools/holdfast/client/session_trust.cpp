@@ -42,6 +42,11 @@ std::string refusal_of(const settings& config, const known_node& known, bool nam
 
 std::string session::judge(const std::string& shown, const std::string& authority) {
   shown_ = shown;
+  if (asked_ == home_)
+    home_certificate_ = shown;
+  if (asked_ == home_ && local_.fingerprints.contains(shown) && settings_.fingerprints.empty() &&
+      settings_.ca_file.empty())
+    return {};
   auto why = refusal_of(settings_, known_, asked_ == home_, asked_, shown, authority);
   refused_ = refused_ || !why.empty();
   return why;

@@ -54,6 +54,7 @@ void apply(settings& s, const environment& get) {
   if (const auto v = get("RS_FINGERPRINT"); !v.empty())
     set_fingerprints(s, v);
   text("RS_CA", s.ca_file);
+  text("RS_BASE_ROOT", s.base_root);
   flag("RS_INSECURE", s.insecure);
 }
 
@@ -127,6 +128,7 @@ settings load_settings(const environment& env) {
   s.endpoints = {"https://127.0.0.1:8092"};
   const std::string home = env("HOME");
   s.memory = home.empty() ? "" : home + "/.cache/holdfast";
+  s.base_root = "/var/lib/dr-provision";
   apply(s, env);
   if (!home.empty()) {
     const std::string path = home + "/.drpclirc";

@@ -43,6 +43,7 @@ struct settings {
   bool object_errors_fatal = false;
   output_options output;
   cli::person person;
+  std::string base_root{}; ///< of the member on this host (local_member.hpp); empty: its token is not used
 };
 
 /// Looks a variable up; an unset one is an empty string.

@@ -2,6 +2,7 @@
 // Requirements: C-18.
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
 namespace holdfast::cli {
@@ -26,13 +27,23 @@ void post_change(context& c, const std::string& member, const std::string& verb,
 
 void add_change_commands(CLI::App& ha, context& c) {
   auto word = std::make_shared<std::string>();
-  auto* address = ha.add_subcommand("address", "change the virtual IP of the running cluster");
-  address
-      ->add_option("address", *word,
-                   "in CIDR notation, such as 10.0.0.9/24; without a prefix behind a load balancer")
-      ->required();
-  address->callback(
-      [word, &c] { post_change(c, "", "address", msg::json_object().text("VirtAddr", *word).take()); });
+  auto* address = ha.add_subcommand("address", "change the virtual IPs of the running cluster");
+  const auto lists = std::make_shared<std::map<std::string, std::vector<std::string>>>();
+  address->add_option("address", *word,
+                      "the new first address, such as 10.0.0.9/24; without a prefix behind a load balancer");
+  address->add_option("--add", (*lists)["Add"], "a further virtual IP, as ADDRESS/PREFIX[@INTERFACE]")
+      ->delimiter(',');
+  address->add_option("--remove", (*lists)["Remove"], "a virtual IP to give up")->delimiter(',');
+  address->require_option(1, 0);
+  address->callback([word, lists, &c] {
+    msg::json_object body;
+    body.text("VirtAddr", *word);
+    for (const auto& [key, list] : *lists) {
+      if (!list.empty())
+        body.raw(key, json::encode(list));
+    }
+    post_change(c, "", "address", body.take());
+  });
   auto* leave = ha.add_subcommand("leave", "make a member transfer the active role and leave the cluster");
   leave->add_option("member", *word, "member name or ConsensusID; default: the connected node");
   leave->callback([word, &c] { post_change(c, *word, "leave", "{}"); });

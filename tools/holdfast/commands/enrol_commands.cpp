@@ -5,6 +5,7 @@
 #include "store/entry_kinds.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/commands/setup_commands.hpp"
 #include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/ip_text.hpp"
 
@@ -232,17 +233,11 @@ void add_two_steps(CLI::App& ha, context& c) {
     const auto text = render(c.server().get(introduction_path), {});
     write_secret(i->url, text);
   });
-  auto j = std::make_shared<enrol_words>();
-  auto* join_verb =
-      ha.add_subcommand("join", "join the connected node to the cluster of a saved introduction");
-  join_verb->add_option("file", j->url)->required();
-  join_verb->add_option("pairs", j->pairs, "ConsensusAddr ip:port, Observer true|false, …");
-  join_verb->callback([j, &c] {
-    check_pairs(j->pairs);
-    const document known = read_argument(j->url);
+  add_join_command(ha, c, [&c](const document& known, const std::vector<std::string>& pairs) {
+    check_pairs(pairs);
     document state = c.server().get(state_path);
     overlay(state, known);
-    apply_pairs(state, j->pairs, flag(known, "ConsensusEnabled"));
+    apply_pairs(state, pairs, flag(known, "ConsensusEnabled"));
     c.print(summary(c.server().send("POST", enroll_path, to_compact(sorted(state)))));
   });
 }
@@ -326,6 +321,7 @@ void add_remove(CLI::App& ha, context& c) {
 } // namespace
 
 void add_enrol_commands(CLI::App& ha, context& c) {
+  add_setup_commands(ha, c);
   add_enroll(ha, c);
   add_two_steps(ha, c);
   add_remove(ha, c);

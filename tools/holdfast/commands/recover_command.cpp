@@ -84,7 +84,8 @@ void recover(const std::string& base_root, const std::string& wal, const std::st
     throw failure{"that is not the name of the cluster: nothing was changed"};
   if (const auto failed = survivor->go_on_alone(); !failed.empty())
     throw failure{failed + ": repeat the command before this member is started"};
-  out << "\nDone. Start this member; once it serves, enroll the others again (holdfast system ha enroll).\n";
+  out << "\nDone. Start this member; once it serves, join the others again (holdfast ha join-token, holdfast "
+         "ha join).\n";
 }
 
 } // namespace

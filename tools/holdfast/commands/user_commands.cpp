@@ -68,6 +68,7 @@ void add_user_commands(CLI::App& group, context& c) {
         throw CLI::ValidationError("words", "unknown word " + name);
       q.emplace_back(name, t->rest[i + 1]);
     }
+    c.config.base_root.clear(); // a token that the cluster's token grants would end with the next removal
     c.print(c.server().get(join("users", join(t->id, "token")), std::move(q)));
   });
 }

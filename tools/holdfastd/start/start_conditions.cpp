@@ -2,6 +2,7 @@
 
 #include "net/address.hpp"
 #include "nodefiles/state_file.hpp"
+#include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/paths.hpp"
 #include "util/unique_fd.hpp"
 
@@ -139,10 +140,12 @@ std::optional<msg::fatal_report> unmet_start_condition(const settings& settings,
     if (auto shortage = resource_shortage(directory))
       return shortage;
   }
-  for (const auto& ip : {settings.listen_address(), settings.metrics_ip}) {
+  const auto listen = addresses_for(settings, state_at_start(settings));
+  for (const auto& ip : {listen.api, listen.metrics}) {
     if (!ip.empty() && !net::can_bind(ip))
       return temporary_failure("the listen address " + ip + " is not on any interface of this host",
-                               "bring the address up, or correct --listen or --metrics-listen and restart");
+                               "bring the address up, run holdfast ha renumber, or correct --listen or "
+                               "--metrics-listen and restart");
   }
   return std::nullopt;
 }

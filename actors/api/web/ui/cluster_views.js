@@ -118,7 +118,7 @@ export const members = {
   draw(state, [word]) {
     if (word) return memberOf(word) ? oneMember(memberOf(word)) : section('Members', null, empty(`${word} is not a member of this cluster.`));
     return [
-      section('Members', null, memberTable([
+      section('Members', !!model.hello.Cluster && taskButton('Add member', tasks.addMember), memberTable([
         {title: 'Version', cell: ofNode(node => node.Version)},
         {title: 'Applied', number: true, cell: ofNode(node => count(node.Applied))},
         {title: 'CPU', number: true, cell: ofNode(node => percent(node.CpuPercent))},
@@ -152,7 +152,7 @@ export const address = {
     return [
       findingList(findings().filter(one => one.Rule.startsWith('address'))),
       section('Virtual IP', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([
-        ['Address', h('code', vip.VirtAddr)], ['Mode', MODES[vip.Mode] ?? vip.Mode],
+        ['Address', h('code', vip.Addresses?.map(one => one.Address).join(', ') || vip.VirtAddr)], ['Mode', MODES[vip.Mode] ?? vip.Mode],
         carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'none'], carried && ['Epoch', vip.Epoch]])),
       carried && section('On each member', null, table('The address on each member', [
         {title: 'Member', cell: memberLink},

@@ -32,7 +32,7 @@ async function send(event) {
   if (mine.error) return;
   Object.assign(mine, {step: 'sent', sent: given, sinceMs: now() - 250});
   try {
-    await mine.task.run(given, {why: given.why, force: given.force});
+    mine.result = await mine.task.run(given, {why: given.why, force: given.force});
     mine.step = 'done';
   } catch (refusal) {
     if (mine.step === 'done') return;
@@ -59,6 +59,7 @@ function outcome() {
   return [
     open.step === 'sent' && h('p', badge('note', 'In progress')),
     open.step === 'done' && h('p', badge('good', 'Done')),
+    open.step === 'done' && !!open.task.command && h('p', 'Run as root on the new host: ', h('code.command', open.task.command(open.result))),
     open.step === 'unknown' && h('p.notice.warning', `The outcome is not known. ${open.error} Check the journal before you try again.`),
     !open.task.own && journalTable(told, 'No journal entry yet.'),
   ];

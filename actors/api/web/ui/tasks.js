@@ -6,6 +6,7 @@
 //   typed           a name that must be typed, where it cannot be undone
 //   forced          the member may refuse it as unsafe, and takes it with `force`
 //   run(values, query)  sends it; `query` holds the reason
+//   command(result) a command to show, made from what run() returned
 //   done(values)    true once the stream shows the result, for its answer may be lost when the address moves
 import {call, logIn, segment, session} from './api.js';
 import {activeMember, answers, lagOf, memberOf, model, spare, votes} from './model.js';
@@ -31,6 +32,16 @@ export const handOver = member => ({
   },
   run: ({to}, query) => call('POST', `system/consensus/transfer/${segment(to)}`, {query}),
   done: ({to}) => activeMember()?.id === to,
+});
+
+export const addMember = () => ({
+  title: 'Add a member',
+  verb: 'Show join command',
+  own: true,
+  fields: [{name: 'seconds', label: 'Valid for', options: [[3600, '1 hour'], [86400, '1 day'], [604800, '7 days']]}],
+  says: () => 'Install Holdfast on the new host and run the join command there as root. Keep the command secret: a host that joins gets all data.',
+  run: ({seconds}) => call('POST', 'system/consensus/joinTokens', {body: {Seconds: Number(seconds)}}),
+  command: ({Tokens}) => `holdfast ha join ${Tokens[0].Token}`,
 });
 
 export const drain = member => ({

@@ -42,9 +42,9 @@ struct ha_state_load {
   std::string refusal;
   /// `Passive` is not what this node wrote last: somebody changed it while the daemon did not run (TRB-06).
   bool passive_edited = false;
-  bool by_options = false; ///< refused for what flags or environment ask for: no file is to be mended
+  bool by_options = false;     ///< refused for what flags or environment ask for: no file is to be mended
   bool awaits_network = false; ///< refused only for an address or link that may still appear
-  bool begins_pair = false; ///< the options have just made a standalone node part of a pair
+  bool begins_pair = false;    ///< the options have just made a standalone node part of a pair
   std::string previous_api_url{};
 };
 
@@ -60,6 +60,9 @@ public:
   /// Writes a changed state, Valid true (HST-05, HST-24). After an error the files are as they were, or newer
   /// by this change: call it again with the state of that time.
   [[nodiscard]] io_error save(msg::ha_state state);
+
+  /// The stored state, without writing anything. Nothing if it is missing, unreadable or needs repair.
+  [[nodiscard]] std::optional<msg::ha_state> peek() const;
 
   struct repair_report {
     bool repaired = false;

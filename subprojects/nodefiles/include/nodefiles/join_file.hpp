@@ -3,7 +3,7 @@
 // cluster it is in.
 //
 //   raft/join.json    {"Phase","BackupDir","ClusterID","RaftID","OldRaftID","Incarnation","JoinUrl",
-//                      "Fingerprint","KeepsLog","Members":[{"RaftID","ConsensusID","ConsensusAddr","ApiUrl","Starts",
+//                      "Fingerprint","KeepsLog","TokenHash","Members":[{"RaftID","ConsensusID","ConsensusAddr","ApiUrl","Starts",
 //                      "PublicKey"}],"Before":{ha-state},"State":{ha-state}}
 //     prepared   nothing was touched: a start drops the file
 //     moving     the old log is on its way to BackupDir: a start takes back what is there
@@ -54,8 +54,9 @@ struct join_intent {
   std::string fingerprint; ///< of the active's API certificate
   bool keeps_log = false;  ///< this node's log is a beginning of the cluster's (SYN-18)
   std::vector<join_member> members;
-  msg::ha_state before; ///< to go back to
-  msg::ha_state state;  ///< to go on with
+  msg::ha_state before;     ///< to go back to
+  msg::ha_state state;      ///< to go on with
+  std::string token_hash{}; ///< of the join token's secret, which may ask for the progress
 };
 
 struct member_identity {

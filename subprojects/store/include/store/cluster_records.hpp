@@ -3,9 +3,9 @@
 //
 //   prefix    key          value
 //   _cluster  global       {HaID, LoadBalanced, VirtAddr, ServerHostname, Enabled, ConsensusEnabled,
-//                          ClusterID, ApiFingerprint, Format, Upgraded}
+//                          ClusterID, ApiFingerprint, Format, Upgraded, ExtraVirtAddrs, Priorities, Failback}
 //   _cluster  member/<id>  one per member, <id> its ConsensusID (member_record)
-//   _cluster  ticket/<id>  one-time join tickets (ticket_record), deleted when used or expired
+//   _cluster  ticket/<id>  join tickets and join tokens (ticket_record), deleted when spent or expired
 //   _cluster  trust        which roots are distrusted (trust_record)
 //   _secrets  roots        [{"Data":[base64 DER],"Key":base64}]: the first one signs, all are believed
 //   _secrets  token        {Current, Previous, PreviousUntil, Holder}
@@ -52,6 +52,10 @@ struct global_record {
   /// Since when all members read a newer format than that, since the Unix epoch; 0: they do not.
   std::uint64_t upgraded_ms = 0;
   std::string api_fingerprint; ///< SHA-256 of the leaf in certificate_record, hex; empty: there is none yet
+  // From setup_format on.
+  std::vector<std::string> extra_virt_addrs{};       ///< see virtual_ip.hpp
+  std::map<std::string, std::uint64_t> priorities{}; ///< by ConsensusID, where they differ from the default
+  bool failback = false;
   bool operator==(const global_record&) const = default;
 };
 
@@ -113,6 +117,10 @@ struct ticket_record {
   std::uint64_t expires_ms = 0;
   std::string created_by;
   std::string trust; ///< mark of the cluster's trust then; another one ends the ticket (join_tickets)
+  // A join token is a reusable ticket. It has no `secret`.
+  std::string secret_hash{}; ///< SHA-256, hex
+  std::string replaced{};    ///< the member that it last replaced, as the user named it
+  std::string removing{};    ///< ConsensusID of the member whose removal does not revoke it
   bool operator==(const ticket_record&) const = default;
 };
 

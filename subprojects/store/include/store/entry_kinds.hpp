@@ -37,7 +37,11 @@ enum class entry_kind : std::uint8_t {
 /// The newest format this program can replay; see version_gate.
 ///   1  of release 0.1.0
 ///   2  secrets are sealed, and a member is known by its own key (store/trust_rules.hpp)
-inline constexpr std::uint32_t newest_format = 2;
+///   3  join tokens, advertised and changing addresses, several virtual IPs, priorities
+inline constexpr std::uint32_t newest_format = 3;
+inline constexpr std::uint32_t setup_format = 3;
+/// A pair uses nothing of later formats, so its standby may run release 0.2.0.
+inline constexpr std::uint32_t pair_format = 2;
 /// From this one on members are known by their keys, and roots from before a removal vouch for nobody else.
 inline constexpr std::uint32_t member_keys_format = 2;
 /// From this format on answers to repeated requests are forgotten by number and size, not by age.

@@ -45,6 +45,18 @@ struct ha_state {
   std::string virt_interface_script;
   /// Keys this version does not know, with their JSON text, in the order read.
   std::vector<std::pair<std::string, std::string>> unknown;
+  // Written only when they are not empty.
+  std::string bind_addr{}; ///< "ip:port", if consensus_addr is a DNS name or translated by NAT
+  std::vector<std::string> extra_virt_addrs{}; ///< see virtual_ip.hpp
+  std::vector<std::string>
+      option_overrides{}; ///< address rules (util/address_map.hpp) for the daemon's options
+  std::vector<std::string>
+      renumbering{}; ///< address rules for the other members, until the log has their new addresses
+
+  /// Where this node listens for other members.
+  [[nodiscard]] const std::string& local_addr() const {
+    return bind_addr.empty() ? consensus_addr : bind_addr;
+  }
   bool operator==(const ha_state&) const = default;
 };
 using ha_state_ptr = std::shared_ptr<const ha_state>;

@@ -31,10 +31,10 @@
 namespace holdfast::msg {
 
 /// Why a member gives the active role away: the twelve rules (docs/operate/failover.md); it is drained; a person or a stop asked
-/// for it; it has no room for files, or lacks some; its daemon keeps ending.
-inline constexpr std::array<std::string_view, 17> move_causes = {
-    "",   "R1",  "R2",  "R3",  "R4",    "R5",    "R6",    "R7",     "R8",
-    "R9", "R10", "R11", "R12", "drain", "asked", "files", "crashes"};
+/// for it; it has no room for files, or lacks some; its daemon keeps ending; another member has a higher priority.
+inline constexpr std::array<std::string_view, 18> move_causes = {
+    "",   "R1",  "R2",  "R3",  "R4",    "R5",    "R6",    "R7",      "R8",
+    "R9", "R10", "R11", "R12", "drain", "asked", "files", "crashes", "priority"};
 /// The cause of a change of the active member that the one before did not announce: it died, or was cut off.
 inline constexpr std::string_view cause_lost = "lost";
 inline constexpr unsigned rule_count = 12;
@@ -51,15 +51,15 @@ struct member_digest {
   std::uint64_t disk_size = 0;    ///< bytes; 0: not known
   std::uint32_t crashes = 0;      ///< how often its daemon ended by itself in the last ten minutes
   std::string version;            ///< of the program that runs; empty: not known
-  std::string illness; ///< the rule (R1 to R12) that would move the active role off it; empty: none
+  std::string illness;       ///< the rule (R1 to R12) that would move the active role off it; empty: none
   bool cannot_serve = false; ///< the illness is one with which it serves nobody
   std::uint16_t signs = 0;   ///< bit N: it shows the sign of rule N, perhaps not for long enough yet
   bool holding = false;      ///< the virtual address is on it
   std::string leaves_for;    ///< one of move_causes, for five seconds after it began to give the role away
   std::uint64_t unreached_term =
-      0;                  ///< it hears the active member of this term, and its calls there fail; 0: no
-  bool fit_alone = false; ///< a digest of version 1: nothing but `fit` is known
-  bool low_space = false; ///< its log has room only for deletions, or none
+      0;                     ///< it hears the active member of this term, and its calls there fail; 0: no
+  bool fit_alone = false;    ///< a digest of version 1: nothing but `fit` is known
+  bool low_space = false;    ///< its log has room only for deletions, or none
   std::uint64_t unheard = 0; ///< bit N: it does not hear member N of the configuration
   bool operator==(const member_digest&) const = default;
 

@@ -58,4 +58,16 @@ struct ip_endpoint {
 /// Why clients cannot connect to "ip" or "ip/prefix", as the end of a sentence. Empty if they can, or if it is malformed.
 [[nodiscard]] std::string_view unicast_defect(std::string_view address);
 
+/// Letters, digits, '-' and '.' only, at most 253.
+[[nodiscard]] bool is_host_name(std::string_view text);
+/// Like parse_endpoint(), but the host may also be a DNS name, which is returned in lower case.
+[[nodiscard]] std::optional<ip_endpoint> parse_host_port(std::string_view text);
+/// The same, with `port` if the text has none.
+[[nodiscard]] std::optional<ip_endpoint> parse_host_port(std::string_view text, std::uint16_t port);
+[[nodiscard]] bool same_family(std::string_view left_ip, std::string_view right_ip);
+/// In either direction, because a virtual IP is often a /32 or /128. The guard applies the same rule.
+[[nodiscard]] bool share_subnet(std::string_view one_cidr, std::string_view other_cidr);
+/// The network bits of `network` and the host bits of `ip`. Both are valid and of one family.
+[[nodiscard]] std::string with_network(const ip_prefix& network, std::string_view ip);
+
 } // namespace holdfast::net

@@ -1,0 +1,166 @@
+#include "actors/cluster/operation/own_addresses.hpp"
+
+#include "actors/cluster/own_record.hpp"
+#include "actors/runtime/tasks.hpp"
+#include "util/error_table.hpp"
+#include "util/log_line.hpp"
+
+namespace holdfast::cluster {
+
+using boost::asio::awaitable;
+using namespace std::chrono_literals;
+
+awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) {
+  const auto here = co_await enrols_.ground();
+  // A member without a quorum may have no records, and must be able to regain it.
+  if (const auto why = needs_setup_format(known_, "changing addresses");
+      !why.empty() && (known_.records.global || !call.advertise.empty()))
+    co_return refused(outcome::conflict, why);
+  if (changing_ || known_.enrolment.busy() || known_.enrolment.join() != nullptr)
+    co_return refused(outcome::conflict, std::string(format_gate::busy_text));
+  const auto before = *known_.state;
+  auto next = plan_renumbering(before, call, known_.seeds, here.host);
+  if (!next)
+    co_return refused(outcome::invalid, next.error());
+  next->api_url = advertised_api_url(*next, config_.static_ip, config_.api_port);
+  changing_ = true;
+  const std::shared_ptr<void> done(nullptr, [this](void*) { changing_ = false; });
+  const bool site = !next->renumbering.empty();
+  auto error = co_await apply(*next);
+  const bool applied = error.empty();
+  if (applied && !site)
+    error = co_await check_reachable();
+  if (error.empty())
+    error = co_await await_record(site ? 3s : 10s);
+  if (!error.empty() && !(site && applied)) {
+    if (applied && !here.host.has_address(net::without_port(before.local_addr())))
+      co_return refused(outcome::unknown, error + ". The new address is saved, because the old one is gone");
+    const auto undone = co_await apply(before);
+    co_return refused(undone.empty() ? outcome::invalid : outcome::failed,
+                      error + (undone.empty() ? ". The old address is in use again"
+                                              : ". The old address failed too: " + undone));
+  }
+  msg::log_line("renumbered")
+      .with("from", before.consensus_addr)
+      .with("to", next->consensus_addr)
+      .journal("This member's address is " + next->consensus_addr + ".")
+      .info();
+  co_return report_setup(known_, config_,
+                         error.empty() ? "" : "saved; run the same command on the other members");
+}
+
+awaitable<std::string> own_addresses::apply(const msg::ha_state& addresses) {
+  auto next = *known_.state; // its trust may have changed meanwhile
+  next.consensus_addr = addresses.consensus_addr;
+  next.bind_addr = addresses.bind_addr;
+  next.api_url = addresses.api_url;
+  next.virt_interface = addresses.virt_interface;
+  next.option_overrides = addresses.option_overrides;
+  next.renumbering = addresses.renumbering;
+  old_urls_ = true;
+  auto error = config_.listen_for(next);
+  if (error.empty())
+    error = co_await files_.keep_state(next);
+  if (error.empty())
+    error = co_await links_.set_up();
+  links_.tell_members();
+  co_return error;
+}
+
+bool own_addresses::is_recorded() const {
+  const auto& state = *known_.state;
+  const auto* record = known_.records.by_raft_id(known_.own_raft_id());
+  return record != nullptr && record->api_url == state.api_url &&
+         record->virt_interface == state.virt_interface && known_.members() &&
+         std::ranges::any_of(known_.members()->members, [&](const msg::member_info& one) {
+           return one.id == known_.members()->self && net::same_address(one.address, state.consensus_addr);
+         });
+}
+
+awaitable<std::string> own_addresses::await_record(std::chrono::seconds limit) {
+  for (const auto deadline = runtime::clock::now() + limit; !is_recorded();) {
+    if (runtime::clock::now() >= deadline)
+      co_return "The cluster did not record the new address of " + config_.name +
+          ": check the firewall and holdfast status";
+    co_await runtime::sleep_for(50ms);
+  }
+  co_return std::string();
+}
+
+awaitable<std::string> own_addresses::check_reachable() {
+  const auto state = known_.state;
+  const msg::member_request request =
+      msg::check_reach{known_.own_raft_id(), state->consensus_addr, state->api_url};
+  auto members = known_.records.members;
+  members.erase(state->consensus_id);
+  const auto linked = known_.link_up; // before the change
+  for (const auto& [id, record] : members) {
+    const auto seen = co_await others_.ask(record, request, 7s);
+    const bool was_up = linked.contains(record.raft_id) && linked.at(record.raft_id);
+    if (seen.status == outcome::invalid || (!seen.ok() && was_up))
+      co_return "Member " + record.name + " and " + state->consensus_addr +
+          " cannot reach each other: " + seen.messages.front() +
+          ": allow traffic in both directions, then repeat the command";
+  }
+  co_return std::string();
+}
+
+void own_addresses::map_records() {
+  old_urls_ = false;
+  for (auto& [id, record] : known_.records.members) {
+    if (id == known_.state->consensus_id)
+      continue;
+    const auto stored =
+        std::exchange(record.api_url, net::map_address(known_.state->renumbering, record.api_url));
+    old_urls_ = old_urls_ || stored != record.api_url;
+  }
+}
+
+awaitable<void> own_addresses::find_interfaces() {
+  const auto state = known_.state;
+  const auto is_due = [this](const std::string& address) {
+    return !known_.vip_interfaces.contains(address) || runtime::clock::now() >= next_search_;
+  };
+  if (std::ranges::none_of(state->extra_virt_addrs, is_due))
+    co_return;
+  next_search_ = runtime::clock::now() + 2s;
+  const auto here = co_await enrols_.ground();
+  for (const auto& address : state->extra_virt_addrs) {
+    // While none fits, the last one stays, and the guard reports that it cannot hold the address there.
+    auto& link =
+        known_.vip_interfaces.try_emplace(address, link_of_label(state->virt_interface)).first->second;
+    if (const auto found = choose_interface(here.host, msg::virtual_ip::parse(address),
+                                            net::without_port(state->local_addr())))
+      link = *found;
+  }
+}
+
+awaitable<void> own_addresses::follow(const msg::consensus_status& status) {
+  if (!known_.enrolment.busy())
+    msg::log_line("api_not_bound").track(config_.listen_for(*known_.state));
+  co_await find_interfaces();
+  const auto rules = known_.state->renumbering;
+  // An active member is known only once the log is applied up to the current term.
+  if (rules.empty() || status.active_id.empty() || !known_.records.global || !is_recorded())
+    co_return;
+  const auto is_old = [&rules](const std::string& address) {
+    return !net::same_address(net::map_address(rules, address), address);
+  };
+  if (std::ranges::any_of(msg::all_virt_addrs(*known_.records.global), is_old)) {
+    std::function<void(msg::global_record&)> change = [&rules](msg::global_record& global) {
+      auto addresses = msg::all_virt_addrs(global);
+      for (auto& address : addresses)
+        address = net::map_address(rules, address);
+      msg::set_virt_addrs(global, addresses);
+    };
+    if (status.active_id == status.node_id)
+      co_await gate_.change_global(std::move(change), "system");
+  } else if (!old_urls_ &&
+             std::ranges::none_of(known_.members()->members, is_old, &msg::member_info::address)) {
+    auto next = *known_.state;
+    next.renumbering.clear();
+    co_await files_.keep_state(next); // upkeep repeats a write that fails
+  }
+}
+
+} // namespace holdfast::cluster

@@ -1,0 +1,36 @@
+// The cluster's side of join tokens: tickets that are reusable and valid at every member. Only the hash of the secret is stored.
+// Loop thread only.
+#pragma once
+
+#include "actors/cluster/enrolment/join_tickets.hpp"
+#include "actors/cluster/removal.hpp"
+
+namespace holdfast::cluster {
+
+/// The record, if the secret is right and the token has not expired.
+[[nodiscard]] std::optional<msg::ticket_record>
+find_join_token(const msg::object_view& view, const std::string& id, const std::string& secret);
+
+class join_tokens : cluster_part {
+public:
+  join_tokens(const cluster_tools& with, join_tickets& tickets, removal& removes)
+      : cluster_part(with), tickets_(tickets), removes_(removes) {}
+
+  // Both run on the active member, also when another one was asked.
+  answer_t manage(msg::manage_join_tokens call);
+  answer_t redeem(msg::redeem_join_token call);
+
+private:
+  answer_t create(std::uint64_t seconds, std::string principal);
+  /// Fails if the token has been revoked meanwhile.
+  answer_t update(std::string id, const msg::ticket_record& record);
+  answer_t replace(const msg::redeem_join_token& call, msg::ticket_record& record);
+  boost::asio::awaitable<bool> is_dead(std::string raft_id);
+  answer_t grant(std::string replaces);
+  [[nodiscard]] bool is_trusted(const msg::ticket_record& record) const;
+
+  join_tickets& tickets_;
+  removal& removes_;
+};
+
+} // namespace holdfast::cluster

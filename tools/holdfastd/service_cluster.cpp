@@ -1,0 +1,96 @@
+// What the daemon gives the cluster actor.
+#include "actors/api/rebar/content/user_data.hpp"
+#include "nodefiles/damaged_log.hpp"
+#include "tools/holdfastd/consensus_limits.hpp"
+#include "tools/holdfastd/service.hpp"
+#include "tools/holdfastd/start/stored_addresses.hpp"
+#include "util/log_line.hpp"
+
+namespace holdfast::daemon {
+
+cluster::cluster_config service::make_cluster_config() {
+  cluster::cluster_config config;
+  config.executor = loop_.context().get_executor();
+  config.ask = &host_.ask();
+  config.replay = group_.replay();
+  config.group = group_.snapshot();
+  config.snapshot = cluster_snapshot_;
+  config.consensus = group_.consensus();
+  config.links = links_.handle();
+  config.log_writer = group_.log_writer();
+  config.vip = vip_.handle();
+  config.files = files_.handle();
+  config.watchers = api_.handle();
+  config.root_rotation = settings_.root_rotation;
+  config.end_daemon = [this] {
+    if (std::exchange(ending_, true))
+      return;
+    msg::log_line("identity_change_interrupted")
+        .with("reason", "the cluster actor exited during an enrolment or a repair of the log")
+        .with("advice", "the daemon exits; its next start completes or undoes the change")
+        .critical();
+    signals_.put(start_again);
+  };
+  config.shown_state = ha_state_;
+  config.cluster_tls = cluster_tls_;
+  config.routing = routing_;
+  config.own_fingerprint = [this] { return certificates_->own_fingerprint(); };
+  config.place = place_;
+  config.api_fingerprint = [this] {
+    std::string why;
+    const auto url = net::parse_url(ha_state_->get()->api_url, settings_.api_port, why);
+    return certificates_->fingerprint_at(url ? url->host : std::string());
+  };
+  config.show_cluster = [this](const net::pem_pair& pem, const net::cluster_front& front) {
+    certificates_->show_cluster(pem, front);
+  };
+  config.installed = [this] { return installed_.look(); };
+  if (settings_.supervised)
+    config.restart = [this] { signals_.put(restart_asked); };
+  config.base_root = with_.layout.root;
+  config.drp_id = settings_.drp_id.empty() ? with_.host.lowest_mac() : settings_.drp_id;
+  config.name = settings_.drp_id.empty() ? with_.host.hostname : settings_.drp_id;
+  config.hostname = with_.host.hostname;
+  config.api_port = settings_.api_port;
+  config.has_static_ip = !settings_.static_ip.empty();
+  config.consensus_port = settings_.consensus_port;
+  config.limits = consensus_limits(settings_);
+  config.loaded->state = with_.state;
+  config.loaded->join = with_.join;
+  config.loaded->incarnation = with_.incarnation;
+  config.loaded->copied = with_.copied;
+  config.loaded->starts = with_.starts;
+  config.verdict = verdict_;
+  config.wal = with_.layout.wal;
+  config.tree = with_.layout.tftpboot;
+  config.loaded->seeds = cluster::load_seeds(cluster::real_files(), with_.layout.root);
+  config.loaded->repairs = cluster::load_state_repairs(cluster::real_files(), with_.layout.root);
+  config.issuer = with_.issuer;
+  config.member_key = with_.member_key.value();
+  config.certificate_life = settings_.certificate_life;
+  config.preferences = group_.consensus();
+  config.static_ip = settings_.static_ip;
+  config.listen_ip = settings_.listen;
+  config.join_token_file = settings_.ha_join_token_file;
+  config.listen_for = std::bind_front(&service::listen_for, this);
+  config.user_data = api::kinds_with_user_data;
+  return config;
+}
+
+std::string service::listen_for(const msg::ha_state& state) {
+  const auto wanted = addresses_for(settings_, state);
+  try {
+    if (wanted.api != listen_ip_) {
+      const bool any = wanted.api.empty() || net::is_unspecified(wanted.api);
+      listener_->move_to(wanted.api.empty() ? net::any_address() : wanted.api);
+      probe_->set_host(any ? "127.0.0.1" : wanted.api);
+      listen_ip_ = wanted.api;
+    }
+    offer_metrics(wanted.metrics);
+  } catch (const std::runtime_error& error) {
+    return error.what() + std::string(": free the port, or choose another address");
+  }
+  return {};
+}
+
+} // namespace holdfast::daemon
