@@ -112,6 +112,7 @@ struct cluster_config {
   msg::preference_sink_actor preferences; ///< consensus; may be null
   std::string static_ip;                  ///< the option as given, like listen_ip
   std::string listen_ip;
+  bool packaged = false; ///< a loopback static_ip is the package's default rather than the user's choice
   std::string join_token_file;
   /// Makes the API listen where a node with that state must. An empty string, or why it cannot.
   std::function<std::string(const msg::ha_state&)> listen_for = [](const msg::ha_state&) {

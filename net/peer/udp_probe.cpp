@@ -16,7 +16,7 @@ constexpr std::size_t udp_probe_bytes = 128;
 
 } // namespace
 
-bool answer_udp_probe(boost::asio::ip::udp::socket& socket, boost::asio::ip::udp::endpoint from,
+bool answer_udp_probe(boost::asio::ip::udp::socket& socket, const boost::asio::ip::udp::endpoint& from,
                       std::string_view datagram) {
   if (datagram.size() != udp_probe_bytes || !datagram.starts_with(udp_probe_prefix))
     return false;
@@ -32,6 +32,7 @@ boost::asio::awaitable<udp_path> probe_udp(net_address own, std::uint16_t advert
                                            net_address member) {
   using boost::asio::ip::make_address;
   using boost::asio::ip::udp;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the analyzer does not model coroutine promises
   const auto executor = co_await boost::asio::this_coro::executor;
   udp::socket listener(executor, udp::endpoint(make_address(own.ip), own.port));
   udp::socket sender(executor, udp::endpoint(make_address(own.ip), 0));

@@ -20,7 +20,7 @@ enum class udp_path : std::uint8_t { open, outbound_blocked, inbound_blocked };
 [[nodiscard]] boost::asio::awaitable<udp_path> probe_udp(net_address own, std::uint16_t advertised_port,
                                                          net_address member);
 /// False if the datagram is no probe.
-bool answer_udp_probe(boost::asio::ip::udp::socket& socket, boost::asio::ip::udp::endpoint from,
+bool answer_udp_probe(boost::asio::ip::udp::socket& socket, const boost::asio::ip::udp::endpoint& from,
                       std::string_view datagram);
 
 } // namespace holdfast::net

@@ -31,7 +31,8 @@ class Server:
         packaged = dict(line.split("=") for line in PACKAGED_OPTIONS.read_text().splitlines() if line.startswith("RS_"))
         variables = {**os.environ, **packaged, **self.options, "RS_BASE_ROOT": str(self.root), "RS_DRP_ID": self.name}
         with self.node.log_path.open("ab") as log:
-            self.node.process = subprocess.Popen([*self.inside, "nice", "-n", "-10", self.place.daemon], env=variables, stdout=log, stderr=log)
+            self.node.process = subprocess.Popen([*self.inside, "nice", "-n", "-10", self.place.daemon], env=variables,
+                                                 stdout=log, stderr=log)
 
     def pid(self):
         return self.node.process.pid

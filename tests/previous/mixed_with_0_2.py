@@ -115,7 +115,8 @@ def mixed_pair(place, old, _):
 
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    pair_tools.run_apart([mixed_cluster, rolling, format_gate, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast, chosen=sys.argv[3:])
+    pair_tools.run_apart([mixed_cluster, rolling, format_gate, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast,
+                         chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

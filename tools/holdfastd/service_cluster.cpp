@@ -71,6 +71,7 @@ cluster::cluster_config service::make_cluster_config() {
   config.preferences = group_.consensus();
   config.static_ip = settings_.static_ip;
   config.listen_ip = settings_.listen;
+  config.packaged = settings_.supervised || !settings_.remote_default_password;
   config.join_token_file = settings_.ha_join_token_file;
   config.listen_for = std::bind_front(&service::listen_for, this);
   config.user_data = api::kinds_with_user_data;

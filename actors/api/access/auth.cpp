@@ -59,6 +59,8 @@ const api_auth::entry* api_auth::known(const net::http_head& head) {
   const auto* found = identities_.use(key);
   if (!found)
     found = large_identities_.use(key);
+  if (found && found->local_only && !net::is_loopback(net::without_port(client_of(head))))
+    return nullptr;
   return found && found->expires_ms > shared_.now().ms ? found : nullptr;
 }
 
@@ -171,7 +173,6 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   if (!given)
     throw api_error(credentials_missing());
   const auto* login = std::get_if<basic_credential>(&*given);
-  // Never cached, because the cache does not know addresses.
   const bool local_only = login != nullptr && !shared_.remote_default_password &&
                           login->user == default_user && login->password == default_password;
   if (local_only && !net::is_loopback(net::without_port(client_of(head)))) {
@@ -192,12 +193,13 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   else
     who = co_await bearer(head, std::get<bearer_credential>(*given), made);
   made.who = who;
+  made.local_only = local_only;
   if (who->name().starts_with(installed_model().agents.name_prefix)) {
     agents_known_ = true;
     if (uncounted != uncounted_batches_) // it may have been of this machine
       ++shared_.rights_changes;
   }
-  if (!header.empty() && !local_only && changes == shared_.rights_changes)
+  if (!header.empty() && changes == shared_.rights_changes)
     remember(header, std::move(made));
   co_return who;
 }

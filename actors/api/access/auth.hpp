@@ -45,6 +45,7 @@ public:
   struct entry {
     identity_ptr who;
     std::int64_t expires_ms = 0; ///< wall clock
+    bool local_only = false;     ///< valid only for clients on loopback
   };
   /// What cached() knows, and how long it holds unless rights change. Null as there. Valid until the next call of this object.
   [[nodiscard]] const entry* known(const net::http_head& head);

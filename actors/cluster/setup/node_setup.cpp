@@ -119,9 +119,10 @@ awaitable<msg::cluster_answer> node_setup::init(msg::init_cluster call) {
 
 awaitable<msg::cluster_answer> node_setup::create(const msg::init_cluster& call, msg::ha_state state) {
   const auto here = co_await enrols_.ground();
-  if (const auto placed =
-          place(state, call.node, here.host, std::string(net::without_prefix(state.virt_addr)));
-      !placed)
+  // A balancer's address is no reason to expose a node that its user has started on loopback.
+  const bool stays_local = state.load_balanced && !config_.packaged && net::is_loopback(config_.static_ip);
+  const auto neighbor = stays_local ? config_.static_ip : std::string(net::without_prefix(state.virt_addr));
+  if (const auto placed = place(state, call.node, here.host, neighbor); !placed)
     co_return refused(outcome::invalid, placed.error());
   state.ha_id = call.ha_id.empty() ? known_.state->ha_id : call.ha_id;
   if (state.ha_id.empty())

@@ -28,7 +28,7 @@ def init(cli, node):
 
 def new_token(cli, node, *options):
     code, out, err = cli.run(node, "ha", "join-token", *options)
-    expect(code == 0 and out.startswith("hf1.") and len(out.split()) == 1, out + err)
+    expect(code == 0 and out.startswith("hfjoin1.") and len(out.split()) == 1, out + err)
     return out.strip()
 
 
@@ -44,7 +44,7 @@ def fields(token):
 
 
 def with_fields(token, values):
-    text = f"hf1.{token.split('.')[1]}.{base64.urlsafe_b64encode(' '.join(values).encode()).decode().rstrip('=')}."
+    text = f"hfjoin1.{token.split('.')[1]}.{base64.urlsafe_b64encode(' '.join(values).encode()).decode().rstrip('=')}."
     return text + hashlib.sha256(text.encode()).hexdigest()[:8]
 
 
@@ -69,6 +69,10 @@ def repeats(cluster, cli):
         expect(cli.ha(node, "join", token) == json.loads(out), "a repeated join differs")
     refuses(cli, two, ("join", token, "--observer"), "other options")
     refuses(cli, two, ("join", token, "--address", f"{cluster.net}.9"), "ha renumber")
+    local = cluster.workplace.node("local").start()
+    serve(local)
+    report = cli.ha(local, "init", "--load-balancer", "192.0.2.200", "--force")
+    expect(report["ConsensusAddr"].startswith("127.0.0.1:") and "Password" not in report, "an unpackaged node left loopback")
 
 
 def tokens(cluster, cli):
@@ -98,7 +102,7 @@ def tokens(cluster, cli):
     expect(cli.ha(two, "join", token)["Stage"] == "member", "a routine rotation revoked the token")
     for option in ("--now", "--tokens"):
         new_token(cli, one)
-        cli.ha(one, "rotate", option)
+        cli.ha(one, "rotate", option, "--yes")
         wait_for(lambda: cli.ha(one, "join-token", "--list") == [], 5, f"rotate {option} to revoke the tokens")
 
 

@@ -311,9 +311,9 @@ def offers_the_join_command(cluster, browser):
     browser.go("members", "Add member")
     browser.use("Add member")
     browser.use("Show join command")
-    browser.sees("holdfast ha join hf1.", "dialog")
+    browser.sees("holdfast ha join hfjoin1.", "dialog")
     (token,) = cluster.active().client().call("GET", "system/consensus/joinTokens")["Tokens"]
-    expect(f"hf1.{token['Id']}." in browser.text("dialog code"), "the command has another token")
+    expect(f"hfjoin1.{token['Id']}." in browser.text("dialog code"), "the command has another token")
     browser.check_legible("the join command")
     close_task(browser)
     browser.go("overview", "Recent events")

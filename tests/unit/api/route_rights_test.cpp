@@ -145,7 +145,8 @@ TEST_CASE("every route: what a page from elsewhere sends with remembered credent
     CHECK(world.get("users").status == 200);
   }
   for (const auto& one : world.node->cluster_calls)
-    CHECK((one == "introduction" || one == "health" || one == "vip")); // what only looks
+    CHECK((one == "introduction" || one == "health" || one == "vip" || one == "joinTokens" ||
+           one == "priorities")); // what only looks
   CHECK(world.node->controlled.empty());
   const std::string profile = R"({"Name":"made"})";
   world.always = {own, {"origin", "https://10.0.0.1:8092"}, {"sec-fetch-site", "same-origin"}};

@@ -3,6 +3,7 @@
 #include "nodefiles/join_token.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/json_fields.hpp"
 #include "util/values.hpp"
 

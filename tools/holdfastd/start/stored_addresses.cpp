@@ -4,6 +4,8 @@
 #include "nodefiles/ha_state_store.hpp"
 #include "nodefiles/renumbering.hpp"
 
+#include <fmt/format.h>
+
 namespace holdfast::daemon {
 
 namespace {
@@ -17,7 +19,7 @@ void follow_own_name(msg::ha_state& state) {
   for (const auto& ip : net::resolve_blocking(std::string(net::without_port(state.consensus_addr)))) {
     if (!host.has_address(ip) || net::is_loopback(ip) || !net::same_family(ip, bound))
       continue;
-    state.option_overrides.push_back(bound + "=" + ip);
+    state.option_overrides.push_back(fmt::format("{}={}", bound, ip));
     state.bind_addr = net::map_address({state.option_overrides.back()}, state.bind_addr);
     return;
   }
@@ -29,7 +31,7 @@ void prune_overrides(const settings& options, msg::ha_state& state) {
   for (const auto& ip : {options.static_ip, options.listen, options.metrics_ip}) {
     const auto mapped = net::map_address(state.option_overrides, ip);
     if (mapped != net::map_address(kept, ip))
-      kept.push_back(ip + "=" + mapped);
+      kept.push_back(fmt::format("{}={}", ip, mapped));
   }
   if (net::check_address_rules(kept).empty())
     state.option_overrides = kept;

@@ -1,4 +1,4 @@
-// The text of a join token: hf1.ID.BODY.CHECK. BODY is the other fields, separated by spaces, in base64url. CHECK is the first
+// The text of a join token: hfjoin1.ID.BODY.CHECK. BODY is the other fields, separated by spaces, in base64url. CHECK is the first
 // eight hex digits of the SHA-256 of what precedes it, and detects copying mistakes. Only ID is not secret. Pure.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace holdfast::cluster {
 
-inline constexpr std::string_view join_token_prefix = "hf1.";
+inline constexpr std::string_view join_token_prefix = "hfjoin1.";
 inline constexpr std::size_t max_join_token_bytes = 16 << 10;
 
 struct join_token {
