@@ -17,7 +17,7 @@ packaging_packages=(build-essential debhelper patchelf)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
   haproxy nginx-light 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
-soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus)
+soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(etcd-server etcd-client keepalived wrk rsync syncthing postgresql
   libnghttp2-dev nats-server redis-server time)
 

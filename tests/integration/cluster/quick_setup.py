@@ -103,7 +103,7 @@ def tokens(cluster, cli):
     for option in ("--now", "--tokens"):
         new_token(cli, one)
         cli.ha(one, "rotate", option, "--yes")
-        wait_for(lambda: cli.ha(one, "join-token", "--list") == [], 5, f"rotate {option} to revoke the tokens")
+        wait_for(lambda: cli.ha(one, "join-token", "--list", "--insecure") == [], 5, f"rotate {option} to revoke the tokens")
 
 
 def checks(cluster, cli):

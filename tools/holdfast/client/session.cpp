@@ -105,8 +105,9 @@ bool session::try_cached_token() {
   const auto cached = [this](const std::string& user) {
     return known_.tokens.contains(user) && try_token(known_.tokens[user]);
   };
-  return cached(settings_.username) || (!local_.token.empty() && !settings_.password_given &&
-                                        settings_.username == default_user && cached(local_user));
+  return cached(settings_.username) ||
+         (!local_.token.empty() && !settings_.password_given && settings_.username == default_user &&
+          known_.tokens.contains(local_user) && (cached(local_user) || try_local_token()));
 }
 
 /// After the default password was refused.
@@ -160,7 +161,8 @@ void session::fetch_token() {
     return reach(ask, [&](const std::string& address) { return how_->perform(address, ask); });
   };
   reply answer = log_in();
-  if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden) &&
+  if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden ||
+       answer.status == http_status::too_many_requests) &&
       try_local_token())
     return;
   if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden) && can_ask &&
