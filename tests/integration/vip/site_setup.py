@@ -201,7 +201,7 @@ def names_and_nat(site):
         for server in site.servers:
             server.set_names(f"127.0.0.1 localhost\n10.77.0.11 one.test\n{second} two.test\n")
     publish("10.77.0.12")
-    site.init(f"--vip {site.rig.cidr} --advertise One.test")
+    site.init()
     two.refuses(f"ha join {site.token} --advertise unknown.test", "unknown.test", "does not resolve")
     two.ask(f"ha join {site.token} --advertise two.test")
     three.net("ip addr add 192.168.9.3/32 dev lo")
@@ -220,6 +220,7 @@ def names_and_nat(site):
         site.write("10.77.0.11")
         server.ask(f"files upload {server.put_file('large', server.name * 40_000)} as {server.name}")
         server.ask("files wait --all 1m")
+    one.ask("ha renumber --advertise One.test")
     site.check_whole()
     expect(site.addresses() == ["10.77.0.13:9093", "one.test:8093", "two.test:8093"], site.addresses())
 
