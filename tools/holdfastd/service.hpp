@@ -139,6 +139,7 @@ private:
   boost::asio::steady_timer watchdog_;
   std::uint64_t core_job_ = 0; ///< that the core had in hand when the watchdog last looked; loop thread
   signal_inbox signals_;
+  bool loops_stopped_ = false;
   bool ending_ = false;               ///< loop thread
   std::string listen_ip_;             ///< of the API; empty: every address
   std::set<std::string> metrics_ips_; ///< where metrics are served

@@ -101,6 +101,7 @@ void service::stop_loops() {
     if (thread->joinable())
       thread->join();
   loops_->stop();
+  loops_stopped_ = true;
 }
 
 // The word passes through the first request loop, those of the core and the links, and past the core's lane: what hangs one of them also stops this.
@@ -116,7 +117,8 @@ void service::feed_watchdog() {
     });
   watchdog_.expires_after(*interval / 8); // a word that meets a full socket is followed by others in time
   watchdog_.async_wait([this](const boost::system::error_code& failed) {
-    if (!failed)
+    if (!failed &&
+        !loops_stopped_) // the destructor of the actor system runs the handlers that were already due
       feed_watchdog();
   });
 }
