@@ -61,6 +61,10 @@ def set_up(rig, place, more=()):
 
 def beside_a_holder(rig, active, other):
     """VIP-07: a promoted node leaves the address alone while another host answers for it, and says which."""
+    # A node that has just rejoined opens its stream once more, and briefly refuses a promotion.
+    active.client().call("POST", "profiles", {"Name": "settled"})
+    wait_for(lambda: has(other, "settled"), 20, "the standby to have the write")
+    wait_whole(active, other)
     active.kill()
     wait_for(lambda: not rig.holders(), 20, "the dead node's address to go")
     sh(f"ip -n {rig.client} addr add {rig.vip}/32 dev c0")

@@ -81,6 +81,8 @@ one_round() {
   acked=$(sed -n '/^[0-9][0-9]*$/p' "$scratch/acked" | tail -n 1)
   durable=${acked:-$durable}
   # The next writer finds what the disk holds, not what this look at it has mended.
+  # A new inode: another mount namespace may still have the last copy mounted, and mount would reuse its loop device.
+  rm -f "$scratch/copy"
   cp --sparse=always "$scratch/image" "$scratch/copy" || fail "copy of the image"
   mount -o loop "$scratch/copy" "$dead" || fail "mount of the copy"
   "$writer" check "$dead" "$durable" 2>"$scratch/complaint"
