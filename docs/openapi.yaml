@@ -45,6 +45,43 @@ components:
           from: {type: string}
           value: {}
     Any: {description: "Any JSON."}
+    KeyWrite: {type: object, properties: {Revision: {type: integer}}}
+    KeyTransaction:
+      type: object
+      additionalProperties: false
+      properties:
+        Conditions:
+          type: array
+          items:
+            type: object
+            required: [Key, Revision]
+            properties: {Key: {type: string}, Revision: {type: integer, description: "0: the key must not exist."}}
+        Changes:
+          type: array
+          items:
+            type: object
+            required: [Key]
+            properties: {Key: {type: string}, Value: {type: string, format: byte}, Ttl: {type: string}, Sealed: {type: boolean}, Delete: {type: boolean}}
+        ReplacePrefix: {type: string, description: "Also delete the other keys below it."}
+    KeyList:
+      type: object
+      properties:
+        Cursor: {type: string}
+        Revision: {type: integer}
+        Reset: {type: boolean, description: "Keys is the whole state, not a set of changes."}
+        Next: {type: string, description: "Present if there is another page."}
+        Deleted: {type: array, items: {type: string}}
+        Keys:
+          type: array
+          items:
+            type: object
+            properties:
+              Key: {type: string}
+              Revision: {type: integer}
+              Value: {type: string, format: byte}
+              Sealed: {type: boolean}
+              TtlMs: {type: integer}
+              Revoked: {type: boolean}
     Content:
       type: object
       properties:
@@ -557,6 +594,68 @@ paths:
       parameters: [{name: recursive, in: query, schema: {type: string}}]
       responses:
         "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/kv:
+    get:
+      summary: "List the keys of a prefix, or their changes since a cursor."
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}, description: "Only keys that begin with it."}
+        - {name: after, in: query, schema: {type: string}, description: "The Cursor of an earlier response."}
+        - {name: from, in: query, schema: {type: string}, description: "The Next of the previous page."}
+        - {name: values, in: query, schema: {type: boolean}, description: "false leaves the values out."}
+        - {name: decode, in: query, schema: {type: boolean}, description: "Include sealed values."}
+        - {name: Prefer, in: header, schema: {type: string}, description: "wait=<time>: with after, wait for a change."}
+        - {$ref: "#/components/parameters/consistency"}
+      responses:
+        "200": {description: One page., content: {application/json: {schema: {$ref: "#/components/schemas/KeyList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      summary: "Apply all changes if all conditions hold; otherwise 412."
+      parameters:
+        - {$ref: "#/components/parameters/idempotency"}
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/KeyTransaction"}}}}
+      responses:
+        "200": {description: The write is durable., content: {application/json: {schema: {$ref: "#/components/schemas/KeyWrite"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/kv/{path}:
+    parameters: [{$ref: "#/components/parameters/path"}]
+    get:
+      summary: "Read a key. The ETag is its revision."
+      parameters:
+        - {$ref: "#/components/parameters/consistency"}
+        - {$ref: "#/components/parameters/ifNoneMatch"}
+      responses:
+        "200": {description: The value., content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "304": {description: Not modified.}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      summary: "Create or replace a key."
+      parameters:
+        - {name: ttl, in: query, schema: {type: string}, description: "A lifetime from 1s to 365d."}
+        - {name: sealed, in: query, schema: {type: boolean}, description: "Encrypt the value."}
+        - {name: If-Match, in: header, schema: {type: string}, description: "The ETag of the key."}
+        - {name: If-None-Match, in: header, schema: {type: string}, description: "*: only if the key does not exist."}
+        - {$ref: "#/components/parameters/idempotency"}
+      requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+      responses:
+        "200": {description: The write is durable., content: {application/json: {schema: {$ref: "#/components/schemas/KeyWrite"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      summary: "Renew or revoke a key that has a lifetime."
+      parameters:
+        - {name: renew, in: query, schema: {type: boolean}, description: "Restart the lifetime. Needs If-Match."}
+        - {name: revoke, in: query, schema: {type: boolean}, description: "Refuse further renewals."}
+        - {name: If-Match, in: header, schema: {type: string}, description: "The ETag of the key."}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      summary: "Delete a key."
+      parameters:
+        - {name: If-Match, in: header, schema: {type: string}, description: "The ETag of the key."}
+        - {$ref: "#/components/parameters/idempotency"}
+      responses:
+        "200": {description: The write is durable., content: {application/json: {schema: {$ref: "#/components/schemas/KeyWrite"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/isos:
     get:

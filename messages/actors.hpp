@@ -5,6 +5,7 @@
 #include "messages/read.hpp"
 #include "store/member_digest.hpp"
 #include "store/object_view.hpp"
+#include "store/service_status.hpp"
 #include "store/transaction.hpp"
 
 #include <caf/all.hpp>
@@ -95,9 +96,10 @@ struct consensus_status {
   std::map<std::string, std::uint64_t> active_changes; ///< that this daemon saw, by cause
   // Known to the leader only.
   std::optional<std::size_t>
-      failure_tolerance;               ///< members that can fail, whichever they are, before writes stop
-  std::string write_refusal;           ///< why writes fail now; empty: they work
-  std::vector<std::string> successors; ///< raft ids of those that could take over at once, the best first
+      failure_tolerance;                  ///< members that can fail, whichever they are, before writes stop
+  std::string write_refusal;              ///< why writes fail now; empty: they work
+  std::vector<std::string> successors;    ///< raft ids of those that could take over at once, the best first
+  std::vector<service_status> services{}; ///< of this host
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).

@@ -1,8 +1,11 @@
 // What the actor `checkup` measures on this host, for the rules that move the active role (architecture §3). Pure value.
 #pragma once
 
+#include "store/service_status.hpp"
+
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace holdfast::msg {
 
@@ -19,6 +22,7 @@ struct host_vitals {
   std::string dead_link;            ///< the interface of the API's address, while it has no carrier
   std::uint32_t check_failures = 0; ///< runs of --health-check that failed, in a row
   std::string check_outcome;        ///< how the last of them ended, for people
+  std::vector<service_status> services{};
   bool operator==(const host_vitals&) const = default;
 };
 

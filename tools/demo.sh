@@ -1,18 +1,20 @@
 #!/usr/bin/env bash
 # Installs what is needed, builds Holdfast, and shows a cluster of three at work on this machine.
 #
-#   ./tools/demo.sh [--keep | --vip]
+#   ./tools/demo.sh [--keep | --vip | --netboot]
 #
 # Three nodes on loopback addresses become one cluster; something is written; the active node is killed with -9;
 # the next write succeeds on another node, and the time that took is shown; the dead node comes back, and the
 # files of all three are equal byte for byte. No root is needed (but for installing packages). Everything lives
 # in a temporary folder and is gone afterwards; --keep leaves the nodes running and says how to talk to them.
 # --vip (root): three nodes and a client in network namespaces; the client writes through the virtual IP meanwhile.
+# --netboot (root): a QEMU guest boots through the virtual IP, before and after the active host loses power.
 # HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 unset "${!RS_@}" # the caller's settings for a real cluster must not reach the demo's nodes
 [ "${1:-}" != --vip ] || exec python3 tools/demo_vip.py # root: the virtual address, in network namespaces
+[ "${1:-}" != --netboot ] || exec python3 tools/demo_netboot.py
 
 keep=no
 addresses=(127.0.0.11 127.0.0.12 127.0.0.13)
@@ -31,7 +33,7 @@ arguments() {
   for word in "$@"; do
     case "$word" in
       --keep) keep=yes ;;
-      -h | --help) sed -n '2,11p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
+      -h | --help) sed -n '2,12p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
       *) echo "demo.sh: unknown argument '$word' (see --help)" >&2; exit 2 ;;
     esac
   done

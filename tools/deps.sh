@@ -2,7 +2,7 @@
 # Installs what Holdfast is built and tested with on Debian 12 or 13. Ubuntu 24.04's names are accepted, but untested.
 # Safe to repeat; asks apt for nothing when everything is there.
 #
-#   ./tools/deps.sh [--list] [build | package | all | soak | bench]
+#   ./tools/deps.sh [--list] [build | netboot | package | all | soak | bench]
 #
 # `build` is enough for the demo, and `all`, the default, for the tests. --list prints the set and installs nothing.
 set -euo pipefail
@@ -14,12 +14,15 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
   libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
+service_packages=(dnsmasq-base nginx-light)
+guest_packages=(qemu-system-x86 ipxe-qemu ipxe)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
-  haproxy nginx-light 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
-soak_packages=(lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
+  "${service_packages[@]}" haproxy busybox 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+soak_packages=("${guest_packages[@]}"
+  lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(etcd-server etcd-client keepalived wrk rsync syncthing postgresql
-  libnghttp2-dev nats-server redis-server time)
+  libnghttp2-dev nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)
 
 list=no
 if [ "${1:-}" = --list ]; then
@@ -28,11 +31,12 @@ if [ "${1:-}" = --list ]; then
 fi
 case "${1:-all}" in
   build) wanted=("${build_packages[@]}") ;;
+  netboot) wanted=("${build_packages[@]}" "${service_packages[@]}" "${guest_packages[@]}") ;;
   all) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
   package) wanted=("${build_packages[@]}" "${packaging_packages[@]}") ;;
   soak) wanted=("${build_packages[@]}" "${test_packages[@]}" "${packaging_packages[@]}" "${soak_packages[@]}") ;;
   bench) wanted=("${build_packages[@]}" "${test_packages[@]}" "${bench_packages[@]}") ;;
-  *) echo "deps.sh: unknown set '$1' (build, package, all, soak or bench)" >&2; exit 2 ;;
+  *) echo "deps.sh: unknown set '$1' (build, netboot, package, all, soak or bench)" >&2; exit 2 ;;
 esac
 if [ "$list" = yes ]; then
   printf '%s\n' "${wanted[@]}"

@@ -6,6 +6,7 @@
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
+#include "actors/api/keys/key_expiry.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/objects/object_routes.hpp"
@@ -72,6 +73,7 @@ api_instance::api_instance(instance_parts parts)
   add_trust_routes(router_, system_);
   add_standby_routes(router_, system_);
   add_backup_routes(router_, system_);
+  add_key_routes(router_, key_expiry_);
   add_system_routes(router_, system_);
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
@@ -93,6 +95,7 @@ api_instance::api_instance(instance_parts parts)
       const auto term = std::make_shared<active_term>(
           active_term{shared_from_this(), shared_, auth_, loop_, parts_.purge_look});
       term_ = term;
+      key_expiry_ = key_expiry::start(term);
       installed_model().activate(term);
     } else {
       events_.close_all(restarting, "this node is no longer active: reconnect");

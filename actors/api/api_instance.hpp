@@ -14,6 +14,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/http/work_pool.hpp"
+#include "actors/api/keys/key_routes.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/active_term.hpp"
 #include "actors/api/system/node_client.hpp"
@@ -109,6 +110,7 @@ private:
   boost::asio::any_io_executor loop_;
   std::optional<runtime::timer> alarm_;
   std::weak_ptr<active_term> term_; ///< its tasks own it
+  std::weak_ptr<key_expiry> key_expiry_;
   bool closed_ = false;
   bool filled_ = false;
   std::uint64_t password_changes_ = 0; ///< how often the default password changed

@@ -3,6 +3,7 @@
 #include "actors/checkup/check_program.hpp"
 #include "actors/checkup/link_carrier.hpp"
 #include "actors/runtime/counting_actor.hpp"
+#include "nodefiles/service_files.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -56,6 +57,8 @@ private:
     }
     look_at_carrier(now);
     look_at_program(now);
+    if (due || !vitals_.services.empty())
+      vitals_.services = services_.read(now);
     if (due || vitals_ != before)
       send(config_.consensus, msg::vitals_atom::value, vitals_);
     if (interface_.empty() && config_.program.empty())
@@ -122,6 +125,7 @@ private:
   }
 
   checkup_config config_;
+  cluster::service_monitor services_{{config_.services_root}};
   msg::host_vitals vitals_;
   time_point next_measuring_;
   std::deque<runtime::time_histogram::snapshot> syncs_;

@@ -25,6 +25,7 @@ struct checkup_config {
   /// When the recent ends of this daemon that nobody asked for stop counting.
   std::vector<std::chrono::steady_clock::time_point> crashes_count_until;
   std::function<std::string()> current_api_ip{}; ///< replaces api_ip if it is set
+  std::string services_root = "/";
 };
 
 /// Starts it on a thread of its own. Any thread.

@@ -225,6 +225,7 @@ void consensus_impl::note_active() {
 
 void consensus_impl::tell_health(msg::consensus_status& into) const {
   into.own = own_;
+  into.services = host_.services;
   into.own_figures = own_figures_;
   into.digests = digests_.rows(now(), time_of_day_us());
   into.role_moves_often = config_.memory->moves.too_often(now());

@@ -140,7 +140,11 @@ void own_health::judge_supervisor(health_verdict& out) const {
 }
 
 void own_health::judge_check(const health_facts& facts, raft::instant now, health_verdict& out) {
-  if (facts.host.check_failures >= failures_in_a_row)
+  const auto service = std::ranges::find_if(facts.host.services, &msg::service_status::failing);
+  const bool service_fails = service != facts.host.services.end();
+  if (service_fails)
+    name_illness(out, 12, "service " + service->name + " is failing");
+  if (service_fails || facts.host.check_failures >= failures_in_a_row)
     check_failed_until_ = now + failed_check_is_remembered;
   if (now < check_failed_until_)
     show_sign(out, 12);

@@ -89,6 +89,8 @@ void write_consensus(json::field_writer map, const msg::consensus_status& status
   map("Crashes", status.own.crashes, "Draining", status.own.draining);
   map("Illness", status.own.illness, "IllnessReason", status.own_figures);
   map("WriteRefusal", status.write_refusal, "RoleMovesOften", status.role_moves_often);
+  if (!status.services.empty())
+    map("Services", status.services);
 }
 
 void write_versions(json::field_writer map, const msg::installed_program& installed) {

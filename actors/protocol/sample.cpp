@@ -81,6 +81,7 @@ std::string node_json(const msg::member_health& health, const interval& span) {
       .flag("Draining", health.consensus.own.draining)
       .text("Illness", health.consensus.own.illness)
       .text("WriteRefusal", health.consensus.write_refusal)
+      .raw("Services", json::encode(health.consensus.services))
       .raw("FailureTolerance", tolerance ? std::to_string(*tolerance) : "-1")
       .number("Term", health.consensus.term)
       .number("Commit", health.consensus.commit_index)

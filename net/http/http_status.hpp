@@ -27,6 +27,7 @@ inline constexpr unsigned precondition_failed = 412;
 inline constexpr unsigned content_too_large = 413;
 inline constexpr unsigned range_not_satisfiable = 416;
 inline constexpr unsigned unprocessable_content = 422;
+inline constexpr unsigned precondition_required = 428;
 inline constexpr unsigned too_many_requests = 429;
 inline constexpr unsigned request_header_fields_too_large = 431;
 inline constexpr unsigned internal_server_error = 500;

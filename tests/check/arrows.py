@@ -16,7 +16,7 @@ TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["text", "model"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
-               ["console", "fast", "rebar"]]
+               ["console", "fast", "keys", "rebar"]]
 GENERIC_API = r"actors/api/(?!rebar/)"
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [

@@ -27,7 +27,7 @@ def output_of(command, check=True, **options):
     return done.stdout
 
 
-def fresh_root(cache, packages):
+def fresh_root(cache, packages, more_packages=""):
     """A minimal system, made once. The hosts have no way to a mirror, so apt's cache in it holds what the packages depend on."""
     root = cache / RELEASE
     if not root.exists():
@@ -42,7 +42,7 @@ def fresh_root(cache, packages):
     for name in ("hosts", "resolv.conf"):
         shutil.copy(f"/etc/{name}", root / "etc")
     output_of(["chroot", root, "sh", "-ec", "apt-get update; apt-get install -y --download-only --no-install-recommends --reinstall "
-               f"{LIBSSL} /srv/packages/1/*.deb"], env={**os.environ, **ENVIRONMENT})
+               f"{LIBSSL} {more_packages} /srv/packages/1/*.deb"], env={**os.environ, **ENVIRONMENT})
     return root
 
 

@@ -52,9 +52,9 @@ class SystemdServer(Server):
         return f"/etc/{name}"
 
 
-def main():
+def main(tests=TESTS, server=SystemdServer, more_packages="", usage=__doc__):
     if len(sys.argv) < 2:
-        sys.exit(__doc__)
+        sys.exit(usage)
     build = pathlib.Path(sys.argv[1]).resolve()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
     need_root()
@@ -62,13 +62,13 @@ def main():
     with tempfile.TemporaryDirectory() as packages:
         output_of([ROOT / "tools/package.sh", "--from", build, f"{packages}/1"])
         pathlib.Path(packages).chmod(0o755)
-        base = fresh_root(ROOT / "build/package-root", packages)
-    for test in select_tests(TESTS, sys.argv[2:]):
+        base = fresh_root(ROOT / "build/package-root", packages, more_packages)
+    for test in select_tests(tests, sys.argv[2:]):
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
             rig = stack.enter_context(Rig())
             hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
-            run_tests([test], Site(rig, [SystemdServer(rig, host) for host in hosts], build / "tools/holdfast/holdfast", folder))
+            run_tests([test], Site(rig, [server(rig, host) for host in hosts], build / "tools/holdfast/holdfast", folder))
 
 
 if __name__ == "__main__":

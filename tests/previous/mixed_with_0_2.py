@@ -78,10 +78,13 @@ def format_gate(place, old, holdfast):
         cluster.wait_at_rest()
         for words in [*commands, ("address", "--add", "10.0.0.9/24")]:
             expect("--finish" in cli.refused(first, *words), f"{words} does not wait for the format gate")
+        code, _, error = cli.run(first, "kv", "put", "a", "b")  # an older active has no such route
+        expect(code == 1 and ("--finish" in error or cluster.active().daemon == old), f"keys do not wait for the format gate: {error}")
     expect(wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--finish")), 30, "the finish") == {"Format": 3}, "another format")
     cluster.wait_at_rest()
     for words in commands:
         cli.ha(first, *words)
+    wait_for(lambda: cli.run(cluster.nodes[1], "kv", "put", "a", "b")[0] == 0, 20, "keys to work")
 
 
 def mixed_pair(place, old, _):

@@ -35,6 +35,30 @@ void remove_marks(CLI::App& command) {
     remove_marks(*below);
 }
 
+void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arguments) {
+  const auto first_word = arguments.empty() ? "" : arguments[0];
+  // The whole tree takes megabytes, which these two would keep for as long as their program runs.
+  if (first_word == "lock")
+    return add_lock_command(app, c, arguments);
+  if (first_word == "run")
+    return add_service_commands(app, c);
+  add_object_commands(app, c);
+  add_content_commands(app, c);
+  add_file_commands(app, c);
+  add_key_commands(app, c);
+  add_lock_command(app, c, arguments);
+  add_service_commands(app, c);
+  add_event_commands(app, c);
+  add_info_commands(app, c);
+  add_system_commands(app, c);
+  add_actor_commands(app, c);
+  add_console_commands(app, c);
+  add_local_commands(app, c);
+  add_backup_commands(app, c);
+  add_support_command(app, c);
+  add_completion_command(app, c);
+}
+
 /// The last command that was understood.
 const CLI::App& deepest_of(const CLI::App& app) {
   const CLI::App* deepest = &app;
@@ -59,18 +83,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     app.set_version_flag("--version", std::string{"holdfast "} + msg::version_with_commit());
     arrange_help(app);
     add_global_flags(app, c);
-    add_object_commands(app, c);
-    add_content_commands(app, c);
-    add_file_commands(app, c);
-    add_event_commands(app, c);
-    add_info_commands(app, c);
-    add_system_commands(app, c);
-    add_actor_commands(app, c);
-    add_console_commands(app, c);
-    add_local_commands(app, c);
-    add_backup_commands(app, c);
-    add_support_command(app, c);
-    add_completion_command(app, c);
+    add_commands(app, c, arguments);
     auto marked = prepared(arguments);
     if (!std::equal(marked.begin(), marked.end(), arguments.rbegin()))
       remove_marks(app);

@@ -33,6 +33,7 @@ node::child_group service::checkup_child() {
     config.log_directory = with_.layout.wal;
     config.current_api_ip = [this] { return addresses_for(settings_, *ha_state_->get()).advertised; };
     config.program = settings_.health_check;
+    config.services_root = settings_.services_root;
     config.crashes_count_until = crashes;
     return std::vector<caf::actor>{
         checkup::start_checkup(host_.system(), directory_->open("checkup", "node"), std::move(config))};

@@ -72,6 +72,7 @@ struct settings : cluster::ha_options {
   /// tls_key / tls_cert made absolute.
   [[nodiscard]] std::string tls_key_path() const;
   [[nodiscard]] std::string tls_cert_path() const;
+  std::string services_root = "/";
 };
 
 /// Looks an environment variable up; nothing when unset. An empty value counts as unset.

@@ -340,6 +340,9 @@ constexpr auto rows = std::to_array<option_row>({
      "full path of a program run every 2 s; after three consecutive failures a cluster member transfers the "
      "active role to a healthy one",
      take_program<&settings::health_check>},
+    {"--services-root", "", "RS_SERVICES_ROOT", kind::text, "DIR", "/", "High availability",
+     "prefix of /etc/holdfast/services and the runners' directories, for several nodes on one host",
+     take_text<&settings::services_root>},
     {"--entitlement-key", "", "RS_ENTITLEMENT_KEY", kind::text, "FILE", "", "High availability",
      "public Ed25519 key (PEM) of the entitlement issuer; if set, creating or growing a cluster requires an "
      "installed entitlement",

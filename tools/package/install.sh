@@ -19,9 +19,9 @@ install -D -m 644 -t /usr/local/lib/sysusers.d "$top/sysusers.d/holdfastd.conf"
 systemd-sysusers /usr/local/lib/sysusers.d/holdfastd.conf
 runuser -u holdfast -- "$top/bin/holdfastd" --version || fail "the user holdfast cannot run $top/bin/holdfastd"
 
-mkdir -p /usr/local/sbin /usr/local/bin /etc/holdfast/backup.d
+mkdir -p /usr/local/sbin /usr/local/bin /etc/holdfast/backup.d /etc/holdfast/services
 ln -sfT "$top/bin/holdfastd" /usr/local/sbin/holdfastd
-for file in bin/holdfast share/doc/holdfastd share/man/man1/holdfast.1.gz share/man/man8/holdfastd.8.gz; do
+for file in bin/holdfast share/holdfast share/doc/holdfastd share/man/man1/holdfast.1.gz share/man/man8/holdfastd.8.gz; do
   mkdir -p "$(dirname "/usr/local/$file")"
   ln -sfT "$top/$file" "/usr/local/$file"
 done

@@ -15,7 +15,7 @@ rm -r "$top/share/lintian"
 install "$(dirname "$0")/install.sh" "$top/"
 install -D -m 644 "$debian/holdfastd.sysusers" "$top/sysusers.d/holdfastd.conf"
 # The units name the links that install.sh makes, so they do not depend on where the tarball is unpacked.
-for unit in "$debian"/holdfastd.service "$debian"/holdfastd.holdfast-backup.*; do
+for unit in "$debian"/holdfastd.service "$debian"/holdfastd.holdfast-*; do
   name=$(basename "$unit")
   sed -E 's#/usr/(s?bin|share/doc)/holdfast#/usr/local/\1/holdfast#' "$unit" >"$top/systemd/${name/holdfastd.holdfast/holdfast}"
 done

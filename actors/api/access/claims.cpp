@@ -41,6 +41,14 @@ bool part_contains(const std::vector<std::string>& have, std::string_view want) 
                      [&](const std::string& one) { return one == "*" || one == want; });
 }
 
+/// For keys, `app/*` also covers every name that begins with `app/`, narrower patterns included.
+bool specific_contains(const claim& have, std::string_view scope, std::string_view want) {
+  return part_contains(have.specifics, want) ||
+         (scope == "kv" && std::ranges::any_of(have.specifics, [want](std::string_view one) {
+            return one.ends_with("/*") && want.starts_with(one.substr(0, one.size() - 1));
+          }));
+}
+
 } // namespace
 
 claim make_claim(std::string_view scope, std::string_view action, std::string_view specific) {
@@ -52,7 +60,7 @@ claim make_claim(std::string_view scope, std::string_view action, std::string_vi
 
 bool contains(const claim& have, std::string_view scope, std::string_view action, std::string_view specific) {
   return part_contains(have.scopes, scope) &&
-         part_contains(have.specifics, specific.empty() ? "*" : specific) &&
+         specific_contains(have, scope, specific.empty() ? "*" : specific) &&
          std::any_of(have.actions.begin(), have.actions.end(),
                      [&](const std::string& one) { return action_contains(one, action); });
 }
@@ -72,7 +80,7 @@ bool contains_part(const claim& have, std::string_view scope, std::string_view a
            (one.starts_with(action) && one.size() > action.size() && one[action.size()] == ':');
   };
   return part_contains(have.scopes, scope) &&
-         (specific.empty() ? !have.specifics.empty() : part_contains(have.specifics, specific)) &&
+         (specific.empty() ? !have.specifics.empty() : specific_contains(have, scope, specific)) &&
          std::any_of(have.actions.begin(), have.actions.end(), some_of);
 }
 

@@ -104,6 +104,11 @@ awaitable<void> list_objects(request_context& ctx) {
   answer.headers.emplace_back("X-DRP-LIST-COUNT", std::to_string(list.returned));
   answer.headers.emplace_back("X-DRP-LIST-FILTER-COUNT", std::to_string(list.matched));
   answer.headers.emplace_back("X-DRP-LIST-TOTAL-COUNT", std::to_string(list.total));
+  if (head) { // lets a client poll for changes without reading the list
+    const auto view = co_await ctx.view(msg::consistency::local);
+    answer.headers.emplace_back("X-Holdfast-Revision",
+                                std::to_string(view->last_change(kind_of(ctx).name).value));
+  }
   if (head || size <= list_piece) {
     if (!head)
       answer.body = list.body.next(size);

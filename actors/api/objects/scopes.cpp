@@ -24,6 +24,7 @@ scope_map build_scopes() {
                              "update", "action", "getSecure", "updateSecure"};
   out[std::string(installed_model().pack_scope)] = {"list", "get", "create", "update", "delete"};
   out["files"] = out["isos"] = {"list", "get", "post", "delete"};
+  out["kv"] = {"list", "get", "update", "delete", "getSecure", "updateSecure"};
   out["interfaces"] = {"list", "get"};
   out["info"] = {"get"};
   out["objects"] = {"list"};

@@ -7,6 +7,7 @@
 #include "net/sealed_value.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "store/backup_record.hpp"
+#include "store/key_records.hpp"
 #include "store/param_secret.hpp"
 #include "store/system_secrets.hpp"
 #include "util/log_line.hpp"
@@ -139,10 +140,15 @@ std::string unprotected_secrets(const msg::object_view& view, system_services& w
                 return !with.has_secure_params;
               });
   }
-  if (encrypted && with.has_secure_params)
-    return with.operator_certificate ? "all secure param values and the installed API certificate"
-                                     : "all secure param values";
-  return with.operator_certificate ? "the installed API certificate" : "";
+  std::string lost;
+  const auto add = [&lost](bool applies, const char* what) {
+    if (applies)
+      lost.append(lost.empty() ? "" : " and ").append(what);
+  };
+  add(encrypted && with.has_secure_params, "all secure param values");
+  add(encrypted && view.count(msg::sealed_keys_prefix) > 0, "all sealed keys");
+  add(with.operator_certificate, "the installed API certificate");
+  return lost;
 }
 
 void add_backup_routes(router& into, system_services& with) {

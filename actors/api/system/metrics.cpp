@@ -3,6 +3,7 @@
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "store/backup_record.hpp"
+#include "store/key_records.hpp"
 #include "util/wall_clock.hpp"
 
 #include <unistd.h>
@@ -67,6 +68,22 @@ void write_consensus(text_writer& out, const msg::consensus_status& status) {
       out.value("holdfast_active_changes_total", "rule", cause,
                 std::to_string(found == status.active_changes.end() ? 0 : found->second));
   }
+}
+
+void write_services(text_writer& out, const std::vector<msg::service_status>& all) {
+  const auto column = [&](const char* name, const char* kind, const char* help, const auto& read) {
+    out.head(name, kind, help);
+    for (const auto& one : all)
+      out.value(name, "service", one.name, std::to_string(static_cast<std::uint64_t>(read(one))));
+  };
+  column("holdfast_service_running", "gauge", "1 while the service runs on this node.",
+         [](const auto& one) { return one.state == "running"; });
+  column("holdfast_service_failing", "gauge", "1 while the service fails on this node.",
+         [](const auto& one) { return one.failing; });
+  column("holdfast_service_config_rejected", "gauge", "1 while its newest configuration is not fully in use.",
+         [](const auto& one) { return !one.config_error.empty(); });
+  column("holdfast_service_restarts_total", "counter", "Unexpected exits, and restarts after failed checks.",
+         [](const auto& one) { return one.restarts; });
 }
 
 void write_vip(text_writer& out, const msg::vip_status& vip) {
@@ -146,6 +163,9 @@ void write_store(text_writer& out, const msg::object_view& view) {
   out.head("holdfast_objects", "gauge", "Objects in the store.");
   for (const auto& desc : all_kinds())
     out.value("holdfast_objects", "prefix", desc.name, std::to_string(view.count(desc.name)));
+  out.single("holdfast_keys", "gauge", "Keys in the store.", view.count(msg::keys_prefix));
+  out.single("holdfast_key_bytes", "gauge", "Used part of the quota of keys.",
+             view.sum(msg::key_sizes_prefix));
   out.single("holdfast_job_log_bytes", "gauge", "Total size of all job logs.",
              installed_model().log_bytes(view));
   out.single("holdfast_job_log_limit_bytes", "gauge", "Size limit for all job logs.",
@@ -307,6 +327,8 @@ std::string metrics_text(const metrics_input& input) {
     write_node_metrics(out, input.figures, *input.requests);
   if (input.status) {
     write_consensus(out, *input.status);
+    if (!input.status->services.empty())
+      write_services(out, input.status->services);
     write_member_metrics(out, *input.status, labels);
   }
   write_findings(out, input.findings);

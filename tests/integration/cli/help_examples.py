@@ -57,6 +57,7 @@ def main():
             done = subprocess.run(["sh", "-c", line], env=variables, cwd=home, capture_output=True, text=True, timeout=DEADLINE,
                                   stdin=subprocess.DEVNULL)
             warns = line == "holdfast status" and done.returncode == 1 and "3/3 up" in done.stdout  # of the password
+            warns |= line == "holdfast run myapp" and "myapp.yaml does not exist" in done.stderr  # it would never exit
             expect(done.returncode == 0 or warns, f"{line}: {done.returncode}: {done.stdout[-2000:]}{done.stderr}")
             if "transfer" in line:
                 expect(cluster.active() is cluster.nodes[1], "the member of that name has the role")

@@ -13,6 +13,7 @@ import base64
 import contextlib
 import hashlib
 import http.server
+import json
 import pathlib
 import re
 import socket
@@ -132,8 +133,11 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
     admin.call("POST", "files/" + urllib.parse.quote(MARKUP), b"x", {"Content-Type": "application/octet-stream"})
     admin.request("GET", "/api/v3/info", headers={"X-Log-Token": MARKUP, "X-Log-Request": "info"})
+    admin.call("PUT", "kv/app/marked", MARKUP)
+    admin.call("PUT", "kv/app/secret?sealed=true", "hidden")
     views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID",
              "actors": "log_writer", "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP,
+             "keys": "app/secret", "keys/app/marked": MARKUP, "keys/app/secret": "The value is sealed", "services": "No member has",
              "objects/profiles": MARKUP, "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
     judged = 0
     for view, text in views.items():
@@ -307,6 +311,20 @@ def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
     browser.driver.get(page)
 
 
+def shows_a_failing_service(cluster, browser):
+    """All members share one --services-root, so all fail and the role stays."""
+    root = cluster.workplace.path
+    definition, status = root / "etc/holdfast/services/proxy.yaml", root / "run/holdfast-run/proxy/status.json"
+    for file in (status, definition):
+        file.parent.mkdir(parents=True)
+        file.write_text(json.dumps({"Status": {"State": "stopped", "Failing": True, "Error": MARKUP}}))
+    browser.go("services", "proxy")
+    for text in ("failing", MARKUP):
+        browser.sees(text, "table")
+    definition.unlink()
+    browser.sees("No member has")
+
+
 def offers_the_join_command(cluster, browser):
     browser.go("members", "Add member")
     browser.use("Add member")
@@ -376,7 +394,8 @@ def no_ui(cluster, _):
 
 def main():
     with Rig() as rig, Workplace(sys.argv[1]) as place:
-        cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", *(() if TIMED else STEADY_ACTIVE)]).form()
+        cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", "--services-root", str(place.path),
+                                                *(() if TIMED else STEADY_ACTIVE)]).form()
         cluster.active()
         own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
         shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((rig.vip, 8092)))) not in own and pem, 30,
@@ -385,7 +404,7 @@ def main():
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
-                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password,
+                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password, shows_a_failing_service,
                        *[changes_the_address_and_ends_the_cluster] * SOAK, no_ui], cluster, browser)
 
 

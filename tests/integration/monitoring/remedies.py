@@ -313,6 +313,25 @@ def test_pair(place, operator):
     operator.sees_end(first, "standby-away")
 
 
+def test_services(place, operator):
+    """Only the active member has the service, and somebody else holds its lock."""
+    cluster = Cluster(place, extra=STEADY_ACTIVE)
+    for node in cluster.nodes:
+        node.extra += ["--services-root", f"{node.root}-system"]
+    active, other, _ = roles(cluster.form())
+    active.client().call("PUT", "kv/locks/app?ttl=1h", "somebody")
+    os.umask(0o022)
+    file = pathlib.Path(f"{active.root}-system/etc/holdfast/services/app.yaml")
+    file.parent.mkdir(parents=True)
+    file.write_text("{where: active, ttl: 1m, run: [/bin/sleep, 100]}")
+    place.node("runner").process = subprocess.Popen([HOLDFAST, "-E", url_of(active), "run", "app"],
+                                                    env={"RS_BASE_ROOT": active.root, "RS_SERVICES_ROOT": f"{active.root}-system"})
+    expect(operator.run(other, *operator.sees(other, "service-down", name_of(active)), NAME="app") == "somebody", "the holder")
+    wait_for(lambda: len(operator.doctor(other, "service-missing") or []) == 2, 10, "doctor to name both other members")
+    file.unlink()
+    operator.sees_end(other, "service-missing")
+
+
 def run_alone(test):
     """False: it failed. The others go on."""
     try:
@@ -333,7 +352,7 @@ if __name__ == "__main__":
         LAST_RELEASE = None
     chosen = sys.argv[4:]
     tests = [test for test in (test_members_lost, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
-                               test_upgrade_waits, test_pair) if not chosen or test.__name__ in chosen]
+                               test_upgrade_waits, test_pair, test_services) if not chosen or test.__name__ in chosen]
     with concurrent.futures.ThreadPoolExecutor(sized(3, len(tests))) as pool:  # they mostly wait
         failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
     expect(not failed, f"failed: {failed}")

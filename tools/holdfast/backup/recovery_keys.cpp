@@ -4,6 +4,7 @@
 #include "net/sealed_value.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/cluster_records.hpp"
+#include "store/key_records.hpp"
 #include "store/param_secret.hpp"
 #include "util/json_text.hpp"
 
@@ -86,6 +87,12 @@ bool is_secure_param(const msg::object_view& state, std::string_view name) {
 
 std::vector<secure_value> secure_values_in(const replay::state_snapshot& state) {
   std::vector<secure_value> out;
+  state.scan(msg::sealed_keys_prefix, {}, [&](std::string_view key, const msg::object_ref&) {
+    const auto record = json::parse(state.get(msg::keys_prefix, key)->json);
+    if (record && !record->HasMember("TtlMs"))
+      out.push_back({msg::sealing_name(key), "sealed value", sealed_in((*record)["Sealed"])});
+    return true;
+  });
   for (const auto& prefix : state.prefixes()) {
     if (prefix.starts_with('_'))
       continue;

@@ -5,6 +5,7 @@
 #include "store/backup_record.hpp"
 #include "store/base_payload.hpp"
 #include "store/cluster_records.hpp"
+#include "store/key_records.hpp"
 #include "store/param_secret.hpp"
 #include "store/system_secrets.hpp"
 #include "tools/holdfast/backup/backup_index.hpp"
@@ -33,6 +34,7 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <random>
 #include <unistd.h>
 
 namespace holdfast::cli {
@@ -73,11 +75,32 @@ void forget_cluster(replay::object_store& store) {
   }
 }
 
+/// Holders of locks and watchers belong to the old cluster: drops keys with a lifetime, and invalidates all cursors.
+void forget_key_clients(replay::object_store& store) {
+  const auto apply = [&store](std::vector<msg::mutation> changes) {
+    msg::transaction tx;
+    tx.principal = "restore";
+    tx.time = store.state().time;
+    tx.mutations = std::move(changes);
+    store.apply(store.applied_index() + 1, std::move(tx));
+  };
+  const auto before = store.snapshot();
+  before->scan(msg::key_lifetimes_prefix, {}, [&](std::string_view key, const msg::object_ref&) {
+    for (const auto prefix :
+         {msg::keys_prefix, msg::key_sizes_prefix, msg::key_lifetimes_prefix, msg::sealed_keys_prefix})
+      apply({{std::string(prefix), std::string(key), std::nullopt}});
+    return true;
+  });
+  apply({{std::string(msg::key_state_prefix), std::string(msg::timeline_key),
+          std::to_string(std::random_device()())}});
+}
+
 /// The state as a node finds it that has just cut its log.
 replay::snapshot_ptr lone_state(const replayed_log& log, const std::string& param_secret) {
   replay::object_store store;
   store.load(log.state->state());
   forget_cluster(store);
+  forget_key_clients(store);
   if (!param_secret.empty()) {
     msg::transaction recover;
     recover.principal = "restore";

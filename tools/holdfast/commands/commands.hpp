@@ -62,6 +62,10 @@ void add_event_commands(CLI::App& app, context& c);
 void add_info_commands(CLI::App& app, context& c);
 void add_system_commands(CLI::App& app, context& c);
 void add_actor_commands(CLI::App& app, context& c);
+void add_key_commands(CLI::App& app, context& c);
+void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>& arguments);
+/// services and run.
+void add_service_commands(CLI::App& app, context& c);
 /// status, console, journal and trace.
 void add_console_commands(CLI::App& app, context& c);
 /// Call it before any command is added: each takes the form of its page from its parent.

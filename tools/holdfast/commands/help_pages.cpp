@@ -20,6 +20,7 @@ struct help_section {
 constexpr help_section help_sections[] = {
     {"Cluster", "status console ha journal vip trace actors support"},
     {"Data", "files isos contents backup restore prefs"},
+    {"Services", "kv lock services run"},
     {"Server", "info logs events system objects wal completion"},
 };
 
@@ -60,6 +61,13 @@ constexpr const char* help_examples[] = {
     "files status -F table",
     "files wait --all 30s",
     "isos list",
+    "kv put app/db/host 10.0.0.5",
+    "kv get app/db/host",
+    "kv list app/ -F table",
+    "kv delete app/db/host",
+    "lock nightly -- date",
+    "services -F table",
+    "run myapp",
     "contents list -F table",
     "backup run copy --once",
     "backup verify copy",

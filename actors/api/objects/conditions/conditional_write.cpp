@@ -5,6 +5,7 @@
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "store/file_records.hpp"
+#include "store/key_records.hpp"
 
 #include <algorithm>
 
@@ -17,6 +18,8 @@ name_pair condition_target(const request_context& ctx, std::string_view model, c
   std::string key;
   for (const auto* name : {"key", "id", "name", "path"})
     key += ctx.param(name);
+  if (model == "kv")
+    return {std::string(msg::keys_prefix), key};
   if (const auto files = msg::store_prefix(model); !files.empty())
     return {std::string(files), view.get(files, key + '/') ? key + '/' : key};
   if (const auto* desc = find_kind(model))

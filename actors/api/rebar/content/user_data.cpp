@@ -5,6 +5,7 @@
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "store/file_records.hpp"
+#include "store/key_records.hpp"
 
 #include <fmt/ranges.h>
 
@@ -43,6 +44,8 @@ std::string kinds_with_user_data(const msg::object_view& view) {
   }
   if (view.count(contents_prefix) > 1)
     found.insert("contents");
+  if (view.count(msg::keys_prefix) > 0)
+    found.insert("keys");
   return fmt::format("{}", fmt::join(found, ", "));
 }
 

@@ -2,6 +2,7 @@
 
 #include "actors/api/access/identity.hpp"
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/access/sealing_secret.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_routes.hpp"
@@ -132,28 +133,6 @@ awaitable<http_response> patch_meta(request_context& ctx) {
 awaitable<void> check_object(request_context& ctx, const kind& desc, const msg::object_view& view) {
   auto read = [&] { return load_object(ctx, desc, view).IsObject(); };
   co_await ctx.made(std::move(read));
-}
-
-/// The secret of secure params. The first who needs it has it made, in the server's name.
-awaitable<std::string> param_secret(request_context& ctx) {
-  constexpr std::size_t size = 32;
-  const auto view = co_await ctx.view();
-  if (auto known = read_param_secret(*view); !known.empty())
-    co_return known;
-  auto tx = std::make_shared<msg::transaction>();
-  const std::string prefix(secrets_prefix), key(msg::secure_param_secret);
-  tx->preconditions.push_back({prefix, key, msg::expectation::absent, {}});
-  tx->mutations.push_back({prefix, key, msg::secret_json(net::random_text(size))});
-  tx->principal = "system";
-  tx->time = ctx.shared->now();
-  msg::transaction_ptr proposal = std::move(tx);
-  co_await ctx.shared->store.write(std::move(proposal));
-  const auto later = co_await ctx.view(); // whoever came first has made it
-  auto made = read_param_secret(*later);
-  if (made.empty())
-    throw api_error(
-        unavailable(ctx.head().method_name, "The secret for secure params is not available yet; try again"));
-  co_return made;
 }
 
 awaitable<http_response> get_public_key(request_context& ctx) {

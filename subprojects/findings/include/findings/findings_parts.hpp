@@ -15,6 +15,7 @@ void examine_vip(const std::vector<examined_member>& members, std::vector<findin
 void examine_trust(const std::vector<examined_member>& members, std::uint64_t now_s,
                    std::vector<finding>& out);
 void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out);
+void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// A synchronous pair. Finds nothing where there is none.
 void examine_standby(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// True when one of them is a node of a synchronous pair: it has no majority that could be judged.

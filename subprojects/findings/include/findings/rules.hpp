@@ -91,6 +91,11 @@ inline constexpr rule rule_table[] = {
     {"standby-no-active", an_election},
     {"standby-trouble", an_election},
     {"log-diverged"},
+    // Services.
+    {"service-fails"},
+    {"service-config"},
+    {"service-missing"},
+    {"service-down", a_while},
 };
 
 /// A row of the table, named by its id. An id that is not there does not compile.

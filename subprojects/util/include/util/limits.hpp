@@ -56,6 +56,10 @@ inline constexpr limit_row limit_table[] = {
     {"events-waiting", 4096, "events", "beyond, streams end: their clients look again"},
     // Shapes of what clients send.
     {"changes-a-write", 10000, "objects and references", "later writes wait while every member applies it"},
+    {"key-name", 512, "bytes", "a name is repeated in each index of the keys"},
+    {"key-value", std::uint64_t{1} << 20, "bytes", "values pass through the log; use files for more"},
+    {"key-quota", std::uint64_t{64} << 20, "bytes", "every member holds all keys in memory"},
+    {"key-changes", 1000, "keys a transaction", "later writes wait while every member applies it"},
     {"records", 10000, "entries a list", "a template or claim takes thirty times its text in memory"},
     {"patch-steps", 1000, "operations", "each may look through the whole object"},
     {"pattern-filters", 4, "filters a list", "each searches every object"},

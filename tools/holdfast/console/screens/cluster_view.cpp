@@ -108,6 +108,9 @@ screen below_members(const scene& now, const row*, int room) {
                  chart_line(now, nullptr, "reads/s", "Reads", as_count)});
   if (const auto address = address_summary(now); !address.text.empty() && room >= with_charts)
     append(out, labelled(now, "address", address.text, address.look));
+  if (auto services = service_lines(now);
+      room - std::ssize(out) > std::ssize(services) + 2) // findings come first
+    append(out, std::move(services));
   out.push_back(rule("Findings", now.width));
   append(out, findings_in_brief(now, room - static_cast<int>(out.size())));
   if (const int left = room - static_cast<int>(out.size()) - 1; left > 0) {

@@ -213,6 +213,7 @@ screen draw_status(const model& seen, int width) {
     out.emplace_back();
     append(out, labelled(now, "address", address.text, address.look));
   }
+  append(out, service_lines(now));
   append(out, {{}, rule("Findings", width)});
   for (const auto& finding : now.judged.findings)
     append(out, finding_lines(now, *finding));

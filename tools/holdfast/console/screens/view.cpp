@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <fmt/ranges.h>
 
 namespace holdfast::cli::console {
 
@@ -101,6 +102,32 @@ text_line chart_line(const scene& now, const member* of, std::string_view label,
   if (peak->second > 0)
     out.add(fmt::format("  peak {} at {}", form(peak->second), as_time(peak->first * slot_ms, "%H:%M")),
             tone::faint);
+  return out;
+}
+
+screen service_lines(const scene& now) {
+  struct summary {
+    std::map<std::string, std::vector<std::string>> members; ///< by state
+    tone look = tone::plain;
+  };
+  std::map<std::string, summary> services;
+  for (const auto& one : now.seen.members()) {
+    for (const auto& service : or_empty(one.node).list("Services")) {
+      const auto state = !now.seen.answers(one)    ? "unknown"
+                         : service.flag("Failing") ? "FAILING"
+                                                   : service.text("State");
+      auto& found = services[service.text("Name")];
+      found.members[state].push_back(one.name);
+      found.look = state == "FAILING" ? tone::bad : found.look;
+    }
+  }
+  screen out;
+  for (const auto& [name, found] : services) {
+    std::vector<std::string> parts;
+    for (const auto& [state, members] : found.members)
+      parts.push_back(fmt::format("{} on {}", state, fmt::join(members, ", ")));
+    append(out, labelled(now, "service", fmt::format("{}: {}", name, fmt::join(parts, "; ")), found.look));
+  }
   return out;
 }
 

@@ -64,6 +64,8 @@ inline constexpr std::array<const view*, 7> views{&cluster_view, &actors_view,  
 
 /// The virtual address in a sentence; empty: there is none.
 [[nodiscard]] cell address_summary(const scene& now);
+/// One line for each service, with its members by state.
+[[nodiscard]] screen service_lines(const scene& now);
 /// With its remedy, and nothing cut off.
 [[nodiscard]] screen finding_lines(const scene& now, const line& finding);
 /// The last `count` entries, one line each.

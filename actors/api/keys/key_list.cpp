@@ -1,0 +1,101 @@
+#include "actors/api/keys/key_list.hpp"
+
+#include "util/base64.hpp"
+#include "util/json_fields.hpp"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace holdfast::api {
+
+namespace {
+
+/// More than one transaction can write, so that a pushed directory is always read from one view.
+constexpr std::size_t key_page_bytes = std::size_t{8} << 20;
+constexpr std::size_t key_page_size = 2000;
+
+std::uint64_t key_state_number(const msg::object_view& view, std::string_view name) {
+  const auto stored = view.get(msg::key_state_prefix, name);
+  return stored ? msg::number_of(*stored) : 0;
+}
+
+std::string cursor_at(const msg::object_view& view, std::uint64_t revision) {
+  return fmt::format("{}-{}", revision, key_state_number(view, msg::timeline_key));
+}
+
+/// Nothing if the changes since `cursor` are not known.
+std::optional<std::uint64_t> resumable_revision(const msg::object_view& view, std::string_view cursor) {
+  if (cursor.empty())
+    return std::nullopt;
+  std::uint64_t revision = 0;
+  const auto [rest, error] = std::from_chars(cursor.begin(), cursor.end(), revision);
+  if (error != std::errc() || rest == cursor.end() || *rest != '-')
+    refuse_key(http_status::bad_request, "", "after must be the Cursor of an earlier response");
+  const bool known = cursor == cursor_at(view, revision) && revision <= view.applied_index() &&
+                     revision >= key_state_number(view, msg::compacted_key);
+  return known ? std::optional(revision) : std::nullopt;
+}
+
+std::string listed_key(const msg::object_view& view, const identity& who, const key_query& query,
+                       std::string_view key, const msg::object_record& record) {
+  msg::json_object out;
+  const bool sealed = view.get(msg::sealed_keys_prefix, key) != nullptr;
+  out.text("Key", key).number("Revision", record.rev.value).flag("Sealed", sealed);
+  if (const auto stored = view.get(msg::key_lifetimes_prefix, key)) {
+    const auto lifetime = parse_key_value(stored->json);
+    out.number("TtlMs", lifetime.ttl_ms).flag("Revoked", lifetime.revoked);
+  }
+  if (query.values && may_use_key(who, "get", key) && (!sealed || query.decode)) {
+    if (sealed)
+      require_key_permission(who, "getSecure", key);
+    const auto value = parse_key_value(record.json);
+    out.text("Value", sealed ? net::to_base64(plain_value(view, key, value)) : value.base64);
+  }
+  return out.take();
+}
+
+} // namespace
+
+key_page list_keys(const msg::object_view& view, const identity& who, const key_query& query) {
+  auto since = resumable_revision(view, query.after);
+  const auto each_changed = [&](std::string_view table, const auto& visit) {
+    if (since && view.last_change(table).value <= *since)
+      return;
+    view.scan(
+        table, std::max(query.prefix, query.from), [&](std::string_view key, const msg::object_ref& record) {
+          msg::work_meter::spend(4);
+          return key.starts_with(query.prefix) && (record->rev.value <= since.value_or(0) ||
+                                                   !may_use_key(who, "list", key) || visit(key, *record));
+        });
+  };
+  std::vector<std::string> deleted;
+  if (since && query.from.empty())
+    each_changed(msg::key_tombstones_prefix, [&deleted](std::string_view key, const msg::object_record&) {
+      deleted.emplace_back(key);
+      return deleted.size() <= most_tombstones;
+    });
+  if (deleted.size() > most_tombstones) {
+    since.reset();
+    deleted.clear();
+  }
+  msg::json_object out;
+  std::vector<std::string> keys;
+  std::size_t bytes = 0;
+  each_changed(msg::keys_prefix, [&](std::string_view key, const msg::object_record& record) {
+    if (bytes >= key_page_bytes || keys.size() == key_page_size) {
+      out.text("Next", key);
+      return false;
+    }
+    bytes += keys.emplace_back(listed_key(view, who, query, key, record)).size();
+    msg::work_meter::spend(keys.back().size() / 4);
+    return true;
+  });
+  out.text("Cursor", cursor_at(view, view.applied_index()))
+      .number("Revision", view.applied_index())
+      .flag("Reset", !since);
+  return {out.raw("Keys", msg::json_list(keys)).raw("Deleted", json::encode(deleted)).take(),
+          since && keys.empty() && deleted.empty()};
+}
+
+} // namespace holdfast::api

@@ -1,0 +1,30 @@
+// What the runner of a service reports to the daemon on its host.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace holdfast::msg {
+
+struct service_status {
+  std::string name;
+  std::string state;       ///< waiting, starting, running, stopping or stopped
+  bool failing = false;    ///< the active role should avoid this member
+  std::string error;       ///< the last one
+  std::uint64_t fence = 0; ///< the fencing token while it holds the lock
+  std::uint64_t restarts = 0;
+  std::string config_prefix;
+  std::uint64_t config_revision = 0;  ///< of the configuration in use; 0: not known
+  std::uint64_t checked_revision = 0; ///< every change up to this one was applied or rejected
+  std::string config_error;           ///< why the newest configuration, or a part of it, is not in use
+
+  bool operator==(const service_status&) const = default;
+  static void fields(auto& self, auto&& map) {
+    map("Name", self.name, "State", self.state, "Failing", self.failing, "Error", self.error);
+    map("Fence", self.fence, "Restarts", self.restarts, "ConfigPrefix", self.config_prefix);
+    map("ConfigRevision", self.config_revision, "CheckedRevision", self.checked_revision, "ConfigError",
+        self.config_error);
+  }
+};
+
+} // namespace holdfast::msg

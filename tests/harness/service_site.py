@@ -1,0 +1,107 @@
+"""Servers of a rig that run services. tests/package/services.py replaces them with real systemd hosts."""
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+
+from cluster_tools import expect
+from harness import Workplace, wait_for
+from setup_site import Server, Site
+from timing import DEADLINE
+from vip_rig import Rig, sh
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "tools/package/services"
+
+
+def send_signal(pids, number):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+class ServiceServer(Server):
+    def __init__(self, rig, k, place, cli):
+        super().__init__(rig, k, place, cli)
+        self.system = place.path / f"{self.name}-system"
+        self.definitions = self.system / "etc/holdfast/services"
+        self.definitions.mkdir(parents=True)
+        self.root.mkdir(mode=0o751)
+        self.options["RS_SERVICES_ROOT"] = str(self.system)
+        self.runners = {}
+
+    def command(self):
+        *before, binary = super().command()
+        return [*before, f"RS_SERVICES_ROOT={self.system}", binary]
+
+    def define(self, name, **fields):
+        (self.definitions / f"{name}.yaml").write_text(json.dumps(fields, default=str))
+        self.start_runner(name)
+
+    def enable_example(self, name):
+        for file in EXAMPLES.glob(f"{name}.*"):
+            (self.definitions / file.name).write_text(file.read_text().replace("/etc/holdfast/services", str(self.definitions)))
+        self.start_runner(name)
+
+    def start_runner(self, name):
+        if name not in self.runners:
+            self.runners[name] = self.place.node(f"{self.name}-{name}")
+        with self.runners[name].log_path.open("ab") as log:
+            self.runners[name].process = subprocess.Popen(["nice", "-n", "-10", *self.command(), "run", name],
+                                                          stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def service(self, name):
+        file = self.system / f"run/holdfast-run/{name}/status.json"
+        return json.loads(file.read_text())["Status"] if file.exists() else {}
+
+    def wait_service(self, name, **wanted):
+        wait_for(lambda: wanted.items() <= self.service(name).items(), 20, f"{name} on {self.name} to have {wanted}")
+
+    def processes(self, *names):
+        """Those in this server's network namespace that have one of these names, or all."""
+        found = []
+        for pid in sh(f"ip netns pids {self.rig.ns(self.k)}").split():
+            with contextlib.suppress(OSError):
+                if not names or pathlib.Path(f"/proc/{pid}/comm").read_text().strip() in names:
+                    found.append(int(pid))
+        return found
+
+    def power_off(self):
+        self.rig.cut(self.k)
+        send_signal(self.processes(), signal.SIGSTOP)
+        send_signal(self.processes(), signal.SIGKILL)
+
+    def push(self, prefix, files, options="--wait --timeout 2m"):
+        folder = self.system / f"push-{os.urandom(4).hex()}"
+        for name, text in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text)
+        return self.run(f"kv push {folder} {prefix} {options}")
+
+
+@contextlib.contextmanager
+def service_site(daemon, cli, count=3, default_timings=False):
+    """A cluster with a virtual IP."""
+    os.umask(0o022)
+    daemon, cli = os.path.abspath(daemon), os.path.abspath(cli)
+    with Workplace(daemon) as place, Rig(count) as rig:
+        place.path.chmod(0o755)
+        site = Site(rig, [ServiceServer(rig, k, place, cli) for k in range(1, count + 1)], cli, place.path)
+        for server in site.servers:
+            if default_timings:
+                server.options = {"RS_SERVICES_ROOT": str(server.system)}
+            server.start()
+        site.form()
+        yield site
+
+
+def fetch(url):
+    """The body of a successful response, or None."""
+    done = subprocess.run(["curl", "-sfk", "--noproxy", "*", "-m", "5", url], capture_output=True, text=True, timeout=DEADLINE)
+    return done.stdout if done.returncode == 0 else None
+
+
+def expect_exit(done, status, *texts):
+    expect(done.returncode == status and all(text in done.stderr for text in texts),
+           f"expected status {status} and {texts}, got {done.returncode}: {done.stdout[:300]}{done.stderr}")

@@ -1,0 +1,121 @@
+"""`holdfast lock` and its fence. Needs root.
+
+    locks.py DAEMON CLI [TEST...]
+"""
+import concurrent.futures
+import contextlib
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+
+import _paths  # noqa: F401
+from cluster_harness import STEADY, Cluster
+from cluster_tools import Cli, expect, run_tests
+from harness import Workplace, need_root, skip_part, wait_for
+from service_site import expect_exit, send_signal
+from timing import DEADLINE
+
+NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+
+
+class Locks:
+    def __init__(self, place):
+        self.folder, self.cluster = place.path, Cluster(place, extra=STEADY).form()
+        self.cli = Cli(str(pathlib.Path(sys.argv[2]).resolve()), place.path / "home")
+        self.node = self.cluster.active()
+
+    def options(self):
+        return {"env": self.cli.variables(self.node), "cwd": self.folder, "text": True, "stdout": subprocess.PIPE,
+                "stderr": subprocess.PIPE}
+
+    def run(self, words, *command, given=""):
+        return subprocess.run([self.cli.binary, "lock", *words.split(), "--", *command], input=given, timeout=DEADLINE, **self.options())
+
+    @contextlib.contextmanager
+    def holder(self, words, script):
+        """Yields once the script has printed a line."""
+        with subprocess.Popen(["nice", "-n", "-10", self.cli.binary, "lock", *words.split(), "--", "sh", "-c", script],
+                              stdin=subprocess.PIPE, **self.options()) as process:
+            try:
+                if not process.stdout.readline():
+                    raise AssertionError(process.stderr.read())
+                yield process
+            finally:
+                process.kill()
+
+
+def children(pid):
+    return [int(word) for word in subprocess.run(["pgrep", "-P", str(pid)], capture_output=True).stdout.split()]
+
+
+def passes_everything_on(locks):
+    for command, status in ((["sh", "-c", "exit 42"], 42), (["sh", "-c", "kill -USR1 $$"], 138), (["/no/such"], 127), (["/"], 126)):
+        expect_exit(locks.run("job --ttl 1h --timeout 30s", *command), status)
+    words = ["--ttl", "[a,b]", "", "-h", "--", "status", "$HOME", "++", "--token=x", "--no-token=maybe"]
+    done = locks.run("job --ttl 1h", "sh", "-c", 'cat; printf "%s|" "$@"', "sh", *words, given="input|")
+    expect(done.stdout.split("|")[:-1] == ["input", *words], done)
+    with locks.holder("job --ttl 1h", "trap 'exit 7' TERM; echo; sleep 1000 & wait") as holder:
+        expect_exit(locks.run("job --ttl 1h --timeout 0", "touch", "ran"), 75, f"pid {holder.pid}")
+        holder.terminate()
+        expect(holder.wait(DEADLINE) == 7, "the signal did not reach the command")
+    for words in ("a/../b", "job --ttl 0", "job --timeout soon", "job env -d"):
+        expect_exit(locks.run(words, "touch", "ran"), 1)
+    expect(not (locks.folder / "ran").exists(), "a command ran without the lock")
+
+
+def excludes_others(locks):
+    script = "mkdir inside && echo $HOLDFAST_FENCE >>tokens && sleep 0.05 && rmdir inside"
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for done in pool.map(lambda _: locks.run("queue --ttl 1m", "sh", "-c", script), range(12)):
+            expect_exit(done, 0)
+    tokens = [int(word) for word in (locks.folder / "tokens").read_text().split()]
+    expect(len(tokens) == 12 and tokens == sorted(set(tokens)), tokens)
+
+
+def fence_holds(locks):
+    """The command ignores SIGTERM, changes its user and detaches a child. Each of its processes holds the flock."""
+    script = f"trap '' TERM; exec 9>alive; flock 9; setsid sleep 200 & echo; exec {' '.join(NOBODY)} sleep 200"
+    for fault in ("stop all", "kill client", "kill fence", "revoke"):
+        with locks.holder("fenced --ttl 3s", script) as holder:
+            fence = children(holder.pid)
+            if fault == "revoke":
+                locks.node.client().call("POST", "kv/locks/fenced?revoke")
+            elif fault == "stop all":
+                send_signal([holder.pid, *fence, *children(fence[0])], signal.SIGSTOP)
+            else:
+                send_signal(fence if fault == "kill fence" else [holder.pid], signal.SIGKILL)
+            expect_exit(locks.run("fenced --ttl 1m", "flock", "-n", "alive", "true"), 0)
+            holder.send_signal(signal.SIGCONT)
+            expect(holder.wait(DEADLINE) == (-9 if fault == "kill client" else 69), f"{fault}: status {holder.returncode}")
+
+
+def needs_no_root(locks):
+    if subprocess.run([*NOBODY, "unshare", "--user", "--map-current-user", "--pid", "true"]).returncode != 0:
+        return skip_part("this host forbids user namespaces")
+    locks.folder.chmod(0o755)
+    command = [*NOBODY, shutil.copy(locks.cli.binary, locks.folder), "--insecure", "-x", "lock", "--ttl", "1m", "user", "--"]
+    done = subprocess.run([*command, "sh", "-c", "echo $(id -u) $$"], timeout=DEADLINE, **locks.options())
+    expect(done.stdout == "65534 2\n", done)
+
+
+def survives_a_failover(locks):
+    with locks.holder("long --ttl 15s", "echo; read line; exit 3") as holder:
+        locks.node.kill()
+        survivor = locks.cluster.active().client()
+        survivor.call("PUT", "kv/timer?ttl=15s", "")
+        wait_for(lambda: survivor.request("GET", "/api/v3/kv/timer")[0] == 404, 30, "one lifetime", step=0.5)
+        error = holder.communicate("\n", DEADLINE)[1]
+        expect(holder.returncode == 3 and survivor.request("GET", "/api/v3/kv/locks/long")[0] == 404, error)
+
+
+def main():
+    need_root()
+    with Workplace(sys.argv[1]) as place:
+        run_tests([passes_everything_on, excludes_others, fence_holds, needs_no_root, survives_a_failover], Locks(place),
+                  chosen=sys.argv[3:])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,45 @@
+"""The scenarios of tests/integration/services/examples.py with the packages and holdfast-run@.service under a real systemd.
+
+    services.py BUILD [TEST...]
+"""
+import functools
+import pathlib
+
+from one_command import SystemdServer, main
+
+# isort: split
+from examples import TESTS
+from service_site import ServiceServer
+
+PACKAGES = {"dhcp": "dnsmasq-base", "lb": "haproxy", "http": "nginx"}
+
+
+class SystemdServices(SystemdServer, ServiceServer):
+    def __init__(self, rig, host):
+        super().__init__(rig, host)
+        self.system = pathlib.Path(f"/proc/{host.init}/root")
+
+    def run(self, words, given=""):
+        return super().run(words.replace(str(self.system), ""), given)
+
+    def enable_example(self, name):
+        self.host.run(f"apt-get -y -q --no-install-recommends install {PACKAGES[name]}; "
+                      f"cp /usr/share/holdfast/services/{name}.* /etc/holdfast/services/")
+        if name != "dhcp":
+            self.refuses(f"services enable {name}", f"systemctl disable --now {PACKAGES[name]}")
+            self.host.run(f"systemctl disable --now {PACKAGES[name]}")
+        self.ask(f"services enable {name}")
+
+
+def on_a_cluster(test):
+    @functools.wraps(test)
+    def run(site):
+        site.form()
+        test(site)
+        host = site.holder().host
+        host.run("apt-get -y -q purge holdfastd; ! pgrep -x 'holdfast|dnsmasq|haproxy|nginx' && test ! -e /var/lib/holdfast-run")
+    return run
+
+
+if __name__ == "__main__":
+    main([on_a_cluster(test) for test in TESTS], SystemdServices, " ".join(PACKAGES.values()), __doc__)

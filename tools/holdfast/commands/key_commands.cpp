@@ -1,0 +1,278 @@
+// holdfast kv.
+#include "store/key_records.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/services/member_client.hpp"
+#include "tools/holdfast/services/service_reports.hpp"
+#include "util/base64.hpp"
+#include "util/json_text.hpp"
+#include "util/text_input.hpp"
+#include "util/utf8.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+#include <fnmatch.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <thread>
+
+namespace holdfast::cli {
+
+namespace {
+
+struct key_arguments {
+  std::string key;
+  std::optional<std::string> content;
+  std::string file;
+  std::optional<std::string> revision;
+  bool if_absent = false;
+  std::optional<std::string> ttl;
+  bool sealed = false;
+  std::vector<std::string> seal_patterns;
+  bool only_revision = false;
+  bool decode = false;
+  std::string cursor;
+  bool wait = false;
+  std::string timeout = "60s";
+};
+
+const std::string& checked_key(const std::string& key) {
+  if (const auto defect = msg::key_name_defect(key); !defect.empty())
+    throw failure{fmt::format("invalid name '{}': {}", key, defect)};
+  return key;
+}
+
+request key_request(const char* method, const key_arguments& given, query parameters = {}) {
+  auto what = make_request(method, "kv/" + checked_key(given.key), std::move(parameters));
+  if (given.revision &&
+      (given.revision->empty() || given.revision->find_first_not_of("0123456789") != std::string::npos))
+    throw failure{"--if-rev takes a revision, as `holdfast kv get --revision` prints it"};
+  if (given.if_absent || given.revision == "0")
+    what.headers.emplace_back("If-None-Match", "*");
+  else if (given.revision)
+    what.headers.emplace_back("If-Match", '"' + *given.revision + '"');
+  return what;
+}
+
+void put_key(context& c, const key_arguments& given) {
+  if (given.content.has_value() != given.file.empty())
+    throw failure{"give either a VALUE or --file FILE; - is standard input"};
+  auto what = key_request("PUT", given);
+  const auto file = given.content == "-" ? "-" : given.file;
+  what.body = file.empty() ? *given.content : read_bytes(file);
+  if (what.body->size() > msg::limit("key-value"))
+    throw failure{fmt::format("a value has at most {} bytes: use `holdfast files upload` for more",
+                              msg::limit("key-value"))};
+  what.content_type = "application/octet-stream";
+  if (given.ttl)
+    what.parameters.emplace_back("ttl", *given.ttl);
+  if (given.sealed)
+    what.parameters.emplace_back("sealed", "true");
+  c.print(parse_json(c.server().call(what).body, "the response"));
+}
+
+void flush_output(context& c) {
+  if (!c.out->flush())
+    throw failure{"cannot write to standard output"};
+}
+
+void get_key(context& c, const key_arguments& given) {
+  const auto response = c.server().call(key_request("GET", given));
+  if (given.only_revision)
+    *c.out << revision_in(response) << '\n';
+  else if (::isatty(STDOUT_FILENO) == 1)
+    *c.out << printable_lines(response.body) << (response.body.ends_with('\n') ? "" : "\n");
+  else
+    *c.out << response.body;
+  flush_output(c);
+}
+
+/// Adds the other pages to `first`, and decodes the values that are text.
+void complete_listing(member_client& client, const query& parameters, const std::string& cursor,
+                      document& first) {
+  auto& memory = first.GetAllocator();
+  auto* keys = json::member(first, "Keys");
+  if (keys == nullptr || !keys->IsArray())
+    throw failure{"the server does not support keys"};
+  for (auto next = text(first, "Next"); !next.empty();) {
+    auto more = parameters;
+    more.insert(more.end(), {{"from", next}, {"after", flag(first, "Reset") ? "" : cursor}});
+    const auto page = client.get("kv", more);
+    for (const auto& one : json::array_at(page, "Keys"))
+      keys->PushBack(value(one, memory), memory);
+    next = text(page, "Next");
+  }
+  for (auto& one : keys->GetArray()) {
+    const auto field = one.FindMember("Value");
+    if (field == one.MemberEnd())
+      continue;
+    if (const auto bytes = net::from_base64(json::text(field->value)); bytes && msg::valid_utf8(*bytes))
+      field->value = json::make_text(*bytes, memory);
+    else
+      field->name = json::make_text("Base64", memory);
+  }
+  first.RemoveMember("Next");
+}
+
+query listing_options(const key_arguments& given) {
+  return {{"prefix", given.key}, {"decode", given.decode ? "true" : "false"}};
+}
+
+void list_keys(context& c, const key_arguments& given) {
+  member_client client({c.config, c.make_transport}, std::chrono::seconds(60));
+  auto listing = client.get("kv", listing_options(given));
+  complete_listing(client, listing_options(given), "", listing);
+  c.print(listing["Keys"]);
+}
+
+void watch_keys(context& c, const key_arguments& given) {
+  member_client client({c.config, c.make_transport}, std::chrono::seconds(5));
+  std::optional<bool> connected;
+  for (auto cursor = given.cursor;;) {
+    try {
+      auto changes =
+          client.poll_keys(listing_options(given), cursor, std::chrono::seconds(connected ? 2 : 0));
+      complete_listing(client, listing_options(given), cursor, changes);
+      connected = true;
+      cursor = text(changes, "Cursor");
+      if (flag(changes, "Reset") || !changes["Keys"].Empty() || !json::array_at(changes, "Deleted").empty())
+        *c.out << to_compact(changes) << '\n';
+      flush_output(c);
+    } catch (const cluster_unavailable& error) {
+      if (!connected)
+        throw;
+      if (std::exchange(*connected, false))
+        c.warnings()(fmt::format("{}; retrying", error.what()));
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    }
+  }
+}
+
+std::string directory_changes(const key_arguments& given, const std::string& prefix) {
+  namespace fs = std::filesystem;
+  constexpr std::size_t most_bytes = std::size_t{5} << 20; // fits one log entry as base64
+  if (!fs::is_directory(given.file))
+    throw failure{given.file + " is not a directory"};
+  std::set<std::string> unmatched(given.seal_patterns.begin(), given.seal_patterns.end());
+  std::vector<std::string> changes;
+  std::size_t bytes = 0;
+  for (fs::recursive_directory_iterator at(given.file, fs::directory_options::follow_directory_symlink), end;
+       at != end; ++at) {
+    const std::string path = at->path().lexically_relative(given.file);
+    const auto key = checked_key(prefix + path);
+    if (at->path().filename() == ".git")
+      at.disable_recursion_pending();
+    if (at->is_directory() || at->path().filename() == ".git")
+      continue;
+    if (!at->is_regular_file())
+      throw failure{at->path().string() + " is not a regular file; nothing was changed"};
+    const auto content = util::read_file(at->path(), msg::limit("key-value"));
+    bytes += content.size();
+    if (bytes > most_bytes || changes.size() == msg::limit("key-changes"))
+      throw failure{fmt::format("{} has more than {} files or 5 MiB; nothing was changed", given.file,
+                                msg::limit("key-changes"))};
+    const auto matches = [&path](const std::string& pattern) {
+      return ::fnmatch(pattern.c_str(), path.c_str(), 0) == 0;
+    };
+    std::erase_if(unmatched, matches);
+    const bool sealed = std::ranges::any_of(given.seal_patterns, matches) ||
+                        content.find("PRIVATE KEY-----") != std::string::npos;
+    changes.push_back(msg::json_object()
+                          .text("Key", key)
+                          .text("Value", net::to_base64(content))
+                          .flag("Sealed", sealed)
+                          .take());
+  }
+  if (changes.empty())
+    throw failure{given.file + " has no files; nothing was changed"};
+  if (!unmatched.empty())
+    throw failure{"--seal " + *unmatched.begin() + " matches no file; nothing was changed"};
+  return msg::json_list(changes);
+}
+
+void push_keys(context& c, const key_arguments& given) {
+  const auto prefix =
+      checked_key(given.key.substr(0, given.key.size() - (given.key.ends_with('/') ? 1 : 0))) + '/';
+  const std::chrono::milliseconds limit(duration_ms(given.timeout));
+  const auto result = c.server().send("POST", "kv",
+                                      msg::json_object()
+                                          .text("ReplacePrefix", prefix)
+                                          .raw("Changes", directory_changes(given, prefix))
+                                          .take());
+  if (given.wait && number(result, "Revision") == 0)
+    throw failure{"the keys were stored, but another write has replaced them"};
+  if (given.wait)
+    await_delivery(c, prefix, number(result, "Revision"), limit);
+  c.print(result);
+}
+
+void delete_key(context& c, const key_arguments& given) {
+  c.print(parse_json(c.server().call(key_request("DELETE", given)).body, "the response"));
+}
+
+void renew_key(context& c, const key_arguments& given) {
+  c.server().call(key_request("POST", given, {{"renew", "true"}}));
+}
+
+void revoke_key(context& c, const key_arguments& given) {
+  c.server().call(key_request("POST", given, {{"revoke", "true"}}));
+}
+
+void send_key_transaction(context& c, const key_arguments& given) {
+  c.print(c.server().send("POST", "kv", to_compact(read_argument(given.file))));
+}
+
+} // namespace
+
+void add_key_commands(CLI::App& app, context& c) {
+  auto* group = app.add_subcommand("kv", "store, read and watch keys")->require_subcommand(1);
+  const auto given = std::make_shared<key_arguments>();
+  const auto add = [&](const char* name, const char* help, void (*run)(context&, const key_arguments&)) {
+    return group->add_subcommand(name, help)->callback([&c, given, run] { run(c, *given); });
+  };
+  // CLI11 would turn an empty word into an empty optional, and so drop a condition.
+  const auto optional = [](CLI::App* command, const char* name, std::optional<std::string>& into,
+                           const char* help) {
+    return command->add_option_function<std::string>(
+        name, [&into](const std::string& word) { into = word; }, help);
+  };
+  auto* put = add("put", "create or replace a key", put_key);
+  auto* get = add("get", "print the value of a key", get_key);
+  auto* remove = add("delete", "delete a key", delete_key);
+  auto* renew = add("renew", "restart the lifetime of a key", renew_key);
+  auto* revoke = add("revoke", "refuse further renewals, so that the key expires", revoke_key);
+  for (auto* command : {put, get, remove, renew, revoke})
+    command->add_option("key", given->key)->required();
+  for (auto* command : {put, remove, renew, revoke})
+    optional(command, "--if-rev", given->revision, "only if the key is at this revision")
+        ->required(command == renew);
+  optional(put, "value", given->content, "the value itself, or - for standard input");
+  optional(put, "--ttl", given->ttl, "delete the key unless it is renewed within this time");
+  put->add_option("--file", given->file, "read the value from this file");
+  put->add_flag("--if-absent", given->if_absent, "only if the key does not exist")->excludes("--if-rev");
+  put->add_flag("--seal,--sealed", given->sealed, "encrypt the value in the log and in backups");
+  get->add_flag("--revision", given->only_revision, "print the revision instead");
+
+  auto* watch =
+      add("watch", "print the keys of a prefix, then one JSON line for each set of changes", watch_keys);
+  watch->add_option("--after", given->cursor, "resume from this Cursor");
+  for (auto* command : {add("list", "list the keys of a prefix", list_keys), watch}) {
+    command->add_option("prefix", given->key);
+    command->add_flag("--decode", given->decode, "include sealed values");
+  }
+  auto* push = add("push", "replace a prefix with the files of a directory, in one transaction", push_keys);
+  push->add_option("directory", given->file)->required();
+  push->add_option("prefix", given->key)->required();
+  push->add_option("--seal", given->seal_patterns,
+                   "seal the files that match this pattern; PEM private keys always are")
+      ->allow_extra_args(false);
+  push->add_flag("--wait", given->wait, "exit 1 unless the service accepts it on every member");
+  push->add_option("--timeout", given->timeout, "for --wait")->capture_default_str();
+  add("txn", "apply changes under conditions, all or nothing", send_key_transaction)
+      ->add_option("transaction", given->file, "JSON, YAML, a file or -")
+      ->required();
+}
+
+} // namespace holdfast::cli

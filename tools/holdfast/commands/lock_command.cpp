@@ -1,0 +1,107 @@
+// holdfast lock.
+#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/services/cluster_lock.hpp"
+#include "tools/holdfast/services/signal_queue.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sysexits.h>
+
+#include <csignal>
+#include <filesystem>
+
+namespace holdfast::cli {
+
+namespace {
+
+struct lock_arguments {
+  std::string name;
+  std::vector<std::string> command;
+  std::string ttl = "10s";
+  std::string timeout = "never";
+};
+
+/// Call it before any connection is opened.
+fence_options inherit_from_caller(const std::vector<std::string>& command) {
+  fence_options out;
+  out.arguments = command;
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    out.environment.emplace_back(*variable);
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored))
+    out.descriptors.push_back(std::stoi(entry.path().filename()));
+  std::erase_if(out.descriptors, [](int fd) { return fd > STDERR_FILENO && ::fcntl(fd, F_GETFD) != 0; });
+  return out;
+}
+
+bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
+  using std::chrono::milliseconds;
+  const auto began = boot_now();
+  const auto deadline = began + milliseconds(duration_ms(given.timeout));
+  for (std::string told;;) {
+    std::string reason;
+    try {
+      if (lock.try_acquire(std::clamp(std::chrono::ceil<milliseconds>(deadline - boot_now()), milliseconds(0),
+                                      milliseconds(2000))))
+        return true;
+      reason = "it is held by " + lock.holder();
+    } catch (const cluster_unavailable& error) {
+      if (lock.holder().empty() && boot_now() >= std::min(deadline, began + std::chrono::seconds(4)))
+        throw; // the cluster has never responded
+      reason = error.what();
+      std::this_thread::sleep_for(milliseconds(lock.holder().empty() ? 2000 : 100));
+    }
+    const bool late = boot_now() >= deadline;
+    if (late || std::exchange(told, reason) != reason)
+      c.config.person.tell(fmt::format(
+          "{} lock {}: {}", late ? "Error: timed out waiting for" : "waiting for", given.name, reason));
+    if (late)
+      return false;
+  }
+}
+
+int run_under_lock(context& c, const lock_arguments& given) {
+  const auto options = inherit_from_caller(given.command);
+  cluster_lock lock({c.config, c.make_transport}, given.name, parse_lock_ttl(given.ttl));
+  if (!acquire_lock(c, lock, given))
+    return EX_TEMPFAIL;
+  catch_signals({SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2}, false);
+  fenced_process process(lock.fenced(options));
+  auto renewal = lock.keep_renewing(process);
+  std::optional<fence_exit> ended;
+  while (!ended) {
+    if (const int number = take_signal())
+      process.signal(number);
+    ended = process.wait(std::chrono::milliseconds(100));
+  }
+  renewal = {};
+  lock.release(ended->reaped);
+  if (!ended->expired && ended->reaped)
+    return ended->status;
+  c.config.person.tell("Error: lock " + given.name +
+                       " was lost, so the command was stopped: check what it left unfinished");
+  return EX_UNAVAILABLE;
+}
+
+} // namespace
+
+void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>& arguments) {
+  const auto given = std::make_shared<lock_arguments>();
+  auto* lock = app.add_subcommand("lock", "run a command while holding a cluster-wide lock");
+  lock->add_option("name", given->name)->required();
+  lock->add_option("command", given->command, "after --; it gets the fencing token as HOLDFAST_FENCE")
+      ->required();
+  lock->add_option("--ttl", given->ttl, "how long the lock outlives a silent holder")->capture_default_str();
+  lock->add_option("--timeout", given->timeout, "exit 75 if the lock is not free within this time")
+      ->capture_default_str();
+  const auto after_dashes = arguments.end() - std::ranges::find(arguments, "--") - 1;
+  lock->callback([&c, given, after_dashes] {
+    if (after_dashes !=
+        std::ssize(given->command)) // otherwise the options of holdfast would be taken out of the command
+      throw failure{"put -- before the command: holdfast lock NAME [OPTIONS] -- COMMAND"};
+    c.exit_code = run_under_lock(c, *given);
+  });
+}
+
+} // namespace holdfast::cli

@@ -1,0 +1,120 @@
+#include "tools/holdfast/services/cluster_lock.hpp"
+
+#include "crypto/random.hpp"
+#include "net/http/http_status.hpp"
+#include "store/key_records.hpp"
+#include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/services/periodic_thread.hpp"
+#include "util/values.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+
+namespace holdfast::cli {
+
+namespace {
+
+std::string new_holder_identity() {
+  std::array<char, 65> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return fmt::format("{} pid {} {}", host.data(), ::getpid(), net::random_hex(8));
+}
+
+} // namespace
+
+std::chrono::milliseconds parse_lock_ttl(const std::string& word) {
+  const auto ttl = util::parse_duration(word, std::chrono::seconds(1));
+  if (!ttl || *ttl < std::chrono::seconds(1) || *ttl > std::chrono::hours(24))
+    throw failure{"expected a duration from 1s to 24h, not '" + word + "'"};
+  return std::chrono::ceil<std::chrono::milliseconds>(*ttl);
+}
+
+std::chrono::milliseconds lock_request_limit(std::chrono::milliseconds ttl) {
+  return std::clamp(ttl / 6, std::chrono::milliseconds(300), std::chrono::milliseconds(5000));
+}
+
+cluster_lock::cluster_lock(const client_options& options, const std::string& name,
+                           std::chrono::milliseconds ttl)
+    : client_(options, lock_request_limit(ttl)), key_("locks/" + name), ttl_(ttl),
+      identity_(new_holder_identity()) {
+  if (const auto defect = msg::key_name_defect(key_); !defect.empty())
+    throw failure{"invalid lock name '" + name + "': " + defect};
+}
+
+bool cluster_lock::create_key() {
+  auto create = make_request("PUT", "kv/" + key_, {{"ttl", fmt::format("{}ms", ttl_.count())}});
+  create.headers.emplace_back("If-None-Match", "*");
+  create.body = identity_;
+  holder_ = "another client";
+  granted_ = boot_now();
+  revision_ = revision_in(client_.call(create, {http_status::precondition_failed, http_status::conflict}));
+  return revision_ != 0 && (boot_now() < renewal_due() || renew());
+}
+
+bool cluster_lock::try_acquire(std::chrono::milliseconds wait) {
+  const auto current = client_.call(make_request("GET", "kv/" + key_), {http_status::not_found});
+  if (current.status == http_status::not_found)
+    return create_key();
+  if (current.body == identity_) { // an earlier attempt succeeded, but its response was lost
+    revision_ = revision_in(current);
+    if (renew())
+      return true;
+  }
+  holder_ = printable(current.body.substr(0, 128));
+  const auto changes = client_.poll_keys({{"prefix", key_}, {"values", "false"}}, cursor_, wait);
+  cursor_ = text(changes, "Cursor");
+  return !json::array_at(changes, "Deleted").empty() && create_key();
+}
+
+bool cluster_lock::renew() {
+  auto what = make_request("POST", "kv/" + key_, {{"renew", "true"}});
+  what.headers.push_back(if_match(revision_));
+  const auto sent = boot_now();
+  const bool renewed =
+      client_.call(what, {http_status::precondition_failed}).status == http_status::no_content;
+  if (renewed)
+    granted_ = sent;
+  return renewed;
+}
+
+fence_options cluster_lock::fenced(fence_options options) const {
+  options.deadline = deadline();
+  options.grace = ttl_ / 4;
+  std::erase_if(options.environment,
+                [](const std::string& one) { return one.starts_with("HOLDFAST_FENCE="); });
+  options.environment.push_back(fmt::format("HOLDFAST_FENCE={}", revision_));
+  return options;
+}
+
+std::jthread cluster_lock::keep_renewing(const fenced_process& process) {
+  return periodic_thread([this, &process]() -> std::chrono::nanoseconds {
+    try {
+      if (boot_now() >= renewal_due() && !renew()) {
+        process.expire();
+        return ttl_;
+      }
+      process.extend(deadline());
+      return renewal_due() - boot_now();
+    } catch (const std::exception&) {
+      return std::chrono::milliseconds(50); // the fence decides when to give up
+    }
+  });
+}
+
+void cluster_lock::release(bool program_gone) {
+  identity_ = new_holder_identity();
+  auto what = make_request("DELETE", "kv/" + key_);
+  what.headers.push_back(if_match(std::exchange(revision_, 0)));
+  for (int attempt = 0; program_gone && attempt < 3 && boot_now() < granted_ + ttl_; ++attempt) {
+    try {
+      client_.call(what, {http_status::not_found, http_status::conflict, http_status::precondition_failed});
+      return;
+    } catch (const failure&) {
+      continue; // with another member, or with new credentials
+    }
+  }
+}
+
+} // namespace holdfast::cli

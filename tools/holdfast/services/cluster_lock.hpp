@@ -1,0 +1,51 @@
+// A lock is the key locks/NAME with a lifetime. Its revision is the fencing token.
+#pragma once
+
+#include "tools/holdfast/services/fence.hpp"
+#include "tools/holdfast/services/member_client.hpp"
+
+#include <thread>
+
+namespace holdfast::cli {
+
+/// From 1 s to one day. Throws failure.
+[[nodiscard]] std::chrono::milliseconds parse_lock_ttl(const std::string& word);
+
+/// How long a holder waits for one member.
+[[nodiscard]] std::chrono::milliseconds lock_request_limit(std::chrono::milliseconds ttl);
+
+class cluster_lock {
+public:
+  cluster_lock(const client_options& options, const std::string& name, std::chrono::milliseconds ttl);
+
+  /// If another holder has it, waits up to `wait` for its release. Throws as member_client::call().
+  [[nodiscard]] bool try_acquire(std::chrono::milliseconds wait);
+  /// Adds the deadline and HOLDFAST_FENCE.
+  [[nodiscard]] fence_options fenced(fence_options options) const;
+  /// Renews the lock and extends the fence. Call nothing else until the thread is destroyed.
+  [[nodiscard]] std::jthread keep_renewing(const fenced_process& process);
+  /// Deletes the key if the program is known to be gone. Otherwise, or on an error, the key is left to expire.
+  void release(bool program_gone);
+
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  /// As last seen by try_acquire().
+  [[nodiscard]] const std::string& holder() const { return holder_; }
+
+private:
+  [[nodiscard]] bool create_key();
+  [[nodiscard]] bool renew();
+  /// The active counts a whole ttl from a later moment. The remaining tenth covers different clock rates.
+  [[nodiscard]] boot_time deadline() const { return granted_ + ttl_ * 9 / 10; }
+  [[nodiscard]] boot_time renewal_due() const { return granted_ + ttl_ / 6; }
+
+  member_client client_;
+  std::string key_;
+  std::chrono::milliseconds ttl_;
+  std::string identity_; ///< the value of the key; new for each acquisition
+  std::string holder_;
+  std::string cursor_;
+  std::uint64_t revision_ = 0;
+  boot_time granted_{0}; ///< when the last successful request was first sent
+};
+
+} // namespace holdfast::cli

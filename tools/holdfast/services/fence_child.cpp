@@ -1,0 +1,246 @@
+#include "tools/holdfast/services/fence_child.hpp"
+
+#include <fcntl.h>
+#include <grp.h>
+#include <linux/capability.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstring>
+#include <ctime>
+
+namespace holdfast::cli {
+
+namespace {
+
+constexpr int fence_failed = 125;
+constexpr unsigned capability_bits = 64;
+
+[[noreturn]] void exit_with_error(int status, const char* action, const char* object = "") {
+  for (const char* part : {"Error: cannot ", action, object, ": ", ::strerrordesc_np(errno), "\n"}) {
+    if (::write(STDERR_FILENO, part, std::strlen(part)) < 0)
+      break;
+  }
+  ::_exit(status);
+}
+
+void check_call(bool succeeded, const char* action) {
+  if (!succeeded)
+    exit_with_error(fence_failed, action);
+}
+
+/// Once the program may run, a normal exit of the fence tells the caller that it is gone.
+void require_or_die(bool succeeded) {
+  if (!succeeded)
+    ::kill(::getpid(), SIGKILL);
+}
+
+int shell_status(int wait_status) {
+  return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 128 + WTERMSIG(wait_status);
+}
+
+int open_pidfd(pid_t pid) {
+  return static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
+}
+
+timespec to_timespec(std::chrono::nanoseconds span) {
+  return {span / std::chrono::seconds(1), (span % std::chrono::seconds(1)).count()};
+}
+
+bool write_proc(const char* path, std::string_view content) {
+  const net::unique_fd file(::open(path, O_WRONLY | O_CLOEXEC));
+  return ::write(file.get(), content.data(), content.size()) == std::ssize(content);
+}
+
+void close_other_descriptors(const fence_launch& launch) {
+  const auto& options = launch.options;
+  if (options.output >= 0)
+    check_call(::dup2(options.output, STDOUT_FILENO) >= 0 && ::dup2(options.output, STDERR_FILENO) >= 0,
+               "redirect the output");
+  const int last = std::max(launch.channel, std::ranges::max(options.descriptors));
+  for (int fd = 0; fd < last; ++fd) {
+    if (fd != launch.channel && std::ranges::count(options.descriptors, fd) == 0)
+      ::close(fd);
+  }
+  ::closefrom(last + 1);
+}
+
+void switch_account(const service_account& account) {
+  ::setsid();
+  check_call(::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0, "set no_new_privs");
+  if (::geteuid() != 0)
+    return;
+  // Either of these two would let root leave the fence.
+  const std::uint64_t kept =
+      account.uid == 0 ? ~(1ULL << CAP_SYS_ADMIN | 1ULL << CAP_SYS_PTRACE) : account.capabilities;
+  for (unsigned bit = 0; bit < capability_bits; ++bit)
+    check_call((kept >> bit & 1U) != 0 || ::prctl(PR_CAPBSET_DROP, bit, 0, 0, 0) == 0 || errno == EINVAL,
+               "drop a capability");
+  if (account.uid == 0)
+    return;
+  check_call(::prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == 0 &&
+                 ::setgroups(account.groups.size(), account.groups.data()) == 0 &&
+                 ::setgid(account.gid) == 0 && ::setuid(account.uid) == 0,
+             "change the user");
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  const auto low = static_cast<std::uint32_t>(kept);
+  const auto high = static_cast<std::uint32_t>(kept >> 32U);
+  std::array<__user_cap_data_struct, 2> sets{{{low, low, low}, {high, high, high}}};
+  check_call(::syscall(SYS_capset, &header, sets.data()) == 0, "grant the capabilities");
+  for (unsigned bit = 0; bit < capability_bits; ++bit)
+    check_call((kept >> bit & 1U) == 0 || ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, bit, 0, 0) == 0,
+               "grant a capability");
+}
+
+[[noreturn]] void become_program(const fence_launch& launch) {
+  if (launch.options.account)
+    switch_account(*launch.options.account);
+  check_call(launch.options.directory.empty() || ::chdir(launch.options.directory.c_str()) == 0,
+             "enter the working directory");
+  for (int number = 1; number < NSIG; ++number) {
+    if (std::signal(number, SIG_DFL) == SIG_IGN && number != SIGPIPE) // as under nohup
+      static_cast<void>(std::signal(number, SIG_IGN));
+  }
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
+  ::execvpe(launch.arguments[0], launch.arguments.data(), launch.environment.data());
+  exit_with_error(errno == ENOENT ? 127 : 126, "run ", launch.arguments[0]);
+}
+
+[[noreturn]] void become_init(const fence_launch& launch, int fence_pidfd) {
+  check_call(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0, "set the parent-death signal");
+  pollfd fence{fence_pidfd, POLLIN, 0};
+  if (::poll(&fence, 1, 0) != 0) // it died before the prctl
+    ::_exit(fence_failed);
+  ::close(launch.channel);
+  // A matching /proc is a convenience. Some containers forbid the mount, and the fence holds without it.
+  if (::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0)
+    ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
+  const pid_t program = ::fork();
+  check_call(program >= 0, "fork");
+  if (program == 0)
+    become_program(launch);
+  sigset_t all;
+  ::sigfillset(&all);
+  for (;;) {
+    // Only the fence queues signals. Those for the whole process group reach the program by themselves.
+    if (siginfo_t info{}; ::sigwaitinfo(&all, &info) > 0 && info.si_code == SI_QUEUE)
+      ::kill(program, info.si_signo);
+    int status = 0;
+    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (ended == program)
+        ::_exit(shell_status(status));
+    }
+  }
+}
+
+class fence_state {
+public:
+  explicit fence_state(const fence_launch& launch) : channel_(launch.channel), grace_(launch.options.grace) {
+    sigevent event{};
+    event.sigev_notify = SIGEV_SIGNAL;
+    event.sigev_signo = SIGKILL;
+    check_call(::timer_create(CLOCK_BOOTTIME, &event, &timer_) == 0, "create a timer");
+    arm(launch.options.deadline);
+    if (counts_down() && boot_now() >= deadline_ - grace_) {
+      report_expiry();
+      ::_exit(fence_failed);
+    }
+  }
+
+  /// Returns when init has exited.
+  void supervise(pid_t init) {
+    init_ = init;
+    std::array<pollfd, 2> watched{{{channel_, POLLIN, 0}, {open_pidfd(init), POLLIN, 0}}};
+    require_or_die(watched[1].fd >= 0);
+    while (watched[1].revents == 0) {
+      const auto left = to_timespec(std::max(deadline_ - grace_ - boot_now(), boot_time(0)));
+      if (::ppoll(watched.data(), watched.size(), counts_down() ? &left : nullptr, nullptr) == 0)
+        expire();
+      else if (watched[0].revents != 0 && !take_order())
+        watched[0].fd = -1;
+    }
+  }
+
+private:
+  [[nodiscard]] bool counts_down() const { return deadline_.count() != 0 && !expired_; }
+
+  void arm(boot_time deadline) {
+    deadline_ = deadline;
+    const itimerspec when{{}, to_timespec(deadline)};
+    require_or_die(::timer_settime(timer_, TIMER_ABSTIME, &when, nullptr) == 0);
+  }
+
+  void report_expiry() const { ::send(channel_, "x", 1, MSG_DONTWAIT | MSG_NOSIGNAL); }
+
+  void forward(int number) const {
+    if (number == SIGKILL)
+      ::kill(init_, SIGKILL);
+    else
+      ::sigqueue(init_, number, {});
+  }
+
+  void expire() {
+    if (std::exchange(expired_, true))
+      return;
+    if (deadline_.count() == 0)
+      arm(boot_now() + grace_);
+    report_expiry();
+    forward(SIGTERM);
+  }
+
+  /// False if the caller is gone.
+  bool take_order() {
+    fence_order order;
+    const bool connected = ::recv(channel_, &order, sizeof order, 0) == sizeof order;
+    if (!connected || order.what == fence_order::action::expire)
+      expire();
+    else if (order.what == fence_order::action::signal)
+      forward(static_cast<int>(order.value));
+    else if (counts_down())
+      arm(std::max(deadline_, boot_time(order.value)));
+    return connected;
+  }
+
+  int channel_;
+  std::chrono::nanoseconds grace_;
+  timer_t timer_{};
+  boot_time deadline_{0};
+  pid_t init_ = 0;
+  bool expired_ = false;
+};
+
+} // namespace
+
+void become_fence(const fence_launch& launch) {
+  ::prctl(PR_SET_NAME, "holdfast-fence");
+  close_other_descriptors(launch);
+  fence_state fence(launch);
+  check_call(::unshare(CLONE_NEWPID) == 0 || (::unshare(CLONE_NEWUSER | CLONE_NEWPID) == 0 &&
+                                              write_proc("/proc/self/setgroups", "deny") &&
+                                              write_proc("/proc/self/uid_map", launch.uid_map) &&
+                                              write_proc("/proc/self/gid_map", launch.gid_map)),
+             "create the PID namespace of the fence (run as root, or allow user namespaces)");
+  const int self = open_pidfd(::getpid());
+  check_call(self >= 0, "open a pidfd");
+  const pid_t init = ::fork();
+  check_call(init >= 0, "fork");
+  if (init == 0)
+    become_init(launch, self);
+  fence.supervise(init);
+  int status = 0;
+  require_or_die(::waitpid(init, &status, 0) == init); // returns only when the namespace is empty
+  ::_exit(shell_status(status));
+}
+
+} // namespace holdfast::cli

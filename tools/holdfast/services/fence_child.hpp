@@ -1,0 +1,27 @@
+// The processes below a fenced_process. They are forked from a process with threads, so they take no lock and allocate nothing.
+#pragma once
+
+#include "tools/holdfast/services/fence.hpp"
+
+namespace holdfast::cli {
+
+/// From the caller to the fence. The fence sends one byte back when it expires.
+struct fence_order {
+  enum class action : std::uint8_t { extend, signal, expire };
+  action what = action::extend;
+  std::int64_t value = 0; ///< a deadline in ns, or a signal
+};
+
+struct fence_launch {
+  const fence_options& options;
+  int channel = -1;
+  std::vector<char*> arguments; ///< null-terminated
+  std::vector<char*> environment;
+  std::string uid_map;
+  std::string gid_map;
+};
+
+/// Call it with all signals blocked.
+[[noreturn]] void become_fence(const fence_launch& launch);
+
+} // namespace holdfast::cli

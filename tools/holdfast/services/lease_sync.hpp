@@ -1,0 +1,35 @@
+// Copies leases between the cluster and dnsmasq's lease file, so that dnsmasq needs no script and no credentials.
+//
+// dnsmasq rewrites the file in place, so a missing line proves nothing. A released lease therefore stays stored until it expires.
+#pragma once
+
+#include "tools/holdfast/services/service_context.hpp"
+
+namespace holdfast::cli {
+
+class lease_sync {
+public:
+  /// Writes the lease file from the cluster's leases. Call it while holding the lock, before dnsmasq starts.
+  explicit lease_sync(service_context& service);
+  /// Call it after dnsmasq has exited, before releasing the lock.
+  void finish();
+
+private:
+  struct lease {
+    std::string mac;
+    std::int64_t expires_s = 0; ///< Unix time
+    bool operator==(const lease&) const = default;
+  };
+
+  void store_changes();
+  void store(std::uint32_t address, const std::string& ip, const lease& granted);
+
+  service_context& service_;
+  member_client client_;
+  std::filesystem::path file_;
+  std::string stored_text_; ///< the file, when all of it was last in the cluster
+  std::map<std::uint32_t, lease> stored_;
+  std::jthread thread_;
+};
+
+} // namespace holdfast::cli

@@ -1,0 +1,116 @@
+#include "tools/holdfast/services/member_client.hpp"
+
+#include "net/http/http_status.hpp"
+#include "tools/holdfast/doctor/health_fields.hpp"
+
+#include <fmt/format.h>
+
+namespace holdfast::cli {
+
+namespace {
+
+constexpr std::chrono::seconds login_limit{10};
+constexpr std::chrono::seconds member_refresh{30};
+
+} // namespace
+
+void member_client::connect() {
+  auto config = options_.config;
+  config.time_limit = login_limit;
+  if (options_.local_identity && config.token.empty() && !config.password_given) {
+    auto identity = read_local_member(config.base_root, "https://localhost");
+    if (identity.fingerprints.empty() && !session_)
+      throw failure{"cannot read the node's files in " + config.base_root +
+                    ": start holdfastd, or set RS_BASE_ROOT or RS_KEY"};
+    if (!identity.fingerprints.empty() &&
+        (identity.token != identity_.token || identity.fingerprints != identity_.fingerprints)) {
+      identity_ = std::move(identity);
+      session_.reset();
+    }
+    // Any local user can listen on the port while the daemon is down, so the certificate is never taken on trust.
+    config.fingerprints = identity_.fingerprints;
+    config.insecure = false;
+    config.token = identity_.token;
+  }
+  if (session_)
+    return;
+  transport_ = options_.make_transport();
+  auto fresh = std::make_unique<session>(std::move(config), transport_);
+  static_cast<void>(fresh->endpoint()); // logs in
+  transport_->be_brief(limit_);
+  session_ = std::move(fresh);
+  options_.config = options_.local_identity ? options_.config : session_->config(); // keeps a typed password
+  refresh_at_ = {};
+}
+
+void member_client::refresh_members() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < refresh_at_)
+    return;
+  members_ = session_->other_members();
+  members_.push_back(session_->endpoint());
+  refresh_at_ =
+      now + (members_.size() < 3 ? std::chrono::seconds(2) : member_refresh); // a cluster may be forming
+}
+
+reply member_client::call(const request& what, std::initializer_list<unsigned> expected) {
+  reply response;
+  try {
+    // A new session learns the members from its endpoint, so new credentials are best taken up before that fails.
+    if (std::exchange(failed_, true) || std::chrono::steady_clock::now() >= refresh_at_)
+      connect();
+    response = session_->call_any(what);
+    if (response.status == http_status::forbidden &&
+        response.body.find("Invalid token") != std::string::npos) {
+      transport_->be_brief(login_limit);
+      const bool renewed = session_->log_in_again();
+      transport_->be_brief(limit_);
+      if (renewed)
+        response = session_->call_any(what);
+    }
+  } catch (const failure& error) {
+    throw cluster_unavailable{error.what()};
+  }
+  if (!http_status::is_error(response.status) || std::ranges::count(expected, response.status) > 0) {
+    failed_ = false;
+    refresh_members();
+    return response;
+  }
+  if (response.status != http_status::service_unavailable && response.status != http_status::gateway_timeout)
+    throw error_answer{response};
+  if (!members_.empty())
+    session_->turn_to(members_[next_member_++ % members_.size()]);
+  throw cluster_unavailable{error_text(response)};
+}
+
+document member_client::get(const std::string& path, query parameters) {
+  return parse_json(call(make_request("GET", path, std::move(parameters))).body, "the response");
+}
+
+document member_client::poll_keys(query parameters, const std::string& cursor,
+                                  std::chrono::milliseconds wait) {
+  parameters.emplace_back("after", cursor);
+  auto what = make_request("GET", "kv", std::move(parameters));
+  what.headers.emplace_back("Prefer", fmt::format("wait={}ms", wait.count()));
+  what.limit = limit_ + wait;
+  return parse_json(call(what).body, "the response");
+}
+
+request make_request(std::string method, std::string path, query parameters) {
+  request out;
+  out.method = std::move(method);
+  out.path = std::move(path);
+  out.parameters = std::move(parameters);
+  return out;
+}
+
+std::pair<std::string, std::string> if_match(std::uint64_t revision) {
+  return {"If-Match", fmt::format("\"{}\"", revision)};
+}
+
+std::uint64_t revision_in(const reply& response) {
+  const auto etag = response.header("etag");
+  return etag.empty() ? 0 : std::strtoull(etag.c_str() + 1, nullptr, 10);
+}
+
+} // namespace holdfast::cli

@@ -1,0 +1,207 @@
+#include "tools/holdfast/services/service_definition.hpp"
+
+#include "store/key_records.hpp"
+#include "tools/holdfast/input/yaml_reader.hpp"
+#include "tools/holdfast/services/cluster_lock.hpp"
+#include "util/text_input.hpp"
+#include "util/values.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <linux/capability.h>
+
+#include <csignal>
+#include <map>
+
+namespace holdfast::cli {
+
+namespace {
+
+template <class T>
+T choose_word(const std::string& word, const std::map<std::string, T>& known,
+              std::string_view optional_prefix = {}) {
+  const auto lower = util::to_lower(word);
+  const auto found =
+      known.find(lower.substr(lower.starts_with(optional_prefix) ? optional_prefix.size() : 0));
+  if (found != known.end())
+    return found->second;
+  std::string names;
+  for (const auto& one : known)
+    names.append(names.empty() ? "" : ", ").append(one.first);
+  throw failure{fmt::format("'{}' is not one of {}", word, names)};
+}
+
+void read_fields(const value& object,
+                 const std::map<std::string, std::function<void(const value&)>>& readers) {
+  if (!object.IsObject())
+    throw failure{"expected a map of settings"};
+  std::set<std::string> seen;
+  for (const auto& [name, field] : object.GetObject()) {
+    const auto read = choose_word(string_of(name), readers);
+    try {
+      if (!seen.insert(util::to_lower(json::text(name))).second)
+        throw failure{"is given twice"};
+      read(field);
+    } catch (const failure& error) {
+      throw failure{fmt::format("{}: {}", json::text(name), error.what())};
+    }
+  }
+}
+
+std::string scalar_of(const value& field) {
+  if (!field.IsString() || json::text(field).find('\0') != std::string_view::npos)
+    throw failure{"expected a single value; put text with {braces} in quotes"};
+  return string_of(field);
+}
+
+std::vector<std::string> scalars_of(const value& field) {
+  if (!field.IsArray())
+    throw failure{"expected a list such as [a, b]"};
+  std::vector<std::string> out;
+  for (const auto& item : field.GetArray())
+    out.push_back(scalar_of(item));
+  return out;
+}
+
+std::vector<std::string> command_of(const value& field) {
+  if (!field.IsArray() || field.Empty() || !scalar_of(field[0]).starts_with('/'))
+    throw failure{
+        "expected a list that begins with a full path, such as [/usr/bin/app, --flag]; no shell is used"};
+  return scalars_of(field);
+}
+
+socket_check socket_check_of(const std::string& url) {
+  const bool http = url.starts_with("http://");
+  const auto rest = http || url.starts_with("tcp://") ? url.substr(url.find("//") + 2) : "";
+  const auto slash = std::min(rest.find('/'), rest.size());
+  auto address = http ? net::parse_host_port(rest.substr(0, slash), 80) : net::parse_host_port(rest);
+  if (address && address->address == "localhost")
+    address->address = "127.0.0.1";
+  if (!address || !net::is_ip(address->address) ||
+      std::ranges::any_of(url, [](unsigned char c) { return c <= ' '; }))
+    throw failure{"expected http://IP[:PORT]/PATH, tcp://IP:PORT, or a command as a list"};
+  return {*address, http && slash == rest.size() ? "/" : rest.substr(slash)};
+}
+
+std::string key_prefix_of(std::string word) {
+  if (word.ends_with('/'))
+    word.pop_back();
+  if (const auto defect = msg::key_name_defect(word); !defect.empty())
+    throw failure{"expected a key prefix such as lb/: " + defect};
+  return word + '/';
+}
+
+/// None of these leads to root.
+std::uint64_t capabilities_of(const std::vector<std::string>& words) {
+  std::uint64_t out = 0;
+  for (const auto& word : words)
+    out |= 1ULL << choose_word<unsigned>(word,
+                                         {{"net_bind_service", CAP_NET_BIND_SERVICE},
+                                          {"net_raw", CAP_NET_RAW},
+                                          {"net_admin", CAP_NET_ADMIN},
+                                          {"ipc_lock", CAP_IPC_LOCK},
+                                          {"sys_nice", CAP_SYS_NICE}},
+                                         "cap_");
+  return out;
+}
+
+void apply_dnsmasq(const value& field, service_definition& out) {
+  if (!out.active_only || !out.run.empty() || !out.validate.empty() || !out.config_prefix.empty() ||
+      out.reload_signal != 0)
+    throw failure{"dnsmasq needs `where: active`, and replaces run, validate, config and reload"};
+  auto& wanted = out.dnsmasq.emplace();
+  out.run = {"/usr/sbin/dnsmasq",
+             "--keep-in-foreground",
+             "--conf-file={config}/dnsmasq.conf",
+             "--dhcp-hostsfile={config}/hosts",
+             "--dhcp-optsfile={config}/options",
+             "--dhcp-leasefile={runtime}/../leases",
+             "--pid-file",
+             "--log-facility=-"};
+  if (!field.IsNull())
+    read_fields(
+        field,
+        {
+            {"tftp", [&](const value& one) { wanted.tftp = read_bool("the value", scalar_of(one)); }},
+            {"listen", [&](const value& one) { wanted.listen = scalars_of(one); }},
+            {"arguments",
+             [&](const value& one) { std::ranges::copy(scalars_of(one), std::back_inserter(out.run)); }},
+        });
+  if (!std::ranges::all_of(wanted.listen, [](const std::string& ip) {
+        return net::is_ip(ip) && net::same_family(ip, "0.0.0.0");
+      }))
+    throw failure{"listen: expected IPv4 addresses"};
+  if (wanted.tftp)
+    out.run.insert(out.run.end(), {"--enable-tftp", "--tftp-root={files}"});
+  out.validate = out.run;
+  out.validate.emplace_back("--test");
+  out.reload_signal = SIGHUP;
+  out.user = out.user.empty() ? "dnsmasq" : out.user;
+  out.capabilities |= capabilities_of({"net_bind_service", "net_raw", "net_admin"});
+}
+
+service_definition definition_of(const value& doc) {
+  service_definition out;
+  std::optional<bool> active_only;
+  const value* dnsmasq = nullptr;
+  const auto duration = [](std::chrono::milliseconds& into) {
+    return [&into](const value& one) { into = parse_lock_ttl(scalar_of(one)); };
+  };
+  const auto check = [&out](const value& one) {
+    if (one.IsArray())
+      out.check_command = command_of(one);
+    else
+      out.check_socket = socket_check_of(scalar_of(one));
+  };
+  const std::map<std::string, bool> places{{"active", true}, {"all", false}};
+  const std::map<std::string, int> signals{
+      {"hup", SIGHUP}, {"usr1", SIGUSR1}, {"usr2", SIGUSR2}, {"restart", 0}};
+  read_fields(
+      doc,
+      {
+          {"where", [&](const value& one) { active_only = choose_word(scalar_of(one), places); }},
+          {"run", [&](const value& one) { out.run = command_of(one); }},
+          {"validate", [&](const value& one) { out.validate = command_of(one); }},
+          {"config", [&](const value& one) { out.config_prefix = key_prefix_of(scalar_of(one)); }},
+          {"reload",
+           [&](const value& one) { out.reload_signal = choose_word(scalar_of(one), signals, "sig"); }},
+          {"check", check},
+          {"user",
+           [&](const value& one) {
+             out.user = scalar_of(one);
+             if (out.user.empty())
+               throw failure{"is empty"};
+           }},
+          {"capabilities", [&](const value& one) { out.capabilities = capabilities_of(scalars_of(one)); }},
+          {"ttl", duration(out.ttl)},
+          {"start_timeout", duration(out.start_timeout)},
+          {"stop_timeout", duration(out.stop_timeout)},
+          {"dnsmasq", [&](const value& one) { dnsmasq = &one; }},
+      });
+  if (!active_only)
+    throw failure{"add `where: active` or `where: all`"};
+  out.active_only = *active_only;
+  if (dnsmasq != nullptr)
+    apply_dnsmasq(*dnsmasq, out);
+  if (out.run.empty())
+    throw failure{"add `run`, the command of the service"};
+  const bool names_config =
+      fmt::format("{} {}", fmt::join(out.run, " "), fmt::join(out.check_command, " ")).find("{config}") !=
+      std::string::npos;
+  if (!out.has_config() && (names_config || !out.validate.empty() || out.reload_signal != 0))
+    throw failure{"validate, reload and {config} need `config`, a key prefix"};
+  return out;
+}
+
+} // namespace
+
+service_definition parse_service_definition(const std::string& bytes, const std::string& source) {
+  const auto doc = read_yaml(util::decode_text(bytes, source), source, yaml_scalars::as_written, {});
+  try {
+    return definition_of(doc);
+  } catch (const failure& error) {
+    throw failure{source + ": " + error.what()};
+  }
+}
+
+} // namespace holdfast::cli

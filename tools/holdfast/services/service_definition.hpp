@@ -1,0 +1,51 @@
+// A service file. It is the only source of commands, users and capabilities.
+#pragma once
+
+#include "tools/holdfast/services/fence.hpp"
+#include "util/ip_text.hpp"
+
+#include <filesystem>
+
+namespace holdfast::cli {
+
+struct socket_check {
+  net::ip_endpoint address;
+  std::string path; ///< empty: a TCP connection is enough
+};
+
+struct dnsmasq_settings {
+  bool tftp = false;
+  std::vector<std::string> listen; ///< IPv4 addresses; empty: the virtual IPs
+};
+
+struct service_definition {
+  bool active_only = true;
+  std::vector<std::string> run;
+  std::vector<std::string> validate;
+  std::string config_prefix; ///< ends with a slash; empty: none
+  int reload_signal = 0;     ///< 0: restart instead
+  std::vector<std::string> check_command;
+  std::optional<socket_check> check_socket;
+  std::string user; ///< empty: the runner's
+  std::uint64_t capabilities = 0;
+  std::chrono::milliseconds ttl{3000};
+  std::chrono::milliseconds start_timeout{10000};
+  std::chrono::milliseconds stop_timeout{5000};
+  std::optional<dnsmasq_settings> dnsmasq;
+
+  [[nodiscard]] bool has_config() const { return dnsmasq || !config_prefix.empty(); }
+};
+
+/// Pure. Throws failure, naming `source` and the field.
+[[nodiscard]] service_definition parse_service_definition(const std::string& bytes,
+                                                          const std::string& source);
+
+struct loaded_service {
+  service_definition definition;
+  service_account account;
+};
+
+/// Also checks that the user and the programs exist, and that no other user can replace the file or the programs.
+[[nodiscard]] loaded_service load_service(const std::filesystem::path& file);
+
+} // namespace holdfast::cli

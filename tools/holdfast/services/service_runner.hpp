@@ -1,0 +1,11 @@
+// `holdfast run`: starts, reloads, restarts and stops the program of one service.
+#pragma once
+
+#include "tools/holdfast/services/service_context.hpp"
+
+namespace holdfast::cli {
+
+/// Loads the file of `service.name`, and returns after SIGTERM or SIGINT. Throws if the service cannot be set up.
+void run_service(service_context& service);
+
+} // namespace holdfast::cli

@@ -1,0 +1,41 @@
+#include "tools/holdfast/services/signal_queue.hpp"
+
+#include <atomic>
+#include <bit>
+#include <csignal>
+
+namespace holdfast::cli {
+
+namespace {
+
+std::atomic<unsigned> caught_signals{0};
+
+void record_signal(int number, siginfo_t*, void*) {
+  caught_signals |= 1U << static_cast<unsigned>(number);
+}
+
+void record_unless_from_terminal(int number, siginfo_t* info, void* context) {
+  if (info->si_code != SI_KERNEL || number == SIGHUP) // a hang-up may go to the session leader alone
+    record_signal(number, info, context);
+}
+
+} // namespace
+
+void catch_signals(std::initializer_list<int> numbers, bool from_terminal) {
+  for (const int number : numbers) {
+    struct sigaction action {};
+    if (::sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN)
+      continue;
+    action.sa_sigaction = from_terminal ? record_signal : record_unless_from_terminal;
+    action.sa_flags = SA_SIGINFO | SA_RESTART;
+    ::sigaction(number, &action, nullptr);
+  }
+}
+
+int take_signal() {
+  const unsigned bit = std::bit_floor(caught_signals.load());
+  caught_signals &= ~bit;
+  return bit == 0 ? 0 : std::countr_zero(bit);
+}
+
+} // namespace holdfast::cli
