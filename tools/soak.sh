@@ -22,6 +22,8 @@ sanitize-units  15  libraries, decoders and the store under ASan and UBSan
 operating       45  web UI, alerts with Prometheus, and packages under systemd
 pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
+services        40  306 faults around a fenced service, and the examples under systemd
+netboot         2   a QEMU guest boots before and after a failover
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
 simulator       -   randomised: the consensus simulator
@@ -158,6 +160,10 @@ run_part() {
       step python3 tests/soak/pairs.py "$daemon" "$cli"
       integration pairs/standby_kills.py --kills 1000 --seed "$seed" ;;
     operators) integration recovery/operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
+    services)
+      step python3 tests/chaos/service_copies.py "$daemon" "$cli" --rounds 34 --seed "$seed"
+      step python3 tests/package/services.py "$build" ;;
+    netboot) step python3 tools/demo_netboot.py "$daemon" "$cli" ;;
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
     simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" ;;

@@ -9,7 +9,8 @@ chaos_host_lib = static_library('holdfast_chaos_host', 'cluster/holder_watch.cpp
 chaos_host_dep = declare_dependency(link_with: chaos_host_lib, include_directories: root_inc, dependencies: util_dep)
 chaos_exe = executable('holdfast-chaos',
   'client/api.cpp', 'checks/held_files.cpp', 'cluster/cgroup.cpp', 'cluster/child_process.cpp', 'cluster/cluster.cpp', 'faults/disk_faults.cpp', 'faults/file_faults.cpp', 'faults/guard_faults.cpp', 'cluster/link_proxy.cpp', 'main.cpp',
-  'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp', 'runner.cpp', 'workload/file_clients.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
+  'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp',
+  'runner.cpp', 'workload/file_clients.cpp', 'workload/key_registers.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')

@@ -49,6 +49,7 @@ struct workload_spec {
   unsigned get = 0;
   unsigned list = 0;
   unsigned remove = 0;
+  bool kv = false; ///< the registers are keys instead of profiles
 };
 
 /// Clients that upload, read back and delete files; the shares are relative weights.

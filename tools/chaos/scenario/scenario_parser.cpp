@@ -189,8 +189,10 @@ private:
     auto& w = out_.workload;
     w.clients = 8;
     while (!words.done()) {
-      const auto what = words.take_one_of("clients|keys|rate|put|conditional|get|list|delete");
-      if (what == "clients")
+      const auto what = words.take_one_of("clients|keys|rate|put|conditional|get|list|delete|kv");
+      if (what == "kv")
+        w.kv = true;
+      else if (what == "clients")
         w.clients = words.take_number(1, 256);
       else if (what == "keys")
         w.keys = words.take_number(1, 1000);

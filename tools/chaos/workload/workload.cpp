@@ -31,6 +31,30 @@ std::string profile(const std::string& name, std::uint64_t value) {
   return R"({"Name":")" + name + R"(","Description":")" + std::to_string(value) + "\"}";
 }
 
+api_call profile_write(const std::string& name, operation& op, bool conditional) {
+  api_call call;
+  if (op.expected == 0) { // create: a conditional put on absence
+    op.kind = op_kind::conditional_put;
+    call = {"POST", "/api/v3/profiles", profile(name, op.value), "", {}};
+  } else if (conditional) {
+    op.kind = op_kind::conditional_put;
+    call = {"PATCH",
+            profile_path(name),
+            R"([{"op":"test","path":"/Description","value":")" + std::to_string(op.expected) +
+                R"("},{"op":"replace","path":"/Description","value":")" + std::to_string(op.value) + "\"}]",
+            "",
+            {}};
+  } else {
+    op.kind = op_kind::put;
+    call = {"PUT", profile_path(name), profile(name, op.value), "", {}};
+  }
+  return call;
+}
+
+const char* register_list(const workload_spec& mix) {
+  return mix.kv ? key_list_target : "/api/v3/profiles";
+}
+
 std::string note_of(unsigned member, const api_answer& got) {
   return "member " + std::to_string(member) + " " + got.text().substr(0, 80);
 }
@@ -189,7 +213,7 @@ asio::awaitable<void> workload::run_registers(unsigned number) {
 }
 
 void workload::record_list(const operation& asked, const std::string& body) {
-  const auto found = named(body, register_prefix);
+  const auto found = what_.workload.kv ? listed_key_values(body) : named(body, register_prefix);
   for (std::uint32_t key = 0; key < what_.workload.keys; ++key) {
     auto one = asked;
     one.key = key;
@@ -205,6 +229,7 @@ asio::awaitable<void> workload::one_register_operation(client& who) {
   op.client = who.number;
   op.key = static_cast<std::uint32_t>(who.below(mix.keys));
   const auto name = register_name(op.key);
+  const auto path = mix.kv ? "/api/v3/kv/" + name : profile_path(name);
   auto draw = who.below(mix.put + mix.conditional + mix.get + mix.list + mix.remove);
   api_call call;
   bool list = false;
@@ -212,28 +237,14 @@ asio::awaitable<void> workload::one_register_operation(client& who) {
     const bool conditional = draw >= mix.put;
     op.value = next_value_++;
     op.expected = who.last_seen[op.key];
-    if (op.expected == 0) { // create: a conditional put on absence
-      op.kind = op_kind::conditional_put;
-      call = {"POST", "/api/v3/profiles", profile(name, op.value), "", {}};
-    } else if (conditional) {
-      op.kind = op_kind::conditional_put;
-      call = {"PATCH",
-              profile_path(name),
-              R"([{"op":"test","path":"/Description","value":")" + std::to_string(op.expected) +
-                  R"("},{"op":"replace","path":"/Description","value":")" + std::to_string(op.value) + "\"}]",
-              "",
-              {}};
-    } else {
-      op.kind = op_kind::put;
-      call = {"PUT", profile_path(name), profile(name, op.value), "", {}};
-    }
+    call = mix.kv ? keys_.write(name, op, conditional) : profile_write(name, op, conditional);
   } else if (draw < mix.put + mix.conditional + mix.get + mix.list) {
     list = draw >= mix.put + mix.conditional + mix.get;
     op.kind = op_kind::get;
-    call = {"GET", list ? "/api/v3/profiles" : profile_path(name), "", "", {}};
+    call = {"GET", list ? register_list(mix) : path, "", "", {}};
   } else {
     op.kind = op_kind::remove;
-    call = {"DELETE", profile_path(name), "", "", {}};
+    call = {"DELETE", path, "", "", {}};
   }
   op.called = now_ns();
   const auto got = co_await send(who, call);
@@ -253,7 +264,9 @@ asio::awaitable<void> workload::one_register_operation(client& who) {
     co_return;
   }
   if (read && got.seen.status != http_status::not_found)
-    op.value = number_of(member_of(got.body, "Description").value_or(""));
+    op.value = number_of(mix.kv ? got.body : member_of(got.body, "Description").value_or(""));
+  if (mix.kv && got.ok())
+    keys_.remember(op.value, got.etag);
   if (op.outcome == op_outcome::ok)
     who.last_seen[op.key] = op.kind == op_kind::remove ? 0 : op.value;
   else if (got.seen.answered && got.seen.status == http_status::not_found)
@@ -322,7 +335,7 @@ asio::awaitable<void> workload::read_all(member& from) {
   op.client = 1'000'000;
   op.kind = op_kind::get;
   op.called = now_ns();
-  const auto got = co_await cluster_.ask(from, "GET", "/api/v3/profiles", "", cluster_.limit(20s));
+  const auto got = co_await cluster_.ask(from, "GET", register_list(what_.workload), "", cluster_.limit(20s));
   if (!got.ok())
     throw std::runtime_error("the final read failed: " + got.text());
   op.returned = now_ns();

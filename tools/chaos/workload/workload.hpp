@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/chaos/cluster/cluster.hpp"
+#include "tools/chaos/workload/key_registers.hpp"
 #include "tools/chaos/workload/timeline.hpp"
 
 #include <random>
@@ -50,6 +51,7 @@ private:
   const scenario& what_;
   run_record& record_;
   std::uint64_t seed_;
+  key_registers keys_;
   std::uint64_t next_value_ = 1;
   std::int64_t newest_acknowledged_call_ = 0;
   unsigned hint_ = 0;
