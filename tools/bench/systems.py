@@ -47,7 +47,7 @@ def cpu_seconds(pid):
 class Holdfast:
     """One to seven daemons. With one, a node that never enrolled."""
 
-    name = "holdfast"
+    name, protocol = "holdfast", "http"
 
     class Place:
         """What the test harness wants to know of a workplace."""
@@ -90,7 +90,7 @@ class Holdfast:
 
     def target(self, node):
         """Where the generator finds that member."""
-        return {"protocol": "http", "address": node.address, "port": node.api_port}
+        return {"protocol": self.protocol, "address": node.address, "port": node.api_port}
 
     def pids(self):
         return [node.process.pid for node in self.nodes]

@@ -61,6 +61,7 @@ public:
     std::size_t unused = 0; // clients at the front of idle_
     for (auto number = part; number < std::stoul(given.at("connections")); number += parts) {
       auto speech = kind == "grpc"    ? make_grpc()
+                    : kind == "kv"    ? make_keys(given.at("authorization"))
                     : kind == "redis" ? make_redis()
                     : kind == "nats"  ? make_nats("inbox." + std::to_string(random_()))
                                       : make_http(given.at("authorization"), given.at("query"));

@@ -38,6 +38,8 @@ public:
 
 /// Holdfast's profiles. With a `query`, a get asks for the list with that query, in which {} stands for the key.
 [[nodiscard]] std::unique_ptr<protocol> make_http(std::string authorization, std::string query);
+/// Holdfast's keys.
+[[nodiscard]] std::unique_ptr<protocol> make_keys(std::string authorization);
 
 /// Put and linearizable Range of etcd's service KV.
 [[nodiscard]] std::unique_ptr<protocol> make_grpc();

@@ -37,12 +37,17 @@ std::size_t end_of_chunks(const std::string& text, std::size_t at) {
 
 class http final : public protocol {
 public:
-  http(std::string authorization, std::string query)
+  http(std::string authorization, std::string query, bool keys = false)
       : fields_(" HTTP/1.1\r\nHost: bench\r\nAuthorization: " + std::move(authorization) + "\r\n"),
-        query_(std::move(query)) {}
+        query_(std::move(query)), keys_(keys) {}
 
   void ask(const request& one, std::string& out) override {
     client_ = one.client;
+    if (keys_ && one.what == operation::get)
+      return append(out, "GET /api/v3/kv/", one.key, fields_, line_end);
+    if (keys_)
+      return append(out, "PUT /api/v3/kv/", one.key, fields_,
+                    "Content-Length: ", std::to_string(one.value.size()), "\r\n\r\n", one.value);
     if (one.what == operation::get) {
       if (query_.empty())
         return append(out, "GET /api/v3/profiles/", one.key, fields_, line_end);
@@ -81,6 +86,7 @@ public:
 
 private:
   std::string fields_, query_, body_;
+  bool keys_;
   std::size_t client_ = 0;
 };
 
@@ -145,6 +151,10 @@ private:
 
 std::unique_ptr<protocol> make_http(std::string authorization, std::string query) {
   return std::make_unique<http>(std::move(authorization), std::move(query));
+}
+
+std::unique_ptr<protocol> make_keys(std::string authorization) {
+  return std::make_unique<http>(std::move(authorization), "", true);
 }
 
 std::unique_ptr<protocol> make_redis() {

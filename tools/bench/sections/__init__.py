@@ -13,6 +13,7 @@ from sections.harm import harm, harm_light
 from sections.peers import grpc, grpc_three, nats, redis
 from sections.recovery import recovery
 from sections.scale import hot_key, links, members, objects, objects_etcd
+from sections.services import kv, services
 from sections.setup import setup
 from sections.standby import standby
 from sections.store import growth, keys, memory, restart
@@ -31,5 +32,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
-            "backup": backup, "recovery": recovery, "setup": setup,
+            "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
             "large-entries": large_entries, **GENERATED, "targets": targets}
