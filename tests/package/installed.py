@@ -213,7 +213,7 @@ def one_file_serves_all(site):
         host.write("/etc/default/holdfast", "RS_METRICS_PORT=8080\nRS_HEALTH_CHECK=/bin/true\nRS_LOG_LIMIT=64KiB\n")
         host.run("systemctl reset-failed holdfastd; systemctl start holdfastd")
         told = host.run(f"cat /proc/{host.unit('MainPID')}/status /proc/{host.unit('MainPID')}/limits")
-        for option in (r"Seccomp:\s+2", r"NoNewPrivs:\s+1", r"CapBnd:\s+0+3000", r"Umask:\s+0077"):
+        for option in (r"Seccomp:\s+2", r"NoNewPrivs:\s+1", r"CapBnd:\s+0+3400", r"CapEff:\s+0{16}", r"Umask:\s+0077"):
             expect(re.search(option, told), f"{option} is not in force: {told}")
         with urllib.request.urlopen(f"http://{host.address}:8080/metrics", timeout=10) as metrics:
             expect(b"holdfast_" in metrics.read(), "B-09: no metrics at their port")
