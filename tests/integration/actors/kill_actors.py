@@ -66,11 +66,16 @@ def given_up(node):
         row = json.loads(body)
         return row["State"] == "running" and row["Restarts"] == restarts
 
+    def killed():
+        status, _, body = client.request("POST", "/api/v3/system/actors/consensus/kill")
+        assert status < 300 or status in (503, 504), (status, body)
+        return status != 503  # not done, for the same reason
+
     for restarts in range(MOST_RESTARTS + 1):
         wait_for(lambda: runs_again(restarts), 10, f"restart {restarts} of consensus")
         assert node.process.poll() is None, f"the process ended after {restarts} restarts"
         try:
-            client.request("POST", "/api/v3/system/actors/consensus/kill")
+            wait_for(killed, 10, "the kill to be accepted")
         except TRANSPORT:
             assert restarts == MOST_RESTARTS, node.log_tail()  # the process may end before it answers
     assert node.wait_end(20) == UNHEALTHY, node.log_tail()
