@@ -1,5 +1,6 @@
 #include "tools/holdfastd/settings_table.hpp"
 
+#include "raft/timing.hpp"
 #include "util/ip_text.hpp"
 #include "util/values.hpp"
 
@@ -61,6 +62,17 @@ std::string take_span(settings& into, const std::string& value) {
   if (!span || *span < 10ms || *span > 60s)
     return "a duration from 10ms to 60s, such as 250ms or 2s";
   into.*Field = std::chrono::round<std::chrono::milliseconds>(*span);
+  return {};
+}
+
+/// Options are applied in the order of the table, so the single timings override the preset.
+std::string take_timing(settings& into, const std::string& value) {
+  const auto* preset = raft::find_timing(util::to_lower(value));
+  if (preset == nullptr)
+    return "lan, default or wan";
+  into.heartbeat = preset->heartbeat;
+  into.election_timeout = preset->election_timeout;
+  into.lease = preset->lease;
   return {};
 }
 
@@ -277,6 +289,8 @@ constexpr auto rows = std::to_array<option_row>({
     {"--metrics-listen", "", "RS_METRICS_LISTEN", kind::text, "IP:PORT", "", "Node",
      "also serve /metrics on this address, without TLS or authentication; :PORT for every address",
      take_metrics_address},
+    {"--timing", "", "RS_TIMING", kind::text, "PRESET", "default", "Timing",
+     "lan, default or wan: sets the next three options, unless they are given", take_timing},
     {"--heartbeat", "", "RS_HEARTBEAT", kind::text, "TIME", "100ms", "Timing",
      "time between the leader's heartbeats", take_span<&settings::heartbeat>},
     {"--election-timeout", "", "RS_ELECTION_TIMEOUT", kind::text, "TIME", "500ms", "Timing",

@@ -6,6 +6,7 @@
 //                                               tries others and the same commit the same
 //   raft_sim --regressions FILE                 seeds that once failed; every coverage mark must be hit
 //   --jobs N                                    runs side by side (default 1)
+//   --timing PRESET                             lan, default or wan
 //
 // Exit code 0: no invariant was violated. 1: one was; standard error then names the seed, the step, the last
 // events and the command that replays it. 2: wrong arguments.
@@ -38,6 +39,7 @@ struct arguments {
   std::optional<std::chrono::seconds> period;
   std::string seed_base = "holdfast";
   std::string program;
+  const holdfast::raft::timing* preset = holdfast::raft::find_timing("default");
   unsigned jobs = 1;
   bool trace = false;
   bool compare = false;
@@ -45,7 +47,7 @@ struct arguments {
 };
 
 constexpr auto usage_line = "usage: raft_sim (--seed N | --seeds A..B | --for SECONDSs | --regressions FILE)"
-                            " [--seed-base TEXT] [--jobs N] [--compare] [--trace]\n";
+                            " [--seed-base TEXT] [--timing PRESET] [--jobs N] [--compare] [--trace]\n";
 
 [[noreturn]] void usage(const std::string& wrong) {
   std::cerr << "raft_sim: " << wrong << "\n" << usage_line;
@@ -107,6 +109,10 @@ arguments parse(int argc, char** argv) {
       result.marks_required = true;
     } else if (name == "--seed-base") {
       result.seed_base = value();
+    } else if (name == "--timing") {
+      result.preset = holdfast::raft::find_timing(value());
+      if (result.preset == nullptr)
+        usage("--timing takes lan, default or wan");
     } else if (name == "--jobs") {
       result.jobs = static_cast<unsigned>(number(value()));
     } else if (name == "--trace") {
@@ -165,7 +171,7 @@ private:
 
   void work() {
     while (const auto seed = next_seed()) {
-      auto result = run_seed(*seed, args_.trace);
+      auto result = run_seed(*seed, args_.trace, args_.preset);
       if (!result.failed && args_.compare)
         compare(result);
       const std::lock_guard hold{mutex_};
@@ -174,7 +180,7 @@ private:
   }
 
   void compare(run_result& first) const {
-    const auto second = run_seed(first.seed, false);
+    const auto second = run_seed(first.seed, false, args_.preset);
     if (second.trace_hash != first.trace_hash || second.events != first.events) {
       first.failed = true;
       first.failure = "determinism: two runs of the same seed differ";
@@ -198,7 +204,8 @@ private:
               << result.simulated.count() / 1000 << " ms\n  " << result.failure
               << "\noptions: " << result.options << "\nlast events:\n"
               << result.tail << "FAILED " << result.failure << "\nreplay: " << args_.program << " --seed "
-              << result.seed << " --trace" << (args_.compare ? " --compare" : "") << '\n';
+              << result.seed << " --timing " << args_.preset->name << " --trace"
+              << (args_.compare ? " --compare" : "") << '\n';
   }
 
   void report(double cpu) const {

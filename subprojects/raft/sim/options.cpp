@@ -126,6 +126,22 @@ void draw_later_options(std::uint64_t seed, options& result) {
       std::max<std::uint64_t>(result.lim.snapshot_chunk_bytes.value, result.snapshot_bytes * 2);
 }
 
+/// Delays and faults scale with the election timeout, so that the faults still outlast it. Disks do not.
+void apply_preset(const timing& preset, options& result) {
+  const auto scale = [&preset](auto&... spans) {
+    ((spans = spans * microseconds(preset.election_timeout).count() / limits{}.election_timeout_min.count()),
+     ...);
+  };
+  result.lim = with_timing(result.lim, preset);
+  scale(result.net.delay_low, result.net.delay_high, result.net.straggler_delay, result.safety_phase);
+  for (auto* fault : {&result.partition, &result.flap, &result.crash, &result.pause, &result.stall,
+                      &result.full, &result.rot, &result.membership, &result.transfer, &result.false_refusal,
+                      &result.lease_attack, &result.overtake})
+    scale(fault->mean, fault->shortest, fault->longest);
+  if (preset.election_timeout > limits{}.election_timeout_min)
+    scale(result.think_low, result.think_high, result.client_timeout, result.liveness_budget);
+}
+
 void line(std::ostringstream& out, const char* name, const recurring& what) {
   if (what.mean.count() != 0)
     out << ' ' << name << " every ~" << what.mean.count() / 1000 << "ms up to " << what.longest.count() / 1000
@@ -134,7 +150,7 @@ void line(std::ostringstream& out, const char* name, const recurring& what) {
 
 } // namespace
 
-options draw_options(std::uint64_t seed) {
+options draw_options(std::uint64_t seed, const timing* preset) {
   random_source random{mix64(seed ^ 0x6f7074696f6e73ULL)};
   options result;
   draw_shape(random, result);
@@ -158,6 +174,8 @@ options draw_options(std::uint64_t seed) {
   result.founded_in_log = random.per_mille(300);
   result.idle_end = random.per_mille(400);
   draw_later_options(seed, result);
+  if (preset != nullptr)
+    apply_preset(*preset, result);
   bound_throughput(result);
   return result;
 }

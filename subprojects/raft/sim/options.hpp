@@ -3,6 +3,7 @@
 #pragma once
 
 #include <raft/limits.hpp>
+#include <raft/timing.hpp>
 
 #include "sim/clocks.hpp"
 #include "sim/network.hpp"
@@ -84,6 +85,6 @@ struct options {
 };
 
 /// All options from one seed.
-options draw_options(std::uint64_t seed);
+options draw_options(std::uint64_t seed, const timing* preset = nullptr);
 
 } // namespace holdfast::raft::sim

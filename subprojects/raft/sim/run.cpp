@@ -163,8 +163,8 @@ private:
 
 } // namespace
 
-run_result run_seed(std::uint64_t seed, bool trace) {
-  const auto drawn = draw_options(seed);
+run_result run_seed(std::uint64_t seed, bool trace, const timing* preset) {
+  const auto drawn = draw_options(seed, preset);
   run_result result;
   result.seed = seed;
   result.options = drawn.text();
@@ -193,7 +193,7 @@ void print_current_run() {
     return;
   std::fprintf(stderr,
                "%sFAILED seed %llu at step %llu: an assertion of the program failed\nreplay: raft_sim --seed "
-               "%llu --trace\n",
+               "%llu --trace, with the same --timing\n",
                current.in->trace.tail().c_str(), static_cast<unsigned long long>(current.seed),
                static_cast<unsigned long long>(current.in->trace.step()),
                static_cast<unsigned long long>(current.seed));

@@ -3,6 +3,7 @@
 
 #include "sim/clocks.hpp"
 #include "sim/marks.hpp"
+#include <raft/timing.hpp>
 
 #include <cstdint>
 #include <string>
@@ -25,7 +26,7 @@ struct run_result {
 
 /// Runs the safety phase and then the liveness phase. `trace`: print every event to standard output.
 /// Never throws: a violated invariant is part of the result.
-run_result run_seed(std::uint64_t seed, bool trace);
+run_result run_seed(std::uint64_t seed, bool trace, const timing* preset = nullptr);
 
 /// Prints what is known of the run that this thread is in; for a handler of SIGABRT, when the core itself
 /// asserted.

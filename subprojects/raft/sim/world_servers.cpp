@@ -48,9 +48,15 @@ limits world::draw_program(node& on) {
   on.version = newest_version;
   if (!options_.mixed_members)
     return lim;
+  const auto use_default_timing = [&lim] {
+    lim.disk_stall_limit = limits{}.disk_stall_limit;
+    lim = with_timing(lim, *find_timing("default"));
+  };
   if (later_.per_mille(300)) {
+    use_default_timing();
     on.version = protocol_version;
   } else if (later_.per_mille(600)) {
+    use_default_timing();
     lim.election_timeout_min = later_.between(300ms, 4000ms);
     lim.election_timeout_max = lim.election_timeout_min * 2;
     lim.lease_length = later_.between(150ms, lim.election_timeout_min * 9 / 10);

@@ -1,4 +1,8 @@
 #include <raft/limits.hpp>
+#include <raft/timing.hpp>
+
+#include <algorithm>
+#include <array>
 
 #include <raft/quorum.hpp>
 
@@ -39,6 +43,30 @@ std::string limits::violation() const {
     if (!r.holds)
       return r.text;
   return {};
+}
+
+const timing* find_timing(std::string_view name) {
+  using namespace std::chrono_literals;
+  static constexpr std::array<timing, 3> presets{
+      {{"lan", 20ms, 200ms, 190ms}, {"default", 100ms, 500ms, 400ms}, {"wan", 500ms, 3000ms, 2500ms}}};
+  const auto* found = std::ranges::find(presets, name, &timing::name);
+  return found == presets.end() ? nullptr : found;
+}
+
+limits with_timing(limits base, const timing& chosen) {
+  base.heartbeat_interval = chosen.heartbeat;
+  base.election_timeout_min = chosen.election_timeout;
+  base.election_timeout_max = chosen.election_timeout * 2;
+  base.lease_length = chosen.lease;
+  // Where responses take longer, so does everything that waits for one. Nothing may be slower than an election.
+  for (auto* wait : {&base.append_retry_interval, &base.snapshot_retry_interval, &base.outcome_wait,
+                     &base.read_timeout, &base.removed_notice_duration})
+    *wait =
+        std::max(*wait, *wait * base.election_timeout_min.count() / limits{}.election_timeout_min.count());
+  base.refused_link_delay_max = std::min(base.refused_link_delay_max, base.election_timeout_min / 2);
+  base.disk_stall_limit =
+      std::clamp(base.disk_stall_limit, base.election_timeout_min, base.election_timeout_max);
+  return base;
 }
 
 } // namespace holdfast::raft

@@ -189,6 +189,7 @@ def trial(cluster, watch, writer, name):
     writer.wait_after(time.monotonic(), 20)
     epoch, moment = node.vip_status()["Epoch"], time.monotonic()
     undo = ALL_FAULTS[name](cluster, node)
+    cluster.fault_at = moment
     # The first acknowledgement may still be one of before: what counts is the longest silence that follows.
     time.sleep(1.2)  # as long as any of them takes to show itself
     if name not in STAYS:

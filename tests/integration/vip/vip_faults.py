@@ -9,6 +9,7 @@
     vip_faults.py DAEMON --measure [--guard] [--trials N] [--json FILE]   every fault N times: gaps, how long nobody
                                               or more than one had the address; --guard: of daemon, guard and keeper
     vip_faults.py DAEMON --serve              trials as the bench asks for them: a fault's name a line, JSON back
+    vip_faults.py DAEMON --timing PRESET      with --part faults, --random, --measure or --serve
 """
 import argparse
 import json
@@ -23,6 +24,7 @@ import time
 
 import _paths  # noqa: F401
 from cluster_tools import expect
+from failover_phases import failover_phases
 from harness import Workplace, wait_for
 from timing import SOAK, figure, sized
 from vip_actions import FAULTS, GUARD_FAULTS, IPV6_FAULTS, KERNEL_LIFETIME, TWO_FAULTS, trial
@@ -39,6 +41,7 @@ SETTLE = 1.5
 LONGEST_GAP = 2.5  # s without a write: a lease, the longest silence before an election, and one vote that is split
 # In the gate other tests share the CPU, and a stall must not start an election.
 GATE_LEASE_MS = 1600
+LEASE_MS = {"lan": 190, "default": 400, "wan": 2500}
 GATE_TIMING = ["--heartbeat", "200ms", "--election-timeout", "2s", "--lease", f"{GATE_LEASE_MS}ms"]
 NETWORK_LOCK = "network lock held"
 FLOOD = "20,000 claims/s"
@@ -409,7 +412,8 @@ def one_trial(cluster, watch, name):
     wait_for(lambda: not any(node.vip_status()["Trouble"] for node in cluster.nodes), 20, "every member to be fit")
     began = time.monotonic()
     gap, overlap, _, _ = trial(cluster, watch, cluster.writer, name)
-    return {"gap_ms": 1000 * gap, "two_holders_ms": 1000 * overlap, "not_one_holder_ms": 1000 * watch.unheld(began)}
+    return {"gap_ms": 1000 * gap, "two_holders_ms": 1000 * overlap, "not_one_holder_ms": 1000 * watch.unheld(began),
+            "phases": failover_phases(cluster, cluster.fault_at, cluster.writer) if name == "silent cut" else {}}
 
 
 def measure(cluster, watch, trials, out, names):
@@ -465,14 +469,15 @@ def main():
     parser.add_argument("--several", action="store_true")
     parser.add_argument("--network-lock", action="store_true")
     parser.add_argument("--part", choices=PARTS)
+    parser.add_argument("--timing", choices=LEASE_MS)
     args = parser.parse_args()
     parts = [args.part] if args.part else ["faults"] if args.several else PARTS
-    gate = not (SOAK or args.measure or args.serve or args.random or args.network_lock)
+    gate = not (SOAK or args.timing or args.measure or args.serve or args.random or args.network_lock)
     with Rig(5 if args.random else 4 if args.script else 3, ipv6=args.ipv6) as rig, Workplace(os.path.abspath(args.daemon)) as workplace:
         if args.several:
             rig.use_several()
-        cluster = VipCluster(rig, workplace, GATE_TIMING if gate else ())
-        cluster.lease_ms = GATE_LEASE_MS if gate else 400
+        cluster = VipCluster(rig, workplace, GATE_TIMING if gate else ["--timing", args.timing] if args.timing else ())
+        cluster.lease_ms = GATE_LEASE_MS if gate else LEASE_MS[args.timing or "default"]
         if not (args.measure or args.serve):
             cluster.prioritise()
         script = pathlib.Path(tempfile.mkdtemp(dir="/run", prefix="holdfast-test-")) / "move-address"

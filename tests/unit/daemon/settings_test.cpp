@@ -272,6 +272,17 @@ TEST_CASE("CFG-04, TOK-08 clashing ids are refused, and a token's value is never
   CHECK(parse({"--api-port", "65536"}).error == "--api-port: '65536' is not a port from 1 to 65535");
 }
 
+TEST_CASE("a timing preset sets the timings that are not given") {
+  const auto timings = [](const auto& all) {
+    return std::array<std::int64_t, 3>{all.heartbeat.count(), all.election_timeout.count(),
+                                       all.lease.count()};
+  };
+  CHECK(timings(good({"--timing", "default"})) == timings(good({})));
+  CHECK(timings(good({"--timing", "LAN"})) == std::array<std::int64_t, 3>{20, 200, 190});
+  CHECK(timings(good({"--lease", "2s", "--timing", "wan"})) == std::array<std::int64_t, 3>{500, 3000, 2000});
+  CHECK(parse({"--timing", "fast"}).error == "--timing: 'fast' is not lan, default or wan");
+}
+
 TEST_CASE("timings that consensus could not run with are refused by the option's name, all others run") {
   const auto timing = [](const char* heartbeat, const char* election, const char* lease) {
     return std::vector<const char*>{"--heartbeat", heartbeat, "--election-timeout",
