@@ -229,6 +229,8 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
   const auto& head = kept->head();
   auto deadline = clock::now() + config_.patience;
   net::http_response refusal;
+  // A successor can learn of its role a moment after this member does, so the first retries come quickly.
+  auto pause = 1ms;
   for (int renewals = 0;;) {
     const auto seen = config_.routing->version();
     const auto now = view();
@@ -252,7 +254,8 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
       deadline = clock::now() + config_.patience;
     if (closed_ || clock::now() >= deadline || !kept->rewindable() || kept->gone())
       break;
-    co_await config_.routing->changed(seen, std::min(deadline, clock::now() + look_again));
+    co_await config_.routing->changed(seen, std::min(deadline, clock::now() + pause));
+    pause = config_.routing->version() == seen ? std::min(2 * pause, look_again) : 1ms;
     kept->rewind();
   }
   co_await kept->behind().respond(std::move(refusal));
