@@ -123,6 +123,8 @@ key_response put_key(request_context& ctx) {
   const auto key = requested_key(ctx, "update");
   key_transaction wanted;
   auto& change = wanted.changes[key];
+  if (ctx.head().query_value("sealed") == "") // an unset shell variable must not store a secret in plain text
+    refuse_key(http_status::bad_request, ctx.param("key"), "sealed must be true or false");
   change.sealed = ctx.query_flag("sealed");
   if (const auto ttl = ctx.head().query_value("ttl"))
     change.ttl_ms = parse_key_lifetime(key, *ttl);

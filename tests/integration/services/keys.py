@@ -122,6 +122,7 @@ def permissions(place, _):
 def backups(place, cli):
     node, secret = place.node().start(), b"the private key of a proxy"
     keys, key_file, backup = Keys(node), place.path / "recovery.key", place.path / "backup"
+    keys.expect(400, "PUT", "/tls?sealed=", "first")
     keys.put("tls?sealed=true", "first")
     keys.put("tls", secret)  # stays sealed
     keys.put("plain", "visible text")
