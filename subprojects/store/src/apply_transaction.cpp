@@ -1,6 +1,8 @@
 #include "store/apply_transaction.hpp"
 
 #include "store/answer_memory.hpp"
+#include "store/derived/outline.hpp"
+#include "store/derived/term_index.hpp"
 #include "store/state_hash.hpp"
 
 #include <algorithm>
@@ -58,7 +60,7 @@ void put_object(store_state& state, msg::mutation& m, std::uint64_t index, const
     table = state.prefixes.find_for_update(m.prefix);
   }
   table->last_change = msg::revision{index};
-  msg::object_ref made(*m.json, msg::revision{index});
+  auto made = msg::outlined_record(*m.json, msg::revision{index});
   table->sum += msg::number_of(*made);
   auto& digest = state.digest;
   const std::uint64_t added = object_hash(m.prefix, m.key, *made);
@@ -70,12 +72,14 @@ void put_object(store_state& state, msg::mutation& m, std::uint64_t index, const
     digest.commands = chain(digest.commands, removed);
     table->sum -= msg::number_of(**slot);
     msg::object_ref original = std::exchange(*slot, made);
+    update_terms(state, m.prefix, m.key, original.get(), made.get());
     result.changes.push_back(
         make_change(msg::change::action::update, m, tx, std::move(made), std::move(original)));
     return;
   }
   table->objects.insert_new(pmap::shared_string{m.key}, made);
   ++state.objects;
+  update_terms(state, m.prefix, m.key, nullptr, made.get());
   result.changes.push_back(make_change(msg::change::action::create, m, tx, std::move(made), nullptr));
 }
 
@@ -97,6 +101,7 @@ void remove_object(store_state& state, msg::mutation& m, std::uint64_t index, co
   table->sum -= msg::number_of(*original);
   table->last_change = msg::revision{index};
   --state.objects;
+  update_terms(state, m.prefix, m.key, original.get(), nullptr);
   msg::object_ref object = original;
   result.changes.push_back(
       make_change(msg::change::action::remove, m, tx, std::move(object), std::move(original)));

@@ -27,6 +27,8 @@ void deferred_free::free_later(store_state&& state) {
       return true;
     });
   }
+  if (!state.terms.objects.empty() && !state.terms.objects.shared())
+    found.emplace_back(pmap::remains{std::move(state.terms.objects)});
   if (!state.answers.by_key.shared())
     found.emplace_back(pmap::remains{std::move(state.answers.by_key)});
   if (!state.answers.by_index.shared())

@@ -1,5 +1,6 @@
 #include "store/object_store.hpp"
 
+#include "store/derived/term_index.hpp"
 #include "store/state_hash.hpp"
 
 #include <algorithm>
@@ -13,6 +14,10 @@ namespace {
 /// The least that a write frees (free_as_added): about the nodes that one write replaces while readers take
 /// every version.
 constexpr std::size_t least_nodes_freed = 32;
+
+const prefix_table* visible_table(const store_state& state, std::string_view prefix) {
+  return prefix == term_index_prefix ? &state.terms : state.find_prefix(prefix);
+}
 
 std::size_t nodes_to_free(std::size_t live_before) {
   const auto now = pmap::live_nodes();
@@ -40,7 +45,7 @@ msg::object_ref state_snapshot::get(std::string_view prefix, std::string_view ke
 void state_snapshot::scan(
     std::string_view prefix, std::string_view from,
     const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const {
-  const prefix_table* table = state_.find_prefix(prefix);
+  const prefix_table* table = visible_table(state_, prefix);
   if (table == nullptr)
     return;
   table->objects.visit_from(from, [&visit](const pmap::shared_string& key, const msg::object_ref& object) {
@@ -74,23 +79,23 @@ void state_snapshot::scan_changes(const msg::object_view* before, std::string_vi
 }
 
 std::size_t state_snapshot::count(std::string_view prefix) const {
-  const prefix_table* table = state_.find_prefix(prefix);
+  const prefix_table* table = visible_table(state_, prefix);
   return table == nullptr ? 0 : table->objects.size();
 }
 
 std::string state_snapshot::key_at(std::string_view prefix, std::size_t position) const {
-  const prefix_table* table = state_.find_prefix(prefix);
+  const prefix_table* table = visible_table(state_, prefix);
   const pmap::shared_string* key = table == nullptr ? nullptr : table->objects.key_at(position);
   return key == nullptr ? std::string() : std::string(key->view());
 }
 
 std::uint64_t state_snapshot::sum(std::string_view prefix) const {
-  const prefix_table* table = state_.find_prefix(prefix);
+  const prefix_table* table = visible_table(state_, prefix);
   return table == nullptr ? 0 : table->sum;
 }
 
 msg::revision state_snapshot::last_change(std::string_view prefix) const {
-  const prefix_table* table = state_.find_prefix(prefix);
+  const prefix_table* table = visible_table(state_, prefix);
   return table == nullptr ? msg::revision{} : table->last_change;
 }
 

@@ -1,5 +1,7 @@
 #include "store/snapshot_codec.hpp"
 
+#include "store/derived/outline.hpp"
+#include "store/derived/term_index.hpp"
 #include "store/snapshot_format.hpp"
 #include "store/state_hash.hpp"
 
@@ -133,7 +135,8 @@ bool snapshot_reader::parser::object(wire_reader& r) {
     return fail("an object has no key");
   if (rev.value == 0 || rev > table_change)
     return fail("an object is newer than the last change of its prefix");
-  msg::object_ref made(json, rev);
+  auto made = msg::outlined_record(json, rev);
+  update_terms(state, table_name, key, nullptr, made.get());
   table_sum += msg::number_of(*made);
   contents += object_hash(table_name, key, *made);
   if (!objects.append(pmap::shared_string{key}, std::move(made)))

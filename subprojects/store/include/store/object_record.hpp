@@ -5,9 +5,11 @@
 
 #include "store/transaction.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <new>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +20,13 @@ public:
   /// Compact JSON exactly as it was put, without a zero byte at its end. Valid as long as a handle of this record lives.
   const std::string_view json;
   const revision rev;
+
+  /// Positions in `json`, if the store has recorded any (store/derived/outline.hpp). They follow this header in memory.
+  [[nodiscard]] std::span<const std::uint32_t> offsets() const noexcept {
+    const auto* first = reinterpret_cast<const std::uint32_t*>(this + 1);
+    return {first,
+            static_cast<std::size_t>(json.data() - reinterpret_cast<const char*>(first)) / sizeof(*first)};
+  }
 
 private:
   friend class object_ref;
@@ -30,9 +39,10 @@ public:
   object_ref() noexcept = default;
   object_ref(std::nullptr_t) noexcept {}
   /// A new record with a copy of `json`: one allocation. Throws std::bad_alloc.
-  object_ref(std::string_view json, revision rev) {
-    void* block = ::operator new(sizeof(object_record) + json.size());
-    char* text = static_cast<char*>(block) + sizeof(object_record);
+  object_ref(std::string_view json, revision rev, std::span<const std::uint32_t> offsets = {}) {
+    void* block = ::operator new(sizeof(object_record) + offsets.size_bytes() + json.size());
+    auto* after_header = reinterpret_cast<std::uint32_t*>(static_cast<object_record*>(block) + 1);
+    char* text = reinterpret_cast<char*>(std::copy(offsets.begin(), offsets.end(), after_header));
     json.copy(text, json.size());
     record_ = new (block) object_record({text, json.size()}, rev);
   }

@@ -61,6 +61,7 @@ struct store_state {
   std::uint32_t format = 0;
   msg::activation active;
   std::uint64_t generation = 0; ///< of the last compact entry
+  prefix_table terms{};         ///< see store/derived/term_index.hpp
 
   [[nodiscard]] const prefix_table* find_prefix(std::string_view prefix) const {
     return prefixes.find(prefix);
