@@ -152,7 +152,7 @@ std::string request_context::scoped_idempotency_key() const {
     out.insert(0, 1, '/');
   if (out.size() > longest_with_name)
     throw api_error(undecodable(head().method_name, "Idempotency-Key and user name together are too long"));
-  return out;
+  return step_ == 0 ? out : "//" + net::sha256_hex(out) + '/' + std::to_string(step_);
 }
 
 void request_context::require(std::string_view scope, std::string_view action,

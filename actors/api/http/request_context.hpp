@@ -229,6 +229,12 @@ struct request_context {
   [[nodiscard]] std::string idempotency_key() const;
   /// The key as it is stored: with the user's name, so that no user gets the answer of another one.
   [[nodiscard]] std::string scoped_idempotency_key() const;
+  /// For a request that makes several writes. Each step has its own CPU limit and idempotency key, so a repeated request
+  /// gets the stored responses of the steps that were done, and continues after them.
+  void begin_next_step() {
+    ++step_;
+    spent_ = {};
+  }
   [[nodiscard]] bool may(std::string_view scope, std::string_view action, std::string_view specific) const {
     return who && who->may(scope, action, specific);
   }
@@ -313,6 +319,7 @@ private:
   [[nodiscard]] std::string kind() const;
 
   std::int64_t proposed_ns_ = 0;
+  std::size_t step_ = 0;
   bool costly_ = false;              ///< some work of this request does not fit into a turn
   std::chrono::nanoseconds spent_{}; ///< CPU time on workers
 };

@@ -2,6 +2,7 @@
 // their rules come from the model that the daemon installs at start-up. Immutable afterwards; any thread.
 #pragma once
 
+#include "store/object_record.hpp"
 #include "store/object_view.hpp"
 #include "util/json_value.hpp"
 
@@ -28,6 +29,9 @@ struct agent_model {
   std::string_view owned_kind;
   std::string_view owner_field;
   std::string_view foreign_label; ///< for errors
+  /// The terms by which the store indexes an agent (objects/query/index_range.hpp).
+  std::vector<std::string> (*terms)(const msg::object_record& agent) = nullptr;
+  std::span<const std::string_view> indexed_fields{}; ///< each has a term with its name and exact value
 };
 
 /// The meaning of the `Params` field, for kinds that have one.

@@ -1,7 +1,6 @@
 #include "actors/api/objects/object_list.hpp"
 
 #include "actors/api/objects/object_records.hpp"
-#include "actors/api/objects/object_sight.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -15,6 +14,14 @@ namespace {
 /// Sorted keys among which are all that pass the filter. Nothing: every object must be read to know.
 std::optional<std::vector<std::string>> keys_passing(const kind& desc, const filter& one,
                                                      const msg::object_view& view) {
+  if (const auto range = filter_range(desc, one)) {
+    std::vector<std::string> keys;
+    range->each_key(view, "", [&keys](std::string_view key) {
+      keys.emplace_back(key);
+      return true;
+    });
+    return keys;
+  }
   if (!one.index || (one.op != filter_op::eq && one.op != filter_op::in))
     return std::nullopt;
   std::set<std::string_view> texts;
@@ -53,31 +60,57 @@ std::string present_object(const kind& desc, const list_query& query, const std:
 list_maker::list_maker(msg::view_ptr view, const kind& desc, list_query query, list_sight sight,
                        bool count_only)
     : view_(std::move(view)), desc_(desc), query_(std::move(query)), sight_(std::move(sight)),
-      count_only_(count_only) {
+      count_only_(count_only), availability_(view_, desc), compared_(filtered_parts(query_.filters)) {
   // Keys of these two kinds are another spelling of their field.
   const bool key_is_field = desc_.rule != key_rule::uuid && desc_.rule != key_rule::address;
   if (query_.sort && query_.sort->path == desc_.key_field && key_is_field)
     query_.sort = nullptr; // the store has this order
   if (!sight_.visible)
     out_.total = view_->count(desc_.name);
-  if (!query_.filters.empty())
+  if (query_.sort)
+    compared_.add_field(query_.sort->path);
+  for (const auto& name : query_.params)
+    shown_.add_param(name);
+  compares_availability_ = availability_.affects(compared_);
+  if (compares_availability_)
+    compared_.add_all_fields();
+  if (const auto range = covering_range())
+    find_page(range);
+  else if (!query_.filters.empty())
     find_candidates();
   else if (!sight_.visible && (!query_.sort || count_only_))
-    find_page();
+    find_page(std::nullopt);
   else
     rows_.reserve(view_->count(desc_.name));
 }
 
-void list_maker::find_page() {
+/// An index whose rows are the whole result, in its order.
+std::optional<index_range> list_maker::covering_range() const {
+  if (sight_.visible || query_.filters.size() + (query_.sort ? 1 : 0) != 1)
+    return std::nullopt;
+  return query_.sort ? sort_range(desc_, *query_.sort, *view_) : filter_range(desc_, query_.filters.front());
+}
+
+void list_maker::find_page(const std::optional<index_range>& range) {
+  const auto [first_row, matched] = range ? range->bounds(*view_) : std::pair(std::size_t{0}, out_.total);
+  query_.sort = nullptr;
   page_alone_ = true;
-  out_.matched = out_.total;
+  out_.matched = matched;
   const auto from = std::min(query_.offset, out_.matched);
   out_.returned = std::min(query_.limit.value_or(out_.matched), out_.matched - from);
   scanned_ = count_only_ || out_.returned == 0;
   if (scanned_)
     return;
-  next_key_ = view_->key_at(desc_.name, query_.reverse ? out_.matched - from - out_.returned : from);
+  next_key_ = view_->key_at(range ? range->prefix : desc_.name,
+                            first_row + (query_.reverse ? out_.matched - from - out_.returned : from));
   rows_.reserve(out_.returned);
+  if (!range)
+    return;
+  candidates_.emplace();
+  range->each_key(*view_, next_key_.substr(range->start.size()), [this](std::string_view key) {
+    candidates_->emplace_back(key);
+    return candidates_->size() < out_.returned;
+  });
 }
 
 /// Takes the filter that leaves the fewest keys.
@@ -140,16 +173,19 @@ void list_maker::look_up(std::size_t objects) {
 
 void list_maker::keep(std::string_view key, const msg::object_ref& object) {
   const bool hides_secret = sight_.hides_secret && sight_.hides_secret(key);
-  if (query_.filters.empty() && !query_.sort) {
+  if (page_alone_ || (query_.filters.empty() && !query_.sort)) {
     rows_.push_back({object, {}, hides_secret});
     return;
   }
-  const auto doc = json::parse(object->json);
-  if (!doc || !passes(query_.filters, *doc))
+  json::small_memory trees;
+  auto doc = compared_.parse(*object, &trees.get());
+  if (compares_availability_)
+    availability_.refresh(doc);
+  if (!passes(query_.filters, doc))
     return;
   rows_.push_back({object, static_cast<std::uint32_t>(orders_.size()), hides_secret});
   if (query_.sort)
-    orders_.push_back(index_value(*query_.sort, *doc));
+    orders_.push_back(index_value(*query_.sort, doc));
 }
 
 void list_maker::arrange() {
@@ -174,16 +210,33 @@ void list_maker::arrange() {
 void list_maker::write(std::size_t objects) {
   for (const auto end = std::min(to_, at_ + objects); at_ < end; ++at_) {
     auto& one = rows_[at_];
-    constexpr std::size_t bytes_a_unit = 32;
-    msg::work_meter::spend(1 + one.object->json.size() / bytes_a_unit);
-    if (!one.hides_secret && !query_.reshapes()) {
+    msg::work_meter::spend(8);
+    if (one.hides_secret || query_.reshapes() || availability_.may_be_stale())
+      write_changed(one);
+    else
       out_.body.add(std::move(one.object));
-      continue;
-    }
-    const auto allowed = one.hides_secret ? without_secret(one.object->json) : std::string(one.object->json);
-    const auto shown = present_object(desc_, query_, allowed);
-    out_.body.add(std::move(one.object), shown);
   }
+}
+
+void list_maker::write_changed(row& one) {
+  const bool all_params = !desc_.has_params || (!query_.slim_params && !query_.only_params);
+  const auto params = all_params ? msg::params_text(*one.object) : std::string_view();
+  const bool shares_params = !query_.decode && params.size() > one.object->json.size() / 2;
+  json::small_memory trees;
+  auto doc = all_params && !shares_params
+                 ? json::parse(one.object->json, {}, &trees.get())
+                 : msg::result<json::document>(shown_.parse(*one.object, &trees.get()));
+  if (!doc)
+    return out_.body.add(std::move(one.object));
+  if (auto* secret = one.hides_secret ? json::member(*doc, "Secret") : nullptr)
+    secret->SetString("");
+  availability_.refresh(*doc);
+  reshape(query_, desc_, *doc, doc->GetAllocator());
+  if (!shares_params)
+    return out_.body.add(std::move(one.object), json::compact(*doc));
+  const msg::object_ref fields(json::compact(*doc), {});
+  const auto [before, after] = split_at_params(*fields);
+  out_.body.add(before, std::move(one.object), params, after);
 }
 
 } // namespace holdfast::api

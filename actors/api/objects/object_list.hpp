@@ -3,7 +3,9 @@
 // the objects that the store's rows give for it, and a page without filters walks from its first object to its last. Pure: any thread.
 #pragma once
 
+#include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/filters.hpp"
+#include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/text/stored_array.hpp"
 #include "store/object_view.hpp"
 
@@ -48,23 +50,29 @@ private:
     std::uint32_t order = 0; ///< position in `orders_`, when the list is sorted
     bool hides_secret = false;
   };
-  void find_page();
+  [[nodiscard]] std::optional<index_range> covering_range() const;
+  void find_page(const std::optional<index_range>& range);
   void find_candidates();
   void scan(std::size_t objects);
   void look_up(std::size_t objects);
   void keep(std::string_view key, const msg::object_ref& object);
   void arrange();
   void write(std::size_t objects);
+  void write_changed(row& one);
 
   msg::view_ptr view_;
   const kind& desc_;
   list_query query_;
   list_sight sight_;
   bool count_only_;
+  availability availability_;
+  projection compared_; ///< what the filters and the order read
+  projection shown_ = projection::all_fields();
+  bool compares_availability_ = false;
   bool scanned_ = false;
   std::string next_key_;
   bool page_alone_ = false; ///< the counts are known, and `rows_` gets nothing but the page
-  std::optional<std::vector<std::string>> candidates_; ///< sorted: no other key passes the filters
+  std::optional<std::vector<std::string>> candidates_; ///< the page, or sorted keys that include all matches
   std::size_t next_candidate_ = 0;
   std::vector<row> rows_;
   std::vector<filter_value> orders_;

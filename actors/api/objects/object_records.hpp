@@ -14,6 +14,17 @@
 
 namespace holdfast::api {
 
+struct verdict;
+
+/// Reverse references live in the store as `_refs` objects "target\nkey\nprefix\nkey", so that a new or
+/// deleted object finds those who name it without a scan of every prefix.
+inline constexpr std::string_view refs_prefix = "_refs";
+/// The start of the rows of all objects that refer to this one.
+[[nodiscard]] std::string ref_head(std::string_view target, std::string_view key);
+
+/// Makes the write fail when an object that the verdict depends on is gone or changed by then.
+void rely(transaction_draft& draft, const verdict& judged);
+
 /// Unique secondary indexes live in the store as `_unique` objects "<prefix>/<index>/<value>" → JSON string
 /// of the key, so that uniqueness is a precondition like any other and a look-up needs no scan.
 inline constexpr std::string_view unique_prefix = "_unique";
@@ -49,6 +60,7 @@ void put_over(transaction_draft& draft, const kind& desc, std::string_view key, 
 /// Removes the object with its rows. Does nothing when there is none.
 void remove_object(transaction_draft& draft, const kind& desc, std::string_view key);
 /// Judges every object again that refers to something the draft changes, until nothing changes any more.
+/// Those that do not fit into the write are left to dependants/revalidation.hpp.
 void settle_references(transaction_draft& draft);
 
 /// Visits the objects of all kinds that have a value for `param`, while the visitor returns true. False if it stopped.

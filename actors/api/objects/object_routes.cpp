@@ -141,14 +141,16 @@ awaitable<http_response> get_object(request_context& ctx) {
   http_response answer;
   if (state.unchanged) {
     answer = empty_response(http_status::not_modified);
-  } else if (ctx.head().query.empty() && !hides_secret(ctx.who.get(), desc.name, state.key)) {
+  } else if (ctx.head().query.empty() && !hides_secret(ctx.who.get(), desc.name, state.key) &&
+             !revalidation_pending(*state.view)) {
     answer = json_response({});
     // Not copied, however many ask for it.
     answer.shared = {state.object->json, std::make_shared<msg::object_ref>(state.object)};
   } else {
     auto present = [&] {
       const auto query = ctx.head().query.empty() ? list_query() : decode_query(ctx, desc, *state.view);
-      auto text = shown_to(ctx.who.get(), desc.name, state.key, std::string(state.object->json));
+      auto text = shown_to(ctx.who.get(), desc.name, state.key,
+                           availability(state.view, desc).refreshed_text(*state.object));
       return query.reshapes() ? present_object(desc, query, text) : text;
     };
     answer = json_response(co_await ctx.made(std::move(present)));

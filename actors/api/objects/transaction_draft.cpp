@@ -23,11 +23,21 @@ void transaction_draft::scan(std::string_view prefix,
       visit(key.second, *json);
 }
 
+void transaction_draft::count_key(std::string_view prefix, std::string_view key) {
+  constexpr std::size_t framing_bytes = 24;
+  bytes_ += 2 * (prefix.size() + key.size()) + framing_bytes; // a precondition and a mutation
+}
+
 void transaction_draft::put(std::string_view prefix, std::string_view key, std::string json) {
-  changed_.insert_or_assign(full_key(prefix, key), std::move(json));
+  const auto [slot, fresh] = changed_.try_emplace(full_key(prefix, key));
+  if (fresh)
+    count_key(prefix, key);
+  bytes_ = bytes_ + json.size() - (slot->second ? slot->second->size() : 0);
+  slot->second = std::move(json);
 }
 
 void transaction_draft::remove(std::string_view prefix, std::string_view key) {
+  count_key(prefix, key);
   full_key full(prefix, key);
   if (base_->get(prefix, key))
     changed_.insert_or_assign(std::move(full), std::nullopt);
@@ -36,11 +46,13 @@ void transaction_draft::remove(std::string_view prefix, std::string_view key) {
 }
 
 void transaction_draft::expect_unchanged(std::string_view prefix, std::string_view key) {
-  expected_.insert_or_assign(full_key(prefix, key), msg::expectation::revision);
+  if (expected_.insert_or_assign(full_key(prefix, key), msg::expectation::revision).second)
+    count_key(prefix, key);
 }
 
 void transaction_draft::expect_presence(std::string_view prefix, std::string_view key) {
-  expected_.try_emplace(full_key(prefix, key), msg::expectation::exists);
+  if (expected_.try_emplace(full_key(prefix, key), msg::expectation::exists).second)
+    count_key(prefix, key);
 }
 
 void transaction_draft::forget_if_unchanged(std::string_view prefix, std::string_view key) {

@@ -47,6 +47,12 @@ public:
   [[nodiscard]] const msg::object_view& base() const { return *base_; }
   [[nodiscard]] transaction_draft without_changes() const { return transaction_draft(base_); }
   [[nodiscard]] std::size_t changes() const { return changed_.size(); }
+  /// Upper bounds of the transaction's preconditions and of its encoded size.
+  [[nodiscard]] std::size_t operations() const { return changed_.size() + expected_.size(); }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] bool is_changed(std::string_view prefix, std::string_view key) const {
+    return changed_.contains(full_key(prefix, key));
+  }
   /// The transaction: preconditions and mutations in key order. Principal, time and answer are left unset.
   [[nodiscard]] msg::transaction take();
 
@@ -54,7 +60,10 @@ private:
   using full_key = std::pair<std::string, std::string>;
   [[nodiscard]] msg::precondition as_seen(const full_key& key, msg::expectation of_present) const;
 
+  void count_key(std::string_view prefix, std::string_view key);
+
   msg::view_ptr base_;
+  std::size_t bytes_ = 0;
   std::map<full_key, std::optional<std::string>, std::less<>> changed_;
   std::map<full_key, msg::expectation> expected_; ///< for objects that exist; absent ones must stay absent
 };

@@ -1,8 +1,10 @@
 #include "actors/api/objects/validation.hpp"
 
 #include "actors/api/model/model.hpp"
+#include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "store/file_records.hpp"
@@ -203,18 +205,27 @@ verdict validate_change(const kind& desc, std::string_view key, const value& obj
   auto out = validate(desc, key, object, draft);
   if (out.refused.empty() && out.rule_violations.empty())
     return out;
-  const auto stored = json::parse_stored(draft.base().get(desc.name, key));
-  if (!stored)
+  const auto record = draft.base().get(desc.name, key);
+  if (!record)
     return out;
+  const auto stored = projection::all_fields().parse(*record); // no rule reads params
   if (!out.rule_violations.empty()) {
-    const auto tolerated = tolerated_defects(desc, key, *stored, draft.without_changes());
+    const auto tolerated = tolerated_defects(desc, key, stored, draft.without_changes());
     subtract_texts(out.refused, tolerated);
     subtract_texts(out.errors, tolerated);
   }
   auto added = out.refused;
-  subtract_texts(added, json::texts_at(*stored, "Errors"));
+  subtract_texts(added, json::texts_at(stored, "Errors"));
+  if (!added.empty() && revalidation_pending(draft.base()))
+    subtract_texts(added, validate(desc, key, stored, draft.without_changes()).refused);
   out.refusals_inherited = added.empty();
   return out;
+}
+
+verdict validate_stored(const kind& desc, std::string_view key, const value& object,
+                        const transaction_draft& draft) {
+  auto out = validate(desc, key, object, draft);
+  return out.rule_violations.empty() ? std::move(out) : validate_change(desc, key, object, draft);
 }
 
 std::vector<std::string> referred(const reference& ref, const value& object) {

@@ -35,6 +35,10 @@ struct verdict {
 [[nodiscard]] verdict validate_change(const kind& desc, std::string_view key, const json::value& object,
                                       const transaction_draft& draft);
 
+/// As validate_change() for an object that stays as it is, without `refusals_inherited`.
+[[nodiscard]] verdict validate_stored(const kind& desc, std::string_view key, const json::value& object,
+                                      const transaction_draft& draft);
+
 /// The rules that a stored object breaks without listing them in its Errors.
 [[nodiscard]] std::vector<std::string> tolerated_defects(const kind& desc, std::string_view key,
                                                          const json::value& stored,

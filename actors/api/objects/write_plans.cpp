@@ -3,6 +3,7 @@
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/delete_rules.hpp"
+#include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
@@ -41,6 +42,7 @@ found_object fetch(const transaction_draft& draft, const write_request& request,
            http_status::internal_server_error);
   if (request.desc->of_agent)
     refuse_foreign_object(request.asker, json::text_at(*stored, installed_model().agents.owner_field));
+  availability(draft, *request.desc).refresh(*stored); // a patch may test it
   auto server = get_server_fields(*stored);
   return {std::move(*key), std::move(*stored), std::move(server)};
 }

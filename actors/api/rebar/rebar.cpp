@@ -9,6 +9,7 @@
 #include "actors/api/rebar/jobs/job_routes.hpp"
 #include "actors/api/rebar/kind_table.hpp"
 #include "actors/api/rebar/machines/machine_routes.hpp"
+#include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
@@ -62,6 +63,7 @@ void start_maintenance(const std::shared_ptr<active_term>& term) {
   runtime::spawn(term->executor, "add_missing_flags", add_missing_flags(term));
   runtime::spawn(term->executor, "purge_jobs", purge_jobs(term));
   runtime::spawn(term->executor, "move_job_logs", move_job_logs(term));
+  runtime::spawn(term->executor, "revalidate_dependants", revalidate_dependants(term));
 }
 
 } // namespace
@@ -69,7 +71,8 @@ void start_maintenance(const std::shared_ptr<active_term>& term) {
 const data_model& rebar_model() {
   static const data_model model{
       .kinds = rebar_kinds(),
-      .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine"},
+      .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine",
+                 machine_terms, indexed_machine_fields},
       .params = {is_defined_param, check_written_params, param_decryptor, "params"},
       .claim_kind = "tasks",
       .pack_scope = "contents",

@@ -5,9 +5,23 @@
 
 namespace holdfast::api {
 
+void stored_array::add_part(msg::object_ref object, std::size_t start, std::size_t size, bool continues) {
+  bytes_ += size + (continues ? 0 : 1);
+  elements_.push_back({std::move(object), static_cast<std::uint32_t>(start),
+                       static_cast<std::uint32_t>(size) & 0x7fffffffU, continues});
+}
+
 void stored_array::add(msg::object_ref object) {
-  bytes_ += object->json.size();
-  elements_.push_back({std::move(object)});
+  const auto size = object->json.size();
+  add_part(std::move(object), 0, size, false);
+}
+
+void stored_array::add(std::string_view before, msg::object_ref object, std::string_view kept,
+                       std::string_view after) {
+  const auto start = static_cast<std::size_t>(kept.data() - object->json.data());
+  add_part({before, {}}, 0, before.size(), false);
+  add_part(std::move(object), start, kept.size(), true);
+  add_part({after, {}}, 0, after.size(), true);
 }
 
 void stored_array::add(msg::object_ref object, std::string_view shown) {
@@ -16,9 +30,8 @@ void stored_array::add(msg::object_ref object, std::string_view shown) {
   const bool most_stays = shown.size() <= stored.size() && stored.size() <= 2 * shown.size();
   if (!most_stays || !stored.ends_with(shown.substr(alike)))
     return add(msg::object_ref(shown, object->rev));
-  bytes_ += shown.size();
-  elements_.push_back({std::move(object), static_cast<std::uint32_t>(alike),
-                       static_cast<std::uint32_t>(stored.size() - shown.size())});
+  add_part(object, 0, alike, false);
+  add_part(std::move(object), alike + stored.size() - shown.size(), shown.size() - alike, true);
 }
 
 std::string stored_array::next(std::size_t most) {
@@ -27,17 +40,17 @@ std::string stored_array::next(std::size_t most) {
   out.reserve(wanted);
   while (out.size() < wanted && at_ < elements_.size()) {
     auto& one = elements_[at_];
-    const auto text = one.object->json;
+    const auto text = one.object->json.substr(one.start, one.size);
+    const std::string_view lead = at_ == 0 ? "[" : one.continues ? "" : ",";
     const auto before = out.size();
     auto skip = within_;
-    for (const auto part : {std::string_view(at_ == 0 ? "[" : ","), text.substr(0, one.cut_at),
-                            text.substr(one.cut_at + one.cut)}) {
+    for (const auto part : {lead, text}) {
       const auto skipped = std::min(skip, part.size());
       skip -= skipped;
       out += part.substr(skipped, wanted - out.size());
     }
     within_ += out.size() - before;
-    if (within_ == 1 + text.size() - one.cut) {
+    if (within_ == lead.size() + text.size()) {
       one.object = nullptr;
       within_ = 0;
       ++at_;

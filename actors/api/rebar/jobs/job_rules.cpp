@@ -1,6 +1,7 @@
 #include "actors/api/rebar/jobs/job_rules.hpp"
 
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
@@ -216,6 +217,7 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
     conflict(machine_key, "already has running or created job");
   if (!json::flag_at(*machine, "Runnable"))
     conflict(machine_key, "is not runnable");
+  availability(draft, *find_kind("machines")).refresh(*machine);
   if (!json::flag_at(*machine, "Available"))
     conflict(machine_key, "is not available");
   write_plan plan;

@@ -1,7 +1,9 @@
 #include "actors/api/rebar/machines/machine_match.hpp"
 
 #include "actors/api/http/error_body.hpp"
+#include "actors/api/http/request_context.hpp"
 #include "actors/api/objects/name_rules.hpp"
+#include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "util/json_texts.hpp"
 #include "util/values.hpp"
@@ -49,7 +51,15 @@ std::string whoami_json(const msg::object_view& view, std::string_view body, con
   const auto links = set_at(*asked, "MacAddrs", true);
   std::size_t best = points_of_a_match - 1;
   std::string found;
-  each_machine_for(view, asker, "whoami", [&](std::string_view key, json::document& machine) {
+  auto candidates = machines_resembling(view, print, links);
+  candidates.insert(util::to_lower(json::text_at(*asked, "OnDiskUUID")));
+  const projection compared({"Fingerprint", "HardwareAddrs"});
+  for (const auto& key : candidates) {
+    const auto record = view.get("machines", key);
+    if (!record || !may_use_machine(asker, "whoami", key))
+      continue;
+    json::small_memory trees;
+    const auto machine = compared.parse(*record, &trees.get());
     const auto& stored = *json::member(machine, "Fingerprint");
     auto points =
         points_of_parts(set_at(stored, "MemoryIds", false), memory_ids) +
@@ -61,7 +71,7 @@ std::string whoami_json(const msg::object_view& view, std::string_view body, con
     if (points >= best)
       found = points > best ? key : "";
     best = std::max(best, points);
-  });
+  }
   auto& memory = asked->GetAllocator();
   json::value result(rapidjson::kObjectType);
   if (!found.empty()) {

@@ -4,6 +4,7 @@
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/rebar/machines/machine_match.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
+#include "actors/api/rebar/machines/pool_steps.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "actors/runtime/clock.hpp"
 
@@ -57,6 +58,7 @@ awaitable<void> await_workflows(request_context& ctx, http_response& answer, std
   runtime::timer alarm(ctx.exchange->executor());
   while (runtime::clock::now() < end && !ctx.exchange->gone() && !ctx.shared->changes.ended() &&
          !ctx.rights_changed()) {
+    ctx.begin_next_step();
     pool_progress progress;
     try {
       const auto view = co_await ctx.view(msg::consistency::local);
@@ -79,9 +81,7 @@ awaitable<http_response> move_machines(request_context& ctx, pool_move move) {
   auto read = [&body] { return read_pool_wishes(body); };
   order.wishes = co_await ctx.made(std::move(read));
   const auto wait = wished_wait(order.wishes);
-  const auto request = write_request_of(ctx, *find_kind("machines"), order.pool, {});
-  planner plan = [&](const msg::view_ptr& view) { return plan_pool_move(view, request, order); };
-  auto answer = co_await run_write(ctx, std::move(plan));
+  auto answer = co_await run_pool_move(ctx, order);
   if (answer.status == http_status::ok)
     co_await await_workflows(ctx, answer, wait);
   co_return answer;

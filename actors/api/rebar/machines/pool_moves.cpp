@@ -1,9 +1,11 @@
 #include "actors/api/rebar/machines/pool_moves.hpp"
 
 #include "actors/api/http/request_context.hpp"
+#include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
@@ -17,6 +19,21 @@ namespace holdfast::api {
 namespace {
 
 constexpr std::string_view right_to_move = "update:/Pool";
+
+/// Of one write, when a move needs several. Its events must fit into a stream's buffer.
+constexpr std::size_t pool_step_bytes = std::size_t{512} << 10U;
+constexpr std::size_t pool_step_machines = 256;
+
+const projection& pool_result_fields() {
+  static const projection fields({"Name", "Uuid", "PoolAllocated", "PoolStatus"});
+  return fields;
+}
+
+projection with_move_conditions(projection fields) {
+  for (const std::string_view name : {"Pool", "Locked", "ReadOnly", "PoolAllocated", "PoolStatus"})
+    fields.add_field(name);
+  return fields;
+}
 
 struct pool_move_row {
   std::string_view actions; ///< the field of the pool that says what happens to a machine
@@ -55,24 +72,60 @@ public:
   }
 
   write_plan plan(const std::vector<std::string>& named) {
+    const auto keys =
+        named.empty() ? any_machines() : named_machines(order_.moved == 0 ? named : next_named());
+    std::size_t total_bytes = 0;
+    for (const auto& key : keys)
+      total_bytes += stored(key)->json.size();
+    // A move is atomic whenever it can be.
+    const bool whole = order_.moved == 0 && total_bytes <= most_written;
     std::vector<std::string> results;
-    for (const auto& key : named.empty() ? any_machines() : named_machines(named))
+    std::size_t growth = 0; // the most bytes and changes that one machine has added
+    std::size_t changes = 0;
+    std::size_t response_bytes = 0; // an idempotency key stores the response in the same log entry
+    for (const auto& key : keys) {
+      const auto expected_bytes = draft_.bytes() + stored(key)->json.size();
+      const auto changes_before = draft_.changes();
+      const bool full = expected_bytes + growth + response_bytes > (whole ? most_written : pool_step_bytes) ||
+                        changes_before + changes > msg::limit("changes-a-write") ||
+                        (!whole && results.size() == pool_step_machines);
+      if (full && !results.empty())
+        break;
       results.push_back(move(key));
-    return {draft_.take(), http_status::ok, msg::json_list(results)};
+      response_bytes += results.back().size() + 1;
+      growth = std::max(growth, std::max(draft_.bytes(), expected_bytes) - expected_bytes);
+      changes = std::max(changes, draft_.changes() - changes_before);
+    }
+    return {draft_.take(), results.size() < keys.size() ? pool_move_continues : http_status::ok,
+            msg::json_list(results)};
   }
 
 private:
+  [[nodiscard]] msg::object_ref stored(std::string_view key) const {
+    return draft_.base().get("machines", key);
+  }
+
+  [[nodiscard]] std::string_view status_at_rest() const {
+    return row_.takes_allocated ? building_in_pool.done : joining_pool.done;
+  }
+
+  /// One more than a write takes, to tell whether another write follows.
+  [[nodiscard]] std::vector<std::string> next_named() const {
+    const auto first = std::ranges::upper_bound(order_.named_keys, order_.last_moved);
+    return {first, first + std::min<std::ptrdiff_t>(order_.named_keys.end() - first, pool_step_machines + 1)};
+  }
+
   [[noreturn]] void refuse(std::string text, unsigned code = http_status::conflict) const {
     throw api_error({"pools", order_.pool, request_.method, {std::move(text)}, code});
   }
 
   /// With `force` a machine may be taken off the passage that it is on.
   [[nodiscard]] bool can_move(const json::value& machine) const {
-    const auto at_rest = row_.takes_allocated ? building_in_pool.done : joining_pool.done;
+
     return json::text_at(machine, "Pool") == from_ && !json::flag_at(machine, "Locked") &&
            !json::flag_at(machine, "ReadOnly") &&
            json::flag_at(machine, "PoolAllocated") == row_.takes_allocated &&
-           (request_.force || json::text_at(machine, "PoolStatus") == at_rest);
+           (request_.force || json::text_at(machine, "PoolStatus") == status_at_rest());
   }
 
   [[nodiscard]] std::size_t wished_count(std::string_view name, std::size_t otherwise) const {
@@ -100,26 +153,45 @@ private:
     const auto filters = wished_filters();
     const auto& asker = *request_.asker;
     std::vector<std::string> keys;
-    each_machine_for(draft_.base(), asker, right_to_move, [&](std::string_view key, json::document& machine) {
+    const auto wanted = order_.moved == 0 ? count : std::min(count - order_.moved, pool_step_machines + 1);
+    const availability current(draft_, *request_.desc);
+    auto compared = with_move_conditions(filtered_parts(filters));
+    const bool refreshes = current.affects(compared);
+    if (refreshes)
+      compared.add_all_fields();
+    const auto candidates =
+        request_.force ? machines_in_pool(from_) : machines_in_pool(from_, status_at_rest());
+    candidates.each_key(draft_.base(), order_.last_moved + '\0', [&](std::string_view key) {
       // A filter reads the machine.
-      if (keys.size() < count && can_move(machine) &&
-          (filters.empty() || asker.may("machines", "list", key)) && passes(filters, machine))
+      const bool allowed = may_use_machine(asker, right_to_move, key) &&
+                           (filters.empty() || asker.may("machines", "list", key));
+      const auto record = allowed ? stored(key) : nullptr;
+      if (!record)
+        return true;
+      json::small_memory trees;
+      auto machine = compared.parse(*record, &trees.get());
+      if (refreshes)
+        current.refresh(machine);
+      if (can_move(machine) && passes(filters, machine))
         keys.emplace_back(key);
+      return keys.size() < wanted;
     });
-    if (keys.size() < least)
-      refuse("Not enough machines: pool " + from_ + " has " + std::to_string(keys.size()) +
+    if (order_.moved + keys.size() < least && (order_.moved == 0 || keys.size() < wanted))
+      refuse("Not enough machines: pool " + from_ + " has " + std::to_string(order_.moved + keys.size()) +
              " that fit, and " + std::to_string(least) + " are needed. Nothing was changed");
     return keys;
   }
 
   [[nodiscard]] std::vector<std::string> named_machines(const std::vector<std::string>& named) const {
     std::set<std::string> keys;
+    const auto conditions = with_move_conditions(projection());
     for (const auto& asked : named) {
       const auto key = locate(*request_.desc, asked, draft_.base());
       if (!key || request_.asker->hidden("machines", *key))
         throw api_error(not_found(request_.method, "machines", asked));
       request_.check(right_to_move, *key);
-      if (!can_move(*json::parse_stored(draft_.get("machines", *key))))
+      json::small_memory trees;
+      if (!can_move(conditions.parse(*stored(*key), &trees.get())))
         refuse("Machine " + asked + " is locked, or is not " + (row_.takes_allocated ? "in use" : "free") +
                " in pool " + from_ + ". Nothing was changed");
       keys.insert(*key);
@@ -166,7 +238,12 @@ private:
   }
 
   std::string move(const std::string& key) {
-    auto before = std::move(*json::parse_stored(draft_.get("machines", key)));
+    const auto record = stored(key);
+    const auto* added = value_of("pool/add-parameters", "AddParameters");
+    const bool changes_params = (added && added->IsObject() && !added->ObjectEmpty()) ||
+                                !names_of("pool/remove-parameters", "RemoveParameters").empty();
+    auto before =
+        changes_params ? std::move(*json::parse_stored(record)) : projection::all_fields().parse(*record);
     auto& memory = before.GetAllocator();
     json::value machine(before, memory);
     change_profiles_and_params(machine, memory);
@@ -188,6 +265,8 @@ private:
     }
     follow_write(draft_, request_, key, &known, machine, memory);
     put_over(draft_, *request_.desc, key, machine, memory, json::text_at(before, "Bundle"), before);
+    if (!changes_params)
+      draft_.put("machines", key, with_params_of(*record, *draft_.get("machines", key)));
     return pool_result(machine);
   }
 
@@ -201,12 +280,26 @@ private:
 
 } // namespace
 
+bool may_use_machine(const identity& asker, std::string_view action, std::string_view key) {
+  msg::work_meter::spend(32);
+  return asker.may("machines", action, key) && !asker.hidden("machines", key);
+}
+
+std::vector<std::string> listed_machines(const msg::object_view& view, const pool_order& order) {
+  std::set<std::string> keys;
+  for (const auto& name : json::texts_at(order.wishes, "pool/machine-list")) {
+    msg::work_meter::spend(64);
+    if (auto key = locate(*find_kind("machines"), name, view))
+      keys.insert(std::move(*key));
+  }
+  return {keys.begin(), keys.end()};
+}
+
 void each_machine_for(const msg::object_view& view, const identity& asker, std::string_view action,
                       const std::function<void(std::string_view key, json::document& machine)>& visit) {
-  constexpr std::uint64_t rights_and_tenant = 32;
+
   view.scan("machines", "", [&](std::string_view key, const msg::object_ref& stored) {
-    msg::work_meter::spend(rights_and_tenant);
-    if (!asker.may("machines", action, key) || asker.hidden("machines", key))
+    if (!may_use_machine(asker, action, key))
       return true;
     if (auto machine = json::parse(stored->json))
       visit(key, *machine);
@@ -220,10 +313,11 @@ write_plan plan_pool_move(const msg::view_ptr& view, const write_request& reques
 
 write_plan plan_machine_release(const msg::view_ptr& view, const write_request& request) {
   const auto key = locate(*request.desc, request.key, *view);
-  const auto machine = json::parse_stored(key ? view->get("machines", *key) : nullptr);
+  const auto machine = key ? view->get("machines", *key) : nullptr;
   if (!machine)
     throw api_error(not_found(request.method, "machines", request.key));
-  const pool_order order{.move = pool_move::release, .pool = std::string(json::text_at(*machine, "Pool"))};
+  const pool_order order{.move = pool_move::release,
+                         .pool = json::string_at(projection({"Pool"}).parse(*machine), "Pool")};
   return pool_mover(view, request, order).plan({request.key});
 }
 
@@ -232,7 +326,10 @@ pool_progress progress_of_move(const msg::object_view& view, const std::string& 
   std::vector<std::string> results;
   const auto moved = json::parse(answer);
   for (const auto& one : moved->GetArray()) {
-    const auto machine = json::parse_stored(view.get("machines", json::text_at(one, "Uuid")));
+    const auto record = view.get("machines", json::text_at(one, "Uuid"));
+    json::small_memory trees;
+    const auto machine =
+        record ? std::optional(pool_result_fields().parse(*record, &trees.get())) : std::nullopt;
     results.push_back(machine ? pool_result(*machine) : json::compact(one));
     for (const auto& passage : pool_passages)
       out.working = out.working || (machine && json::text_at(*machine, "PoolStatus") == passage.working);
@@ -243,9 +340,13 @@ pool_progress progress_of_move(const msg::object_view& view, const std::string& 
 
 std::string pool_status_json(const msg::object_view& view, std::string_view pool, const identity& asker) {
   std::map<std::string, std::vector<std::string>> by_status;
-  each_machine_for(view, asker, "list", [&](std::string_view, json::document& machine) {
-    if (json::text_at(machine, "Pool") == pool)
-      by_status[std::string(json::text_at(machine, "PoolStatus"))].push_back(pool_result(machine));
+  machines_in_pool(pool).each_key(view, "", [&](std::string_view key) {
+    if (const auto record = may_use_machine(asker, "list", key) ? view.get("machines", key) : nullptr) {
+      json::small_memory trees;
+      const auto machine = pool_result_fields().parse(*record, &trees.get());
+      by_status[json::string_at(machine, "PoolStatus")].push_back(pool_result(machine));
+    }
+    return true;
   });
   msg::json_object out;
   for (const auto& [status, machines] : by_status)
@@ -260,8 +361,12 @@ std::string active_pools_json(const msg::object_view& view, const identity& aske
     names.emplace(key);
     return true;
   });
-  each_machine_for(view, asker, "list", [&names](std::string_view, json::document& machine) {
-    names.emplace(json::text_at(machine, "Pool"));
+  const projection pool_field({"Pool"});
+  view.scan("machines", "", [&](std::string_view key, const msg::object_ref& machine) {
+    json::small_memory trees;
+    if (may_use_machine(asker, "list", key))
+      names.emplace(json::text_at(pool_field.parse(*machine, &trees.get()), "Pool"));
+    return true;
   });
   std::vector<std::string> shown;
   for (const auto& name : names)

@@ -20,9 +20,19 @@ struct pool_order {
   std::string pool;
   std::string source{}; ///< whence `add` takes machines; empty: from the pool's parent
   json::document wishes{rapidjson::kObjectType}; ///< the body, with its keys "pool/count" and the like
+  // Of a move that takes several writes, from the second on.
+  std::size_t moved = 0;
+  std::string last_moved{};              ///< machines move in key order
+  std::vector<std::string> named_keys{}; ///< from listed_machines()
 };
 
-/// Moves machines, all in one write or none; the answer lists them. `request` is one about machines. Only
+/// The status of a plan that leaves machines for a further write. No client gets it.
+inline constexpr unsigned pool_move_continues = http_status::partial_content;
+
+/// The sorted keys of the existing machines in `pool/machine-list`.
+[[nodiscard]] std::vector<std::string> listed_machines(const msg::object_view& view, const pool_order& order);
+
+/// Moves as many of the machines as fit into one write; the answer lists them. `request` is one about machines. Only
 /// machines whose `Pool` the asker may update are taken, and he needs the right to each field that the move
 /// changes. 409 when there are too few, or one that is named cannot move.
 [[nodiscard]] write_plan plan_pool_move(const msg::view_ptr& view, const write_request& request,
@@ -43,7 +53,10 @@ struct pool_progress {
 /// The sorted names of pools that have an object or a machine, as far as the asker may list both.
 [[nodiscard]] std::string active_pools_json(const msg::object_view& view, const identity& asker);
 
-/// Visits the stored machines for which the asker has that right and which his tenant shows him.
+/// True if the user has that permission, and the machine is not outside the user's tenant.
+[[nodiscard]] bool may_use_machine(const identity& asker, std::string_view action, std::string_view key);
+
+/// Visits all those machines, each parsed whole. Too slow for a route; use a projection there.
 void each_machine_for(const msg::object_view& view, const identity& asker, std::string_view action,
                       const std::function<void(std::string_view key, json::document& machine)>& visit);
 

@@ -29,6 +29,21 @@ struct layer {
   bool shown = true;
 };
 
+/// Finds the members of a growing JSON object by name, which RapidJSON does in linear time.
+struct member_index {
+  rapidjson::SizeType position = 0; ///< of this object in its parent
+  std::map<std::string, member_index, std::less<>> members;
+
+  /// Null if `object` has no such member. Members must only be appended between calls.
+  member_index* find(const value& object, std::string_view name) {
+    msg::work_meter::spend(16 * (1 + object.MemberCount() - members.size()));
+    for (auto at = static_cast<rapidjson::SizeType>(members.size()); at < object.MemberCount(); ++at)
+      members[std::string(json::text(object.MemberBegin()[at].name))].position = at;
+    const auto found = members.find(name);
+    return found == members.end() ? nullptr : &found->second;
+  }
+};
+
 /// Merges params layer by layer. A value that the asker may not see is withheld with its name. Otherwise the
 /// value of the layer beneath would look as if it were in force.
 class aggregation {
@@ -67,6 +82,12 @@ public:
         add_one(name, *fallback, layer_of("params", name));
       return true;
     });
+  }
+
+  /// Call it last. A composed value is dropped if one of its layers is withheld.
+  void remove_withheld() {
+    for (auto at = out_.MemberBegin(); at != out_.MemberEnd();)
+      at = withheld_.contains(json::text(at->name)) ? out_.RemoveMember(at) : at + 1;
   }
 
 private:
@@ -110,13 +131,13 @@ private:
 
   void add_one(std::string_view name, const value& v, const layer& from) {
     auto& memory = out_.GetAllocator();
-    auto* known = json::member(out_, name);
+    auto* index = index_.find(out_, name);
+    auto* known = index ? &out_.MemberBegin()[index->position].value : nullptr;
     if (withheld_.contains(name) || (known && !(compose_ && can_merge(*known, v))))
       return;
     if (!from.shown) {
       withheld_.emplace(name, object_name{std::string(from.prefix), std::string(from.key)});
-      if (known)
-        out_.RemoveMember(json::make_text(name, memory));
+
       return;
     }
     value copy;
@@ -130,7 +151,7 @@ private:
     if (!known)
       out_.AddMember(json::make_text(name, memory), copy, memory);
     else if (!is_sealed(copy))
-      merge(*known, copy);
+      merge(*known, *index, copy);
   }
 
   static bool can_merge(const value& upper, const value& lower) {
@@ -138,7 +159,7 @@ private:
            (upper.IsObject() && lower.IsObject() && !is_sealed(upper));
   }
 
-  void merge(value& upper, value& lower) {
+  void merge(value& upper, member_index& index, value& lower) {
     auto& memory = out_.GetAllocator();
     if (!can_merge(upper, lower))
       return;
@@ -147,8 +168,8 @@ private:
         upper.PushBack(item, memory);
     } else {
       for (auto m = lower.MemberBegin(); m != lower.MemberEnd(); ++m) {
-        if (auto* known = json::member(upper, json::text(m->name)))
-          merge(*known, m->value);
+        if (auto* known = index.find(upper, json::text(m->name)))
+          merge(upper.MemberBegin()[known->position].value, *known, m->value);
         else
           upper.AddMember(m->name, m->value, memory);
       }
@@ -157,6 +178,7 @@ private:
 
   const msg::object_view& view_;
   json::document& out_;
+  member_index index_;
   withheld_params& withheld_;
   withheld_params& sealed_;
   bool compose_;
@@ -259,10 +281,11 @@ merged_params params_of(const msg::object_view& view, const kind& desc, const va
   if (query.aggregate) {
     aggregation sum(view, out, query.compose, asker, opener ? &*opener : nullptr);
     sum.add_object(object, {desc.name, key}); // the asker may get the object itself
-    if (desc.name == "machines") // only machines take the params of their stage
+    if (desc.name == "machines")              // only machines take the params of their stage
       sum.add_stored("stages", json::text_at(object, "Stage"));
     sum.add_stored("profiles", "global");
     sum.add_defaults();
+    sum.remove_withheld();
   } else if (const auto* params = json::member(object, "Params"); params && params->IsObject()) {
     out.values.CopyFrom(*params, memory);
     for (auto& [name, v] : out.values.GetObject())

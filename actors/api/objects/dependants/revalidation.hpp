@@ -1,0 +1,24 @@
+// Propagates a change of availability to the objects that refer to it. settle_references() updates as many as fit into the
+// change's own transaction and records the rest, which the active member then rewrites in batches. Pure; any thread.
+#pragma once
+
+#include "store/object_view.hpp"
+
+namespace holdfast::api {
+
+/// Progress is not stored: a new active member starts over, and skips the objects that are up to date.
+struct revalidation_cursor {
+  std::string target; ///< the key of a row of revalidation_prefix
+  msg::revision rev;  ///< of that row
+  std::string from;   ///< its next dependant
+};
+
+struct revalidation_batch {
+  msg::transaction tx;      ///< may be empty
+  revalidation_cursor next; ///< valid once `tx` is applied
+};
+
+[[nodiscard]] revalidation_batch plan_revalidation(const msg::view_ptr& view,
+                                                   const revalidation_cursor& cursor);
+
+} // namespace holdfast::api
