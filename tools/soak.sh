@@ -24,7 +24,7 @@ pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
 services        40  306 faults around a fenced service, and the examples under systemd
 netboot         2   a QEMU guest boots before and after a failover
-presets         10  every fault around the virtual IP with the lan and wan timings
+presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
 simulator       -   randomised: the consensus simulator
@@ -57,7 +57,7 @@ done
 
 readonly least=20        # seconds that are not worth another round
 readonly around=20       # seconds to form a cluster, heal it and read everything back
-readonly longest_sim=200 # of one round with one preset
+readonly longest_sim=600 # of one round
 readonly least_slopes=180 # thirds of less show nothing
 build=build/release
 chaos=$build/tools/chaos/holdfast-chaos
@@ -164,14 +164,15 @@ run_part() {
     services)
       step python3 tests/chaos/service_copies.py "$daemon" "$cli" --rounds 34 --seed "$seed"
       step python3 tests/package/services.py "$build" ;;
-    presets) for preset in lan wan; do integration vip/vip_faults.py --timing "$preset" --part faults; done ;;
+    presets)
+      for preset in lan wan; do
+        step "$build/subprojects/raft/sim/raft_sim" --for "$(share 30 $longest_sim)s" --jobs 2 --seed-base "$seed" --timing "$preset"
+        integration vip/vip_faults.py --timing "$preset" --part faults
+      done ;;
     netboot) step python3 tools/demo_netboot.py "$daemon" "$cli" ;;
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
-    simulator)
-      for preset in default lan wan; do
-        step "$build/subprojects/raft/sim/raft_sim" --for "$(share 15 $longest_sim)s" --jobs 2 --seed-base "$seed" --timing "$preset"
-      done ;;
+    simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" --timing default ;;
     kill9) integration storage/kill9.py --rounds 200 --for "$(share 5 86400)" --seed "$seed" ;;
     power-cuts) hunt storage/power_cuts.py "$build/subprojects/wal/tests/volatile_disk" --members 3 --cuts 1000 ;;
     joins) hunt cluster/join_crash.py 1000 ;;

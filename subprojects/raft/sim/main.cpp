@@ -6,7 +6,7 @@
 //                                               tries others and the same commit the same
 //   raft_sim --regressions FILE                 seeds that once failed; every coverage mark must be hit
 //   --jobs N                                    runs side by side (default 1)
-//   --timing PRESET                             lan, default or wan
+//   --timing PRESET                             lan, default or wan; without it, the library's own limits
 //
 // Exit code 0: no invariant was violated. 1: one was; standard error then names the seed, the step, the last
 // events and the command that replays it. 2: wrong arguments.
@@ -39,7 +39,7 @@ struct arguments {
   std::optional<std::chrono::seconds> period;
   std::string seed_base = "holdfast";
   std::string program;
-  const holdfast::raft::timing* preset = holdfast::raft::find_timing("default");
+  const holdfast::raft::timing* preset = nullptr;
   unsigned jobs = 1;
   bool trace = false;
   bool compare = false;
@@ -204,8 +204,8 @@ private:
               << result.simulated.count() / 1000 << " ms\n  " << result.failure
               << "\noptions: " << result.options << "\nlast events:\n"
               << result.tail << "FAILED " << result.failure << "\nreplay: " << args_.program << " --seed "
-              << result.seed << " --timing " << args_.preset->name << " --trace"
-              << (args_.compare ? " --compare" : "") << '\n';
+              << result.seed << (args_.preset ? " --timing " + std::string(args_.preset->name) : "")
+              << " --trace" << (args_.compare ? " --compare" : "") << '\n';
   }
 
   void report(double cpu) const {

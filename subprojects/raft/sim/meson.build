@@ -9,6 +9,6 @@ test('raft_sim fixed seeds', raft_sim, suite: 'raft', timeout: 120,
   args: ['--regressions', files('seeds/regressions.txt')])
 test('raft_sim equal runs', raft_sim, suite: 'raft', timeout: 60, args: ['--seeds', '1..6', '--compare'])
 test('raft_sim many seeds', raft_sim, suite: 'raft', timeout: 120, args: ['--seeds', '1000000..1000700'])
-foreach preset : ['lan', 'wan']
+foreach preset : ['lan', 'default', 'wan']
   test('raft_sim timing ' + preset, raft_sim, suite: 'raft', timeout: 120, args: ['--timing', preset, '--seeds', '2000000..2000150'])
 endforeach

@@ -48,9 +48,10 @@ limits world::draw_program(node& on) {
   on.version = newest_version;
   if (!options_.mixed_members)
     return lim;
-  const auto use_default_timing = [&lim] {
+  const auto use_default_timing = [this, &lim] {
     lim.disk_stall_limit = limits{}.disk_stall_limit;
     lim = with_timing(lim, *find_timing("default"));
+    lim.first_timeout_spread_permille = options_.lim.first_timeout_spread_permille;
   };
   if (later_.per_mille(300)) {
     use_default_timing();

@@ -349,7 +349,10 @@ bool core::leader_heard(const message& m, std::uint64_t handover_epoch, duration
   follower.leader_gone = false;
   follower.hurry_until = {};
   yielded_ = false;
-  reset_election_timer();
+  const auto spread = (limits_.election_timeout_max - limits_.election_timeout_min) *
+                      limits_.first_timeout_spread_permille / 1000;
+  election_deadline_ =
+      now_ + random_.between(limits_.election_timeout_min, limits_.election_timeout_min + spread);
   note_promise(state_.term, now_, lease);
   if (handover_.term != m.term)
     handover_ = {m.term, handover_epoch};

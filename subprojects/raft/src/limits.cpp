@@ -36,6 +36,8 @@ std::string limits::violation() const {
       {max_entry_bytes <= max_uncommitted_bytes, "max_uncommitted_bytes must hold at least one entry"},
       {max_uncommitted_entries > 0 && max_apply_ahead_entries > 0,
        "proposal and apply windows must not be empty"},
+      {first_timeout_spread_permille > 0 && first_timeout_spread_permille <= 1000,
+       "first_timeout_spread_permille must be 1 to 1000"},
       {max_pending_reads > 0, "max_pending_reads must be positive"},
       {snapshot_chunk_bytes.value > 0 && max_disk_read_bytes.value > 0, "chunks must not be empty"},
   };
@@ -58,6 +60,7 @@ limits with_timing(limits base, const timing& chosen) {
   base.election_timeout_min = chosen.election_timeout;
   base.election_timeout_max = chosen.election_timeout * 2;
   base.lease_length = chosen.lease;
+  base.first_timeout_spread_permille = 250;
   // Where responses take longer, so does everything that waits for one. Nothing may be slower than an election.
   for (auto* wait : {&base.append_retry_interval, &base.snapshot_retry_interval, &base.outcome_wait,
                      &base.read_timeout, &base.removed_notice_duration})

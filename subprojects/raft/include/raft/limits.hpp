@@ -53,6 +53,9 @@ struct limits {
   byte_count snapshot_chunk_bytes{1U << 20};
   /// A learner may be promoted when it is at most this many entries and about one election timeout behind.
   std::uint64_t catch_up_entries = 256;
+  /// The part of [min, max) from which the first election timeout after the loss of a leader is drawn. A leader resigns
+  /// after `min` without contact, so waiting longer only separates candidates, which pre-votes do too.
+  std::uint32_t first_timeout_spread_permille = 1000;
 
   /// Empty when all inequalities hold, otherwise which one does not. The core refuses to start on a
   /// violation.
