@@ -13,6 +13,7 @@ import pair_tools
 from catch_up import Load
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
+from fleet_tools import create_fleet
 from harness import wait_for
 from mixed_versions import Mixed, last_release, try_mix
 from rolling_upgrade import health, upgrade
@@ -80,11 +81,14 @@ def format_gate(place, old, holdfast):
             expect("--finish" in cli.refused(first, *words), f"{words} does not wait for the format gate")
         code, _, error = cli.run(first, "kv", "put", "a", "b")  # an older active has no such route
         expect(code == 1 and ("--finish" in error or cluster.active().daemon == old), f"keys do not wait for the format gate: {error}")
+    create_fleet(cluster.active(), 300)
+    expect(first.client().request("DELETE", "/api/v3/isos/linux.iso")[0] == 413, "dependants were deferred while 0.2.0 may return")
     expect(wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--finish")), 30, "the finish") == {"Format": 3}, "another format")
     cluster.wait_at_rest()
     for words in commands:
         cli.ha(first, *words)
     wait_for(lambda: cli.run(cluster.nodes[1], "kv", "put", "a", "b")[0] == 0, 20, "keys to work")
+    first.client().call("DELETE", "isos/linux.iso")
 
 
 def mixed_pair(place, old, _):

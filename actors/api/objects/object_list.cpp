@@ -45,6 +45,27 @@ std::optional<std::vector<std::string>> keys_passing(const kind& desc, const fil
   return all;
 }
 
+/// The result of reshape() for `slim=Params`, the usual way to list a fleet, without parsing anything.
+std::string slim_text(const msg::object_record& object, bool slim_meta, bool hide_secret) {
+  std::string text;
+  auto rest = object.json;
+  msg::each_field(object, [&](const json::raw_member& one) {
+    const std::string_view instead = one.name == "Params" || (slim_meta && one.name == "Meta") ? "{}"
+                                     : one.name == "Partial"                                   ? "true"
+                                     : hide_secret && one.name == "Secret"                     ? R"("")"
+                                                                                               : "";
+    if (!instead.empty()) {
+      const auto unchanged = static_cast<std::size_t>(one.value.data() - rest.data());
+      text.append(rest, 0, unchanged).append(instead);
+      rest.remove_prefix(unchanged + one.value.size());
+    }
+    return true;
+  });
+  text += rest;
+  msg::work_meter::spend(text.size() / 8);
+  return text;
+}
+
 } // namespace
 
 std::string present_object(const kind& desc, const list_query& query, const std::string& stored) {
@@ -220,6 +241,8 @@ void list_maker::write(std::size_t objects) {
 
 void list_maker::write_changed(row& one) {
   const bool all_params = !desc_.has_params || (!query_.slim_params && !query_.only_params);
+  if (!all_params && !query_.only_params && !query_.reduced && !availability_.may_be_stale())
+    return out_.body.add(one.object, slim_text(*one.object, query_.slim_meta, one.hides_secret));
   const auto params = all_params ? msg::params_text(*one.object) : std::string_view();
   const bool shares_params = !query_.decode && params.size() > one.object->json.size() / 2;
   json::small_memory trees;

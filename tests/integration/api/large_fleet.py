@@ -8,6 +8,7 @@ import sys
 import time
 
 import _paths  # noqa: F401
+import pair_tools
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import expect
 from fleet_tools import INVENTORY, PACK, FailoverClient, count_of, create_fleet, mac_of, upload_iso, uuid_of
@@ -107,7 +108,24 @@ def pack_deletion(cluster):
     expect_available(cluster.active(), False)
 
 
+def pair_switchover(place):
+    """A promoted standby continues the work, also when it has to rebuild the indexes from a snapshot."""
+    active = place.node("first", extra=[*pair_tools.options(), "--log-limit", "1MiB"])
+    standby = place.node("second", extra=pair_tools.options(active))
+    create_fleet(active.start(), 300)
+    standby.start(wait=False)
+    pair_tools.wait_whole(active, standby)
+    last = f"/api/v3/machines/{max(map(uuid_of, range(300)))}"
+    before = active.client().request("GET", last)[1]["etag"]
+    active.client().call("DELETE", "isos/linux.iso")
+    pair_tools.by_commands(active, standby)
+    wait_for(lambda: standby.client().request("GET", last)[1].get("etag", before) != before, 30, "the last machine to be rewritten")
+    expect(count_of(standby.client(), "machines?Pool=default") == 300, "the index lacks machines")
+
+
 def main():
+    with Workplace(sys.argv[1]) as place:
+        pair_switchover(place)
     with Workplace(sys.argv[1]) as place:
         cluster = Cluster(place, extra=sized(STEADY, ())).form()
         create_fleet(cluster.active(), COUNT)

@@ -127,8 +127,11 @@ TEST_CASE("fleet: the work of a query does not depend on params that it does not
   CHECK(metered_work([&] { return large.post("pools/default/allocateMachines", "{}"); }) <= 2);
   large.auth.who =
       std::make_shared<test_identity>(std::set<std::string>{"machines list", "machines get"}, false);
-  CHECK(large.get("machines?limit=2").body == "[" + large.get("machines/" + fleet_uuid(0)).body + "," +
-                                                  large.get("machines/" + fleet_uuid(1)).body + "]");
+  for (const std::string shape :
+       {"", "slim=Params", "slim=Meta", "slim=Params,Meta", "params=rack", "reduced=true"})
+    CHECK(large.get("machines?limit=2&" + shape).body ==
+          fmt::format("[{},{}]", large.get("machines/" + fleet_uuid(0) + "?" + shape).body,
+                      large.get("machines/" + fleet_uuid(1) + "?" + shape).body));
 }
 
 TEST_CASE("fleet: indexed pages equal scanned ones") {
@@ -208,6 +211,18 @@ TEST_CASE("fleet: a change that is undone half-way still ends with an event for 
   w.revalidate();
   CHECK_FALSE(w.pending());
   CHECK(std::ranges::count_if(w.updates, [](const auto& one) { return one.second.ends_with('+'); }) == 600);
+}
+
+TEST_CASE("fleet: computed errors equal those that are stored later") {
+  fleet_world w(30, 29'000);
+  REQUIRE(w.post("profiles", R"({"Name":"web"})").status == 201);
+  for (int n = 1; n < 30; ++n)
+    w.set_field(n, "Profiles", R"(["web"])");
+  REQUIRE(w.del("profiles/web").status == 200);
+  REQUIRE(w.pending());
+  const auto computed = w.get("machines?slim=Params").body;
+  w.revalidate();
+  CHECK(w.get("machines?slim=Params").body == computed);
 }
 
 TEST_CASE("fleet: large stages are deferred too, and pass the change on") {

@@ -14,10 +14,34 @@ availability::availability(const transaction_draft& draft, const kind& desc)
     : stored_(draft.without_changes()), desc_(desc),
       may_be_stale_(!desc.references.empty() && revalidation_pending(draft.base())) {}
 
+/// A strict kind is never stored with errors of its own, so only its references count, and most machines have the same.
+verdict availability::verdict_of(const json::value& object) const {
+  constexpr std::size_t max_cached = 1024;
+  const auto key = key_of(desc_, object);
+  if (!desc_.strict)
+    return validate_stored(desc_, key, object, stored_);
+  std::string references;
+  for (const auto& ref : desc_.references) {
+    const auto* names = json::member(object, ref.path);
+    references += names ? json::compact(*names) : "null";
+  }
+  if (by_references_.size() == max_cached)
+    by_references_.clear();
+  auto& cached = by_references_[references];
+  if (cached.key.empty())
+    cached.result.refused = validate_stored(desc_, key, object, stored_).refused;
+  else
+    for (auto& text : cached.result.refused)
+      if (text.starts_with(cached.key))
+        text.replace(0, cached.key.size(), key);
+  cached.key = key;
+  return cached.result;
+}
+
 void availability::refresh(json::document& object) const {
   if (!may_be_stale_)
     return;
-  const auto result = validate_stored(desc_, key_of(desc_, object), object, stored_);
+  const auto result = verdict_of(object);
   put_server_fields(desc_, object, with_verdict(get_server_fields(object), result), object.GetAllocator());
 }
 

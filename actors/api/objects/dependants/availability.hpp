@@ -6,6 +6,8 @@
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
 
+#include <map>
+
 namespace holdfast::api {
 
 /// One row for each object whose dependants may still store an outdated availability. The key is its ref_head(), and the
@@ -44,6 +46,14 @@ public:
   [[nodiscard]] std::string refreshed_text(const msg::object_record& object) const;
 
 private:
+  struct cached_verdict {
+    std::string key; ///< of the object that its messages name
+    verdict result;
+  };
+
+  [[nodiscard]] verdict verdict_of(const json::value& object) const;
+
+  mutable std::map<std::string, cached_verdict> by_references_;
   transaction_draft stored_;
   const kind& desc_;
   bool may_be_stale_;

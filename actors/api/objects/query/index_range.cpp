@@ -82,7 +82,7 @@ projection filtered_parts(const std::vector<filter>& filters) {
       out.add_param(one.param);
       out.add_field(one.field);
       if (one.field == "Params")
-        out.add_all_param_names();
+        out.add_all_params();
     } else if (one.index->path != "Params") {
       out.add_field(one.index->path);
       out.add_field(one.index->range_end);

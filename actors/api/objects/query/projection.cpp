@@ -35,6 +35,10 @@ bool projection::has_field(std::string_view name) const {
 }
 
 void projection::append_params(const msg::object_record& object, std::string& text) const {
+  if (const auto all = all_params_ ? msg::params_text(object) : ""; !all.empty()) {
+    text += all;
+    return;
+  }
   const auto append = [&text](std::string_view name, std::string_view raw) {
     text.append(text.back() == '{' ? "\"" : ",\"").append(name).append("\":").append(raw);
   };
@@ -63,13 +67,14 @@ json::document projection::parse(const msg::object_record& object, json::allocat
     text = R"({"Params":)";
     append_params(object, text);
     auto missing = fields_.size();
-    msg::each_field(object, [&](const json::raw_member& one) {
-      if (has_field(one.name)) {
-        text.append(",\"").append(one.name).append("\":").append(one.value);
-        --missing;
-      }
-      return missing > 0;
-    });
+    if (missing > 0)
+      msg::each_field(object, [&](const json::raw_member& one) {
+        if (has_field(one.name)) {
+          text.append(",\"").append(one.name).append("\":").append(one.value);
+          --missing;
+        }
+        return missing > 0;
+      });
     text += '}';
   }
   auto parsed = json::parse(text, {}, memory);

@@ -20,6 +20,7 @@ public:
   /// `path` is Field or Field/Nested.
   void add_field(std::string_view path);
   void add_param(std::string_view name);
+  void add_all_params() { all_params_ = true; }
   /// These two give a param the value null, unless add_param() names it.
   void add_param_name(std::string_view name);
   void add_all_param_names() { all_param_names_ = true; }
@@ -35,6 +36,7 @@ private:
   std::vector<std::string_view> fields_;
   std::map<std::string, bool> params_; ///< by escaped name: whether the value is read
   bool all_fields_ = false;
+  bool all_params_ = false;
   bool all_param_names_ = false;
 };
 
