@@ -15,7 +15,7 @@ import time
 
 from systems import Holdfast, free_port, wait_for
 
-POSTGRES = pathlib.Path("/usr/lib/postgresql/15/bin")
+POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default=pathlib.Path("/usr/bin"))
 AS_POSTGRES = ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
 # Not compressed: a row takes as many bytes as it has, as an object does.
 TABLE = "CREATE TABLE kv (key text PRIMARY KEY, value text); ALTER TABLE kv ALTER value SET STORAGE EXTERNAL"

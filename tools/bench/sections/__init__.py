@@ -9,8 +9,10 @@ from sections.files_copies import files_join, files_standby
 from sections.files_links import files_links, files_links_large, files_narrow, large_entries
 from sections.files_many import files_many
 from sections.files_resume import files_resume
+from sections.fleet import fleet
 from sections.harm import harm, harm_light
 from sections.peers import grpc, grpc_three, nats, redis
+from sections.presets import lan_load, presets
 from sections.recovery import recovery
 from sections.scale import hot_key, links, members, objects, objects_etcd
 from sections.services import kv, services
@@ -33,4 +35,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
+            "fleet": fleet, "presets": presets, "lan-load": lan_load,
             "large-entries": large_entries, **GENERATED, "targets": targets}

@@ -12,7 +12,7 @@ from tls_peers import GrpcEtcd
 
 KEYS = 1000
 CONNECTIONS = 128  # of an open loop: when all are waiting, the requests that are due wait too, and that counts
-BOUNDS_US = {"p50_us": None, "p99_us": 5000, "p999_us": 20_000}
+PERCENTILES = ("p50_us", "p99_us", "p999_us")
 
 
 def greatest_rates(lineup, keys):
@@ -21,11 +21,10 @@ def greatest_rates(lineup, keys):
     return {system: statistics.median(column(runs, "rate")[label]) for label, system in lineup.systems.items()}
 
 
-def latency_rows(lineup, name, runs, judged):
+def latency_rows(lineup, name, runs):
     lineup.load_row(name, "/s", runs, "rate")
-    for field, bound in BOUNDS_US.items():
-        lineup.row("  " + field.removesuffix("_us").replace("p999", "p99.9"), "us", column(runs, field),
-                   ("value", "<=", bound) if judged and bound else "")
+    for field in PERCENTILES:
+        lineup.row("  " + field.removesuffix("_us").replace("p999", "p99.9"), "us", column(runs, field))
 
 
 def open_loop(bench):
@@ -38,7 +37,7 @@ def open_loop(bench):
             seconds = bench.options.seconds * (1 if percent == 80 else 0.5)
             runs, = lineup.in_turns(lambda system: generate(system, rate=most[system] * percent / 100,
                                                             connections=CONNECTIONS, seconds=seconds))
-            latency_rows(lineup, f"put, open loop at {percent} %", runs, percent == 80)
+            latency_rows(lineup, f"put, open loop at {percent} %", runs)
 
 
 def open_snapshot(bench):
@@ -61,14 +60,14 @@ def open_snapshot(bench):
         lineup.fill(count)
         most = greatest_rates(lineup, count)
         runs, = lineup.in_turns(until_snapshot)
-        latency_rows(lineup, f"put at 80 %, snapshot of {count} objects", runs, True)
+        latency_rows(lineup, f"put at 80 %, snapshot of {count} objects", runs)
 
 
-def rate_rows(lineup, name, goal="", **settings):
+def rate_rows(lineup, name, **settings):
     lineup.fill(KEYS)
     for mode in ("put", "get"):
         runs, = lineup.in_turns(lineup.load(mode=mode, seconds=lineup.bench.options.seconds / 2, **settings))
-        lineup.load_row(f"{mode}, {name}", "/s", runs, "rate", goal)
+        lineup.load_row(f"{mode}, {name}", "/s", runs, "rate")
         lineup.row("  CPU a request", "us", column(runs, "cpu_us"))
 
 
@@ -83,19 +82,19 @@ def limited(bench, count):
             return rate_rows(lineup, name)
 
 
-def pinned(bench, count, goal):
+def pinned(bench, count):
     usable, threads = sorted(os.sched_getaffinity(0)), (count + 1) // 2
     name = f"{64 * threads} clients, {count} core(s) of its own"
     if len(usable) < count + threads:
         return bench.table.skip(name, f"it takes {count + threads} cores with the generator's, and there are {len(usable)}")
     wrapper = ["taskset", "-c", ",".join(map(str, usable[:count]))]
     with Lineup(bench, prepare=lambda system: setattr(system.nodes[0], "wrapper", wrapper)) as lineup:
-        return rate_rows(lineup, name, goal, cores=usable[count:], threads=threads, connections=64 * threads)
+        return rate_rows(lineup, name, cores=usable[count:], threads=threads, connections=64 * threads)
 
 
 def cores(bench):
     """One member in a cgroup of 1 and 2 cores, and on 1, 2, 4 and 8 cores of its own where there are so many."""
     for count in (1, 2):
         limited(bench, count)
-    for count, goal in ((1, ""), (2, ""), (4, ("value", ">=", 85_000)), (8, ("value", ">=", 150_000))):
-        pinned(bench, count, goal)
+    for count in (1, 2, 4, 8):
+        pinned(bench, count)

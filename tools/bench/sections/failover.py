@@ -28,8 +28,8 @@ def trial_silent(system, probe, active):
 
 def trial_cut(hosts, system, probe, active):
     """The active's port of the switch stops forwarding; nobody is told."""
-    moment = time.monotonic()
     hosts.cut(active.host)
+    moment = time.monotonic()  # a write that began earlier may still have reached the old leader
     gap = probe.first_after(moment)
     hosts.heal(active.host)
     return gap
@@ -47,7 +47,7 @@ def trial_planned(system, probe, active):
 
 KINDS = [("SIGKILL of the active to the next write", trial_kill, ("ratio", "<=", 0.25)),
          ("silent active (SIGSTOP) to the next write", trial_silent, ("value", "<=", 1000)),
-         ("planned switchover, time without a write", trial_planned, ("value", "<=", 100))]
+         ("planned switchover, time without a write", trial_planned, ("ratio", "<=", 1))]
 
 
 def failover(bench):

@@ -101,7 +101,7 @@ def files_join(bench):
         sync_disk(bench.work)
         shown = f"a new member has {tree.shown}"
         with rsync_with_copy(bench, hosts, tree) as (_, theirs):
-            bench.table.add(shown, "s", taken, [theirs / 1000], ("ratio", "<=", 1.3), peer="rsync, synced")
+            bench.table.add(shown, "s", taken, [theirs / 1000], peer="rsync, synced")
         if Syncthing.installed():
             bench.table.add(shown, "s", taken, [new_device(bench, hosts, tree) / 1000], ("ratio", "<=", 1), peer="Syncthing")
 

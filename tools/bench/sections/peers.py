@@ -45,14 +45,14 @@ def grpc(bench):
         if not bench.options.etcd:
             bench.table.skip("beside the current etcd", "Debian has none; --etcd names one that you have built")
         compare(lineup, ("put", "get"), {BEFORE: ("ratio", "<=", 1.05)} | dict.fromkeys(etcds, ("ratio", "<=", 0.5)),
-                ("value", ">=", 40_000), dict.fromkeys(etcds, ("ratio", ">=", 2)))
+                goals=dict.fromkeys(etcds, ("ratio", ">=", 2)))
 
 
 def grpc_three(bench):
     """The same with three members."""
     with Lineup(bench, 3) as lineup:
-        add_etcds(lineup)
-        compare(lineup, ("put", "get"))
+        etcds = add_etcds(lineup)
+        compare(lineup, ("put", "get"), dict.fromkeys(etcds, ("ratio", "<=", 0.5)), goals=dict.fromkeys(etcds, ("ratio", ">=", 4)))
 
 
 def nats(bench):

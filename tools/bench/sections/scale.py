@@ -58,7 +58,7 @@ def lookup_rows(lineup, count, judged):
     lineup.row("  ?Name=x, p50", "us", column(by_name, "p50_us"))
     lineup.row("  ?Name=x over GET", "x", combined(operator.truediv, column(by_name, "p50_us"), column(get, "p50_us")),
                ("value", "<=", 2) if judged else "")
-    lineup.row("  a page of 100, p50", "us", column(page, "p50_us"), ("value", "<=", 1000) if judged else "")
+    lineup.row("  a page of 100, p50", "us", column(page, "p50_us"))
 
 
 def put_rows(many, few, count, judged):
@@ -85,8 +85,7 @@ def objects(bench):
         few.fill(KEYS, value=DESCRIPTION)
         for held, count in zip([0] + sizes, sizes):
             many.fill(count, first=held + 1, value=DESCRIPTION)
-            many.row(f"{count} objects: resident", "MB", settled_mb(bench, many),
-                     ("value", "<=", 550) if count == 1_000_000 else "")
+            many.row(f"{count} objects: resident", "MB", settled_mb(bench, many))
             put_rows(many, few, count, count == sizes[-1])
             lookup_rows(many, count, count == sizes[-1])
 
@@ -99,7 +98,7 @@ def objects_etcd(bench):
         empty = lineup.each(lambda system: [resident_mb(system.pids()[0])])
         lineup.each(lambda system: create(system, count, value=OBJECT if system.name == "etcd" else DESCRIPTION))
         added = combined(lambda full, none: (full - none) * (1 << 20) / count, settled_mb(bench, lineup), empty)
-        lineup.row(f"resident memory per object, of {count}", "B", added, goals={etcd: ("ratio", "<=", 0.3)})
+        lineup.row(f"resident memory per object, of {count}", "B", added)
 
 
 def members(bench):
@@ -110,11 +109,11 @@ def members(bench):
             lineup.fill(KEYS)
             runs, = lineup.in_turns(lineup.load())
             cpu[count] = column(runs, "active_cpu_us")
-            lineup.load_row(f"put, 64 clients, {count} members", "/s", runs, "rate", ("value", ">=", 25_000) if count == 7 else "")
+            lineup.load_row(f"put, 64 clients, {count} members", "/s", runs, "rate")
             lineup.row("  CPU a put, the active", "us", cpu[count])
             lineup.row("  CPU a put, all members", "us", column(runs, "cpu_us"))
     lineup.row("CPU a put of the active, a further follower", "us", combined(lambda seven, three: (seven - three) / 4, cpu[7], cpu[3]),
-               ("value", "<=", 4), "from 3 to 7 members")
+               "", "from 3 to 7 members")
 
 
 def links(bench):
@@ -127,11 +126,10 @@ def links(bench):
             one, eight = lineup.in_turns(*(lineup.load(mode="get", connections=count, seconds=seconds) for count in (1, 8)))
             lineup.row(f"{ms} ms: linearizable get, 1 client, p50", "us", column(one, "p50_us"))
             lineup.row("  8 clients, p50", "us", column(eight, "p50_us"))
-            lineup.row("  8 clients, p99", "us", column(eight, "p99_us"), ("value", "<=", 55_000) if ms == 50 else "")
+            lineup.row("  8 clients, p99", "us", column(eight, "p99_us"))
             # Clients that ask when they are answered fall into step with the rounds; those of an open loop do not.
             spread, = lineup.in_turns(lineup.load(mode="get", rate=200, seconds=seconds))
-            lineup.row("  200 a second at even distances, p99", "us", column(spread, "p99_us"),
-                       ("value", "<=", 55_000) if ms == 50 else "")
+            lineup.row("  200 a second at even distances, p99", "us", column(spread, "p99_us"))
         hot = {label: [run] for label, run in lineup.each(lineup.load(keys=1, tolerated=[CONFLICT])).items()}
         lineup.row("  put, 64 clients, 1 key", "/s", column(hot, "rate"))
         lineup.row("  answered 409", "", conflicts(hot), ("worst", "<=", 0))

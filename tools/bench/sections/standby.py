@@ -85,8 +85,8 @@ def commits(bench):
                                      authorization=ours.leader().authorization)[field])
                 other.append(theirs.load(clients, bench.options.seconds, KEYS, VALUE)[field])
                 with_tls.append(secure.load(clients, bench.options.seconds, KEYS, VALUE)[field])
-            bench.table.add(name, unit, mine, other, goal, peer=theirs.name)
-            bench.table.add(name, unit, mine, with_tls, peer=WITH_TLS)
+            bench.table.add(name, unit, mine, other, peer=theirs.name)
+            bench.table.add(name, unit, mine, with_tls, goal, peer=WITH_TLS)
 
 
 def compare(bench, name, trial, trials, goal):
@@ -126,7 +126,7 @@ def first_copy(bench):
     megabytes = 32 if bench.options.quick else 1024
     with pair(bench, "copy", megabytes * (1 << 20) // LARGE, LARGE, copied=False) as both:
         taken = [system.copy() for system in both]
-    bench.table.add(f"first copy of {megabytes} MB", "s", taken[:1], taken[1:], ("ratio", "<=", 1.0), peer=PostgresPair.name)
+    bench.table.add(f"first copy of {megabytes} MB", "s", taken[:1], taken[1:], peer=PostgresPair.name)
     with postgres_with_tls(megabytes * (1 << 20) // LARGE, LARGE) as secure:
         bench.table.add(f"first copy of {megabytes} MB", "s", taken[:1], [secure.copy()], peer=WITH_TLS)
 

@@ -87,6 +87,6 @@ def add_rows(table, name, goal, done):
         for peer in [peer for peer in samples if peer] or [""]:
             # A dead or stopped keepalived leaves the address where it was, and the host goes on answering there.
             stays = peer and key == "gap_ms" and any(one["two_holders_ms"] for one in done[peer])
-            table.add(f"{name}, {what}", "ms", samples[""], samples[peer] if peer else None, met, peer,
-                      "keepalived keeps the old host" if stays else "")
+            table.add(f"{name.replace('silent cut', 'partition')}, {what}", "ms", samples[""], samples[peer] if peer else None,
+                      met, peer, "keepalived keeps the old host" if stays else "")
             met = ""  # it is one figure, however often it stands there

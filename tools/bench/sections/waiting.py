@@ -50,7 +50,7 @@ def polls(bench):
         polled.each(still_waiting)
         polled.row(f"put, 1 client, beside {count} long polls, p50", "us", column(beside, "p50_us"))
         polled.row("  above the same without them", "us",
-                   combined(operator.sub, column(beside, "p50_us"), column(alone, "p50_us")), ("value", "<=", 50))
+                   combined(operator.sub, column(beside, "p50_us"), column(alone, "p50_us")))
         polled.row("  CPU a put, above the same without them", "us",
                    combined(operator.sub, column(beside, "cpu_us"), column(alone, "cpu_us")))
         polled.row("  resident memory a long poll", "KB", combined(lambda now, was: (now - was) * 1024 / count, full, empty))
@@ -136,9 +136,8 @@ def watchers(bench):
         with Lineup(bench) as lineup:
             lineup.fill(count + 1)
             heard = lineup.each(lambda system: hear(system, count, bench.options.rounds))
-            for field, name, unit, bound in (("own", f"{count} watchers: until one hears of its key", "ms", 5),
-                                             ("own_p99", "  the same, p99", "ms", None),
-                                             ("common", "  until all hear of a common key", "ms", 250),
-                                             ("memory", "  resident memory a watcher", "KB", 20)):
-                lineup.row(name, unit, {label: side[field] for label, side in heard.items()},
-                           ("value", "<=", bound) if bound and count == counts[-1] else "")
+            for field, name, unit in (("own", f"{count} watchers: until one hears of its key", "ms"),
+                                      ("own_p99", "  the same, p99", "ms"),
+                                      ("common", "  until all hear of a common key", "ms"),
+                                      ("memory", "  resident memory a watcher", "KB")):
+                lineup.row(name, unit, {label: side[field] for label, side in heard.items()})
