@@ -24,6 +24,15 @@ void event_hub::close_all(std::uint16_t code, const std::string& why) {
   }
 }
 
+bool event_hub::congested() const {
+  constexpr std::size_t backlog_bytes = std::size_t{1} << 20U;
+  return waiting_.size() > msg::limit("events-waiting") / 4 ||
+         std::ranges::any_of(*sessions_, [](const auto& entry) {
+           const auto one = entry.second.lock();
+           return one && !one->closed_ && one->socket_->unsent() > backlog_bytes;
+         });
+}
+
 void event_hub::end_outdated(const rights_change& changed) {
   if (changed.none())
     return;

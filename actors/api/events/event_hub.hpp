@@ -89,6 +89,8 @@ public:
 
   /// Ends every stream. Clients connect again and so learn that they missed events.
   void close_all(std::uint16_t code, const std::string& why);
+  /// A stream has used a quarter of its buffer, or the queue a quarter of its limit. O(streams).
+  [[nodiscard]] bool congested() const;
   /// Ends the streams of users whose rights may have changed, because a stream's rights are read when it is
   /// opened.
   void end_outdated(const rights_change& changed);
@@ -103,7 +105,7 @@ private:
     std::function<std::string(bool blank)> make_text;
     const msg::object_record* owned = nullptr; ///< the changed job; `source` keeps it alive
     std::optional<std::string> agent = {};     ///< the job's machine; read when a machine's token listens
-    bool applied = false;                    ///< a change of the store
+    bool applied = false;                      ///< a change of the store
     std::uint64_t number = 0;
     registration_table::event_slots slots = {};
     std::uint64_t last_served = 0; ///< id of the stream that was looked at last

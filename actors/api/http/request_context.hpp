@@ -175,6 +175,8 @@ struct services {
   std::function<bool(const msg::transaction&, const msg::object_view&)> may_propose{};
   deleted_file_times deleted_files{};
   std::shared_ptr<runtime::task_scope> tasks{}; ///< of the actor; null without one
+  /// Whether an event stream of this member is falling behind. Empty except on the first loop.
+  std::function<bool()> events_congested{};
 
   /// The actor is suspended, or has yet to handle the changes that were applied meanwhile. Any thread.
   [[nodiscard]] bool held() const { return tasks && tasks->held(); }

@@ -1,4 +1,5 @@
 // The active member rewrites the dependants that did not fit into the write that changed their availability.
+#include "actors/api/events/backpressure.hpp"
 #include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/dependants/revalidation.hpp"
 #include "actors/api/rebar/maintenance.hpp"
@@ -23,8 +24,9 @@ boost::asio::awaitable<bool> rewrite_dependants(std::shared_ptr<active_term> ter
     const bool applied = co_await write_as_system(term->shared, std::move(batch.tx));
     if (!applied)
       co_return false;
-    // Half of the time is left to clients' writes, and to subscribers, who get each object twice in its event.
+    // Half of the time is left to clients' writes, and to subscribers on other members.
     co_await term->rest(std::chrono::ceil<std::chrono::milliseconds>(runtime::clock::now() - began));
+    co_await wait_for_subscribers(term->shared);
   }
   cursor = std::move(batch.next);
   co_return true;

@@ -70,6 +70,18 @@ def availability(cluster):
     expect_events(stream, sample, True)
 
 
+def slow_subscriber(cluster):
+    """Reads 10 MB/s, which is less than the rewriting produces. The gate leaves this out, because a stall of the reader ends it."""
+    active = cluster.active()
+    stream = subscribe(active, ["*"])
+    active.client().call("DELETE", "isos/linux.iso")
+    for number, key in enumerate(KEYS):
+        expect_events(stream, [key], False)
+        time.sleep(0.006 if number < 1000 else 0)
+    upload_iso(active.client())
+    expect_events(stream, KEYS, True)
+
+
 def availability_through_a_failover(cluster):
     active = cluster.active()
     survivor = next(node for node in cluster.nodes if node is not active)
@@ -129,7 +141,8 @@ def main():
     with Workplace(sys.argv[1]) as place:
         cluster = Cluster(place, extra=sized(STEADY, ())).form()
         create_fleet(cluster.active(), COUNT)
-        for check in (queries, availability, availability_through_a_failover, allocation_through_a_failover, queries, pack_deletion):
+        for check in (queries, availability, *sized([], [slow_subscriber]), availability_through_a_failover,
+                      allocation_through_a_failover, queries, pack_deletion):
             began = time.monotonic()
             check(cluster)
             print(f"{check.__name__}: {time.monotonic() - began:.1f} s", flush=True)

@@ -1,5 +1,6 @@
 #include "actors/api/rebar/machines/pool_steps.hpp"
 
+#include "actors/api/events/backpressure.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "util/json_texts.hpp"
@@ -44,6 +45,8 @@ boost::asio::awaitable<net::http_response> run_pool_move(request_context& ctx, p
   if (response.status != pool_move_continues)
     co_return response;
   auto moved = response.body;
+  // A forwarding member waits two minutes for the response, so subscribers cannot have all of that time.
+  const auto paced_until = runtime::clock::now() + std::chrono::seconds(45);
   try {
     while (response.status == pool_move_continues) {
       ctx.begin_next_step();
@@ -56,6 +59,8 @@ boost::asio::awaitable<net::http_response> run_pool_move(request_context& ctx, p
         auto resolve = [&] { return listed_machines(*view, order); };
         order.named_keys = co_await ctx.made(resolve);
       }
+      if (runtime::clock::now() < paced_until)
+        co_await wait_for_subscribers(*ctx.shared);
       co_await ctx.still_admitted();
       response = co_await write_pool_step(ctx, order);
       if (response.body.starts_with("[{")) {
