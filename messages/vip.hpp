@@ -59,6 +59,7 @@ struct vip_fitness {
   std::vector<raft::node_id> fit;
   bool fit_here = false; ///< what this node's digest says: another member may hand the address over to it
   bool holding = false;
+  bool link_down = false; ///< of the only interface with virtual IPs: their clients cannot be reached
   bool operator==(const vip_fitness&) const = default;
 };
 

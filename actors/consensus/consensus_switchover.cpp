@@ -6,7 +6,7 @@
 namespace holdfast::consensus {
 
 void consensus_impl::begin_transfer(std::uint64_t context, raft::node_id target, raft::duration limit) {
-  if (!config_.clients || !vip_.holding || health_.requests_stand_still())
+  if (!config_.clients || !vip_.holding || vip_.link_down || health_.requests_stand_still())
     return release_and_transfer(context, target, limit);
   ++vacating_;
   auto asked = request(config_.clients, 2 * msg::vacate_limit, msg::vacate_atom::value);
