@@ -25,7 +25,7 @@ PUT = "INSERT INTO kv VALUES ('{}', '{}') ON CONFLICT (key) DO UPDATE SET value 
 class HoldfastPair:
     """The first node is active, the second one its standby."""
 
-    name = "holdfast"
+    name, protocol = "holdfast", "http"
     writer, target = Holdfast.writer, Holdfast.target
 
     def __init__(self, daemon, root):

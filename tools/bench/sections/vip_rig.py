@@ -86,7 +86,7 @@ def add_rows(table, name, goal, done):
         met = ("value" if key == "gap_ms" else "worst", "<=", bound) if bound is not None else ""
         for peer in [peer for peer in samples if peer] or [""]:
             # A dead or stopped keepalived leaves the address where it was, and the host goes on answering there.
-            stays = peer and key == "gap_ms" and any(one["two_holders_ms"] for one in done[peer])
+            stays = peer and key == "gap_ms" and name.startswith(("SIGKILL", "SIGSTOP"))
             table.add(f"{name.replace('silent cut', 'partition')}, {what}", "ms", samples[""], samples[peer] if peer else None,
                       met, peer, "keepalived keeps the old host" if stays else "")
             met = ""  # it is one figure, however often it stands there
