@@ -31,6 +31,7 @@ constexpr auto source_silence = 5'000ms; ///< the source sends a beat four times
 /// A connection that lived so long was a good one: the next one is tried soon.
 constexpr std::chrono::milliseconds lasting_connection{10'000};
 constexpr std::size_t most_quoted = 400; ///< bytes of a refusal, in the log
+constexpr const char* source_changed = "this node follows another one now";
 constexpr const char* stream_route = "/api/v3/system/standby/stream?content=log";
 
 } // namespace
@@ -76,7 +77,7 @@ void source_link::follow(msg::sink_orders_ptr orders) {
   const bool same = before && now && before->active_url == now->active_url &&
                     before->expected_node == now->expected_node && before->purpose == now->purpose;
   if (before && !same) {
-    end("this node follows another one now");
+    end(source_changed);
     state_->moved = true;
     state_->between.cancel();
   }
@@ -203,6 +204,11 @@ awaitable<std::string> source_link::state::connect_once(msg::sink_orders_ptr tar
     co_return std::string();
   unknown = false;
   socket = net::make_stream_socket(opened.socket, opened.ends);
+  // follow() cannot end a connection that is still being opened. The sink fetches files from the URL in the current orders.
+  if (!orders || orders->active_url != target->active_url) {
+    std::exchange(socket, nullptr)->close(source_changed);
+    co_return source_changed;
+  }
   ready = true;
   ending.clear();
   outgoing.clear();
