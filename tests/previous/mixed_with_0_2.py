@@ -88,7 +88,7 @@ def format_gate(place, old, holdfast):
     for words in commands:
         cli.ha(first, *words)
     wait_for(lambda: cli.run(cluster.nodes[1], "kv", "put", "a", "b")[0] == 0, 20, "keys to work")
-    first.client().call("DELETE", "isos/linux.iso")
+    cluster.nodes[1].client().call("DELETE", "isos/linux.iso")
 
 
 def mixed_pair(place, old, _):
