@@ -104,8 +104,9 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))  # for 10,000 watchers
     work = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))
     bench, failed = Bench(options, work), []
+    size = f"HOLDFAST_BENCH_GIB={gib} " if (gib := os.environ.get("HOLDFAST_BENCH_GIB")) else ""
     run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-           "command": ("tools/bench/bench.py BUILD " + " ".join(sys.argv[2:])).split(" --json")[0].strip(),
+           "command": (size + "tools/bench/bench.py BUILD " + " ".join(sys.argv[2:])).split(" --json")[0].strip(),
            "version": subprocess.check_output([bench.daemon, "--version"], text=True).strip(),
            "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()
