@@ -174,7 +174,8 @@ awaitable<void> watch_stream(request_context& ctx, system_services& with, net::w
 
 awaitable<void> serve_log(request_context& ctx, system_services& with) {
   co_await admit_to_log(ctx, with);
-  if (ctx.who)
+  // A plain request asks for the compaction. Its sender may be a member that is still registered as a standby.
+  if (ctx.who || !ctx.head().wants_websocket)
     co_await require_clean_log(ctx, with);
   refuse_plain_request(ctx);
   const auto socket = co_await ctx.exchange->upgrade();

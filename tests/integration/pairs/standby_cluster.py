@@ -52,6 +52,8 @@ def become_a_cluster(place, holdfast, count=1, pause=0.01, extra=()):
                  f"SYN-18: every acknowledged write to be on {node.root.name}")
     status, answer = switch(distant, "active")
     expect(status == 409, f"SYN-17: a standby is promoted beside a living cluster: {status} {answer}")
+    code, _, error = cli.run(second, "backup", "run", str(place.path / "backup"), "--once")
+    expect(code == 0, f"the first backup from the former standby failed: {error}")
     return writers.longest_gap()
 
 
