@@ -240,7 +240,7 @@ def ten_pages_cost_little(cluster, browser):
     costs = [now - was for now, was in zip(share(), closed)]
     for window in set(driver.window_handles) - {own}:
         driver.switch_to.window(window)
-        expect("3 of 3 up" in browser.text(), "a page has stopped")
+        browser.sees("3 of 3 up")
         driver.close()
     driver.switch_to.window(own)
     print("ten pages cost the members", ", ".join(f"{cost:.1f} %" for cost in costs), "of a core")
