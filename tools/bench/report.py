@@ -51,10 +51,12 @@ def merged(runs):
     return rows
 
 
-def origin(run: dict) -> str:
+def origin(run: dict, sections: str) -> str:
+    """Shows the command that repeats only these sections of the run."""
+    command = re.sub(r"--only[ =]\S+", f"--only {sections}", run["command"])
     machine = run["machine"]
     hardware = f"{machine['cores']} × {machine['cpu']}, {machine['memory_gb']} GB, Linux {machine['kernel']}"
-    return "; ".join(filter(None, (f"`{run['command']}`", run.get("version", "unknown build"), hardware, machine["etcd"]))) + "."
+    return "; ".join(filter(None, (f"`{command}`", run.get("version", "unknown build"), hardware, machine["etcd"]))) + "."
 
 
 def renewed(block: re.Match[str], runs: list[dict]) -> str:
@@ -63,7 +65,7 @@ def renewed(block: re.Match[str], runs: list[dict]) -> str:
     if missing := set(sections) - set(newest):
         print(f"{block[1]}: kept, because no run has {', '.join(sorted(missing))}")
         return block[0]
-    lines = list(dict.fromkeys(map(origin, newest.values())))
+    lines = list(dict.fromkeys(origin(run, block[1]) for run in newest.values()))
     for section, run in newest.items():
         lines += [f"Incomplete: {why}." for why in run["failed"] + run.get("skipped", []) if why.startswith(f"{section}:")]
     rows = [row for row in merged(runs) if row["section"] in sections]
