@@ -107,8 +107,8 @@ struct sink_orders {
   std::string ha_id;
   stream_purpose purpose = stream_purpose::standby;
   epoch seen;
-  epoch own;            ///< of this node's last whole copy; number 0: it never had one
-  fence_record history; ///< of this node's own log
+  epoch own;               ///< of this node's last whole copy; number 0: it never had one
+  fence_record history;    ///< of this node's own log
   bool promotable = false; ///< its role on the disk is that of a passive with a whole copy
 };
 using sink_orders_ptr = std::shared_ptr<const sink_orders>;
@@ -133,6 +133,7 @@ struct sink_news {
   std::optional<epoch> fenced; ///< the source refused this node's epoch and named that one
   std::string trouble;
   bool differs = false; ///< with `forked`: the logs differ at an unknown index within the current epoch
+  epoch replayed{};     ///< the newest in this node's log when the sink started
 };
 using sink_news_ptr = std::shared_ptr<const sink_news>;
 

@@ -110,6 +110,8 @@ void fork_healer::look() {
     now.served = role == msg::standby_role::active || role == msg::standby_role::promoting;
   if (!now.busy && steady::now() >= now.next_count)
     count_files();
+  if (facts_.sink.forked && facts_.fence.now.which < facts_.sink.replayed)
+    return; // the history is read periodically, and a stale one would cut entries that both nodes have
   const bool follows = role == msg::standby_role::passive || role == msg::standby_role::yielded;
   const bool needed = role == msg::standby_role::diverged || (follows && fork_index());
   if (now.busy || !needed || steady::now() < now.next_try)

@@ -3,6 +3,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "messages/links.hpp"
+#include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
 
 #include <raft/codec.hpp>
@@ -194,15 +195,26 @@ void sink_impl::begin(const msg::log_digest& end) {
 }
 
 void sink_impl::read_on() {
-  if (read_up_to_ >= last_found_)
-    return open_link();
   if (std::exchange(reading_, true))
     return;
+  if (read_up_to_ >= last_found_)
+    return read_history();
   raft::log_read wanted;
   wanted.first = {read_up_to_ + 1};
   wanted.last = {last_found_};
   wanted.max_bytes = {backlog_bytes};
   send(log_writer_, msg::readlog_atom::value, wanted);
+}
+
+/// The orders may have been made before the replay. With their history, this node's newest epoch would look like a fork.
+void sink_impl::read_history() {
+  request(replay_, caf::infinite, msg::read_atom::value, msg::consistency::local)
+      .then([this](const msg::read_result& read) {
+        if (const auto fence =
+                read.view ? read.view->get(msg::cluster_prefix, msg::fence_key) : msg::object_ref())
+          plan_->on_replayed(msg::parse_fence(fence->json).value_or(msg::fence_record{}));
+        open_link();
+      });
 }
 
 void sink_impl::hand_over(const raft::ev::log_entries& read) {

@@ -72,6 +72,7 @@ private:
   /// What the log holds and replay has not applied is read in pieces; the stream begins after it.
   void begin(const msg::log_digest& end);
   void read_on();
+  void read_history();
   void hand_over(const raft::ev::log_entries& read);
   void open_link();
   void perform(sink_steps steps);

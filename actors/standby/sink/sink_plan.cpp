@@ -93,6 +93,12 @@ void sink_plan::follow(const msg::sink_orders& orders) {
     history_ = orders.history;
 }
 
+void sink_plan::on_replayed(const msg::fence_record& history) {
+  news_.replayed = history.now.which;
+  if (history.now.which > history_.now.which)
+    history_ = history;
+}
+
 std::optional<msg::stream::hello> sink_plan::hello() {
   if (!unsynced_.empty() || base_)
     return std::nullopt;

@@ -50,6 +50,8 @@ public:
   explicit sink_plan(own_log log);
 
   void follow(const msg::sink_orders& orders);
+  /// The epochs in the store once the whole log has been applied. Call it before the first hello().
+  void on_replayed(const msg::fence_record& history);
   /// The first frame of a connection. Nothing while entries of the last one are on their way to the disk.
   [[nodiscard]] std::optional<msg::stream::hello> hello();
   [[nodiscard]] sink_steps on_frame(const msg::stream_frame& frame);

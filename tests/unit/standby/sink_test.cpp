@@ -1,6 +1,8 @@
 // The sink between a log's writer and a replay that the test plays. Requirements: SYN-05, SYN-19.
 #include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/sink/sink_impl.hpp"
+#include "store/cluster_records.hpp"
+#include "store/object_store.hpp"
 #include "tests/unit/test_world.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -19,9 +21,19 @@ raft::entry logged(std::uint64_t index) {
 
 /// The two others of the group. The writer does at once what it is asked.
 struct played_group {
-  played_group() {
+  explicit played_group(const std::string& history = "") {
+    msg::transaction fence;
+    fence.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::fence_key), history});
+    if (!history.empty())
+      store.apply(1, std::move(fence));
     sink_config config;
     config.executor = loop.get_executor();
+    config.room = caf::actor_cast<decltype(config.room)>(
+        runtime::spawn_function(world.system(), [this]() -> caf::behavior {
+          return {[this](msg::sink_atom, const msg::sink_news_ptr& news) {
+            forked = forked || news->forked.has_value();
+          }};
+        }));
     sink = world.system().spawn<sink_impl>(directory->open("consensus", ""), std::move(config));
     const auto writer =
         runtime::spawn_function(world.system(), [this](caf::event_based_actor* self) -> caf::behavior {
@@ -58,6 +70,9 @@ struct played_group {
                 refused = outcomes->front().status;
               },
               [](msg::role_atom, const msg::role_info&) {},
+              [this](msg::read_atom, msg::consistency) {
+                return msg::read_result{store.view(), {}};
+              },
           };
         });
     caf::anon_send(sink, msg::attach_atom::value, runtime::test_wiring(sink, replay, writer));
@@ -79,6 +94,7 @@ struct played_group {
     world.settle();
   }
 
+  holdfast::replay::object_store store;
   boost::asio::io_context loop;
   runtime::test_world world;
   runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>();
@@ -86,6 +102,7 @@ struct played_group {
   std::vector<raft::entry> written;
   std::vector<std::uint64_t> applied;
   std::optional<raft::outcome_status> refused;
+  bool forked = false;
 };
 
 } // namespace
@@ -102,6 +119,23 @@ TEST_CASE("SYN-05 what the log holds takes effect first, then what comes, exactl
   CHECK(group.written[0].term.value == 7);
   CHECK(group.written[0].payload == payload);
   CHECK(group.applied == std::vector<std::uint64_t>{3, 4, 5});
+}
+
+TEST_CASE("an epoch that was replayed after the orders were made is no fork") {
+  const auto first = msg::next_fence({}, {{1, "a"}, 1}, 0, false);
+  const auto second = msg::next_fence(first, {{2, "b"}, 3}, 0, false);
+  for (const bool has_second : {true, false}) {
+    played_group group(msg::to_json(has_second ? second : first));
+    auto orders = std::make_shared<msg::sink_orders>();
+    orders->history = first;
+    caf::anon_send(group.sink, msg::orders_atom::value, msg::sink_orders_ptr(orders));
+    msg::stream::welcome welcome;
+    welcome.now = second.now.which;
+    welcome.history = msg::to_json(second);
+    welcome.last = 4;
+    group.hear(welcome);
+    CHECK(group.forked == !has_second);
+  }
 }
 
 TEST_CASE("SYN-19 a node that follows takes no write, and says that it surely took none") {
