@@ -128,7 +128,8 @@ key_response put_key(request_context& ctx) {
   change.sealed = ctx.query_flag("sealed");
   if (const auto ttl = ctx.head().query_value("ttl"))
     change.ttl_ms = parse_key_lifetime(key, *ttl);
-  change.value = co_await ctx.body(msg::limit("key-value"));
+  constexpr auto max_bytes = msg::limit("key-value"); // GCC 14 rejects a consteval call inside co_await
+  change.value = co_await ctx.body(max_bytes);
   co_return co_await write_keys(ctx, wanted);
 }
 
