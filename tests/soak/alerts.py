@@ -28,6 +28,7 @@ from upgrade_tools import Clients  # noqa: E402
 from vip_rig import enter_file  # noqa: E402
 
 AT_ONCE = 3
+LASTING_FINDINGS = {"R11": "member-unhealthy", "R12": "health-check-fails"}  # these faults outlast the move of the role
 WATCHED_FOR = 60  # seconds after the scenario's last step
 
 
@@ -52,6 +53,7 @@ def watch_scenario(chaos, scenario):
     runner's network."""
     text = scenario.read_text()
     wanted = {("HoldfastRoleMoved", re.search(r"^expect moved by (\w+)", text, re.M)[1])}
+    wanted |= {("HoldfastFinding", LASTING_FINDINGS[rule]) for _, rule in wanted if rule in LASTING_FINDINGS}
     with tempfile.TemporaryDirectory(prefix="holdfast-alerts-") as name:
         folder = pathlib.Path(name)
         text = text.replace("wait for new-active within", "wait")  # R10 comes at an index, and so maybe during the first wait
