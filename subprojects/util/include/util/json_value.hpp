@@ -1,6 +1,5 @@
 // JSON values for all programs: bounded parsing, compact and indented text, comparison by value.
-// RapidJSON does the parsing and the writing; this file adds the limits and the rules of RFC 6902 §4.6.
-// Pure: any thread, no clock.
+// RapidJSON does the parsing and the writing; this file adds the limits and the rules of RFC 6902 §4.6. Pure: any thread, no clock.
 #pragma once
 
 #include "util/result.hpp"
@@ -9,6 +8,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
