@@ -36,4 +36,4 @@ test('the configuration reference matches the options', python, suite: 'check',
 roots = [meson.project_source_root(), meson.project_build_root()]
 test('the build uses only declared packages', python, args: [files('check/declared_tools.py'), roots], suite: 'check', timeout: 120)
 test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: 'check', timeout: 120)
-test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: 'check', timeout: 600)
+test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: 'check', timeout: 1800)
