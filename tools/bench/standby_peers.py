@@ -180,6 +180,8 @@ class PostgresPair:
         times = sorted(int(line.split()[2]) for file in self.folder.glob("times.*") for line in file.read_text().splitlines())
         for file in self.folder.glob("times.*"):
             file.unlink()
+        if not times:  # -T includes the time to connect
+            raise AssertionError(f"pgbench committed nothing with {clients} clients in {seconds} s; raise --seconds")
         return {"rate": float(re.search(r"tps = ([\d.]+)", out).group(1)), "p50_us": times[len(times) // 2]}
 
     def writer(self, node, timeout):

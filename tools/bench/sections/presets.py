@@ -44,6 +44,8 @@ def lan_load(bench: Any) -> None:
     try:
         system.start().fill(1000, 256)
         before = elections()
+        if not before:
+            raise AssertionError("the first election is not in the logs, so later ones cannot be counted")
         rates = [generate(system, mode="put", seconds=20)["rate"] for _ in range(3 * minutes)]
         bench.table.add(f"lan: elections in {minutes} minutes of load", "", [elections() - before], None, ("value", "<=", 0))
         bench.table.add("lan: puts meanwhile, 64 clients", "/s", rates)
