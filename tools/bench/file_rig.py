@@ -79,7 +79,7 @@ def three_readers(ours, name, size, rounds):
 
 
 def add_last_byte(bench, size, link, ends):
-    bench.table.add(f"last byte of {sized(size)} to the answer, {link}", "ms", ends, goal=("worst", "<=", 1000))
+    bench.table.add(f"last byte of {sized(size)} to the response, {link}", "ms", ends, goal=("worst", "<=", 1000))
 
 
 class Writes:
