@@ -4,6 +4,7 @@
 #include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -26,11 +27,6 @@ std::string prefixed(std::string_view key, std::string text) {
 const value* list_at(const value& object, std::string_view name) {
   const auto* found = json::member(object, name);
   return found && found->IsArray() ? found : nullptr;
-}
-
-bool is_available(std::string_view stored) {
-  // Stored objects are compact and carry the field exactly once at the top level, ahead of all free text.
-  return stored.substr(0, 64).find("\"Available\":false") == std::string_view::npos;
 }
 
 /// An order to the agent ("stage:x", "action:y") where the name of an object may stand.
@@ -111,19 +107,24 @@ private:
       return;
     std::vector<std::string> lacking;
     bool one_is_whole = false;
+    // A deletion that has not reached this object yet must not pass for a defect that an earlier release tolerated.
+    bool deletion_pending = false;
     for (auto& set : desc_.rules->files(object_)) {
       const auto lacked = lacking.size();
       for (auto& file : set) {
         msg::work_meter::spend();
-        if (!draft_.exists(file.prefix, file.path))
+        if (!draft_.exists(file.prefix, file.path)) {
           lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " does not exist");
+          deletion_pending |= draft_.exists(revalidation_prefix, ref_head(file.prefix, file.path));
+        }
         out_.relied.push_back({file.prefix, std::move(file.path)});
       }
       one_is_whole = one_is_whole || lacking.size() == lacked;
     }
     if (!one_is_whole)
       for (auto& text : lacking) {
-        out_.rule_violations.push_back(prefixed(key_, text));
+        if (!deletion_pending)
+          out_.rule_violations.push_back(prefixed(key_, text));
         missing(std::move(text), true);
       }
   }
@@ -166,8 +167,7 @@ private:
     }
     if (!is_available(*target))
       missing(std::string(ref.label) + " " + std::string(name) + " is not available", !desc_.strict);
-    if (!ref.barred_by.empty() &&
-        target->find(json::quoted(ref.barred_by) + ":true") != std::string_view::npos)
+    if (is_barred(ref, *target))
       missing(std::string(ref.label) + " " + std::string(name) + " does not allow " +
                   std::string(desc_.singular) + " assignments, it has the " + std::string(ref.barred_by) +
                   " flag.",
@@ -182,6 +182,16 @@ private:
 };
 
 } // namespace
+
+bool is_available(std::string_view stored) {
+  // Stored objects are compact and carry the field exactly once at the top level, ahead of all free text.
+  return stored.substr(0, 64).find("\"Available\":false") == std::string_view::npos;
+}
+
+bool is_barred(const reference& ref, std::string_view target) {
+  return !ref.barred_by.empty() &&
+         target.find(json::quoted(ref.barred_by) + ":true") != std::string_view::npos;
+}
 
 verdict validate(const kind& desc, std::string_view key, const value& object,
                  const transaction_draft& draft) {

@@ -26,6 +26,10 @@ struct verdict {
   bool refusals_inherited = false; ///< the stored object already lists all of `refused` in its Errors
 };
 
+[[nodiscard]] bool is_available(std::string_view stored);
+/// True if the stored `target` has the flag that forbids this reference.
+[[nodiscard]] bool is_barred(const reference& ref, std::string_view target);
+
 /// Judges a full object against its prefix and against what the draft will hold. For machines a missing
 /// reference refuses the write; for all others it makes the object unavailable.
 [[nodiscard]] verdict validate(const kind& desc, std::string_view key, const json::value& object,

@@ -30,19 +30,28 @@ constexpr std::size_t max_added_operations = 8000;
 /// Ends the propagation in a cycle of profiles.
 constexpr std::size_t max_changes_per_object = 16;
 
-enum class standing : std::uint8_t { absent, unavailable, available };
+/// All that the validation of a dependant reads of an object.
+struct standing {
+  bool exists = false;
+  bool available = false;
+  bool barred = false; ///< see reference::barred_by
 
-standing standing_of(std::optional<std::string_view> text) {
+  bool operator==(const standing&) const = default;
+};
+
+standing standing_of(std::string_view prefix, std::optional<std::string_view> text) {
   if (!text)
-    return standing::absent;
-  // Stored objects are compact and begin with the validation group.
-  return text->substr(0, 64).find("\"Available\":false") == std::string_view::npos ? standing::available
-                                                                                   : standing::unavailable;
+    return {};
+  standing out{.exists = true, .available = is_available(*text)};
+  for (const auto& desc : all_kinds())
+    for (const auto& ref : desc.references)
+      out.barred = out.barred || (ref.target == prefix && is_barred(ref, *text));
+  return out;
 }
 
 standing standing_before(const transaction_draft& draft, std::string_view prefix, std::string_view key) {
   const auto stored = draft.base().get(prefix, key);
-  return standing_of(stored ? std::optional<std::string_view>(stored->json) : std::nullopt);
+  return stored ? standing_of(prefix, stored->json) : standing{};
 }
 
 name_pair dependant_named(std::string_view row) {
@@ -84,6 +93,15 @@ std::optional<revalidated_object> revalidate(const transaction_draft& draft, con
   return revalidated_object{std::move(changed), std::move(result)};
 }
 
+/// True if this changes the object's availability.
+bool put_revalidated(transaction_draft& draft, const name_pair& name, revalidated_object object) {
+  const bool changed =
+      is_available(draft.get(name.prefix, name.key).value_or("")) != is_available(object.text);
+  draft.put(name.prefix, name.key, std::move(object.text));
+  rely(draft, object.result);
+  return changed;
+}
+
 /// An active member of an earlier release would never rewrite the deferred objects.
 bool format_allows_deferral(const msg::object_view& view) {
   const auto facts = msg::read_cluster_facts(view);
@@ -98,15 +116,13 @@ public:
   /// Objects of strict kinds, which are the machines, come last: nothing refers to them, and each is then validated once.
   void run(std::deque<name_pair> changed) {
     work_ = std::move(changed);
-    std::map<std::string, std::pair<standing, std::size_t>>
-        seen; // by ref_head(): last state, number of changes
+    std::map<std::string, std::size_t> seen; // number of changes by ref_head()
     for (; !work_.empty(); work_.pop_front()) {
       msg::work_meter::spend(32);
       const auto& [prefix, key] = work_.front();
       const auto target = ref_head(prefix, key);
-      auto& [last, changes] = seen.try_emplace(target, standing_before(draft_, prefix, key), 0).first->second;
-      const auto now = standing_of(draft_.get(prefix, key));
-      if (std::exchange(last, now) != now && ++changes <= max_changes_per_object)
+      // Also if the change was undone meanwhile, because a dependant may have been validated in between.
+      if (++seen[target] <= max_changes_per_object)
         update_dependants(target, false);
     }
     left_ = batch_budget;
@@ -159,9 +175,8 @@ private:
         return false;
       }
       left_.bytes -= counts ? std::min(left_.bytes, next->text.size()) : 0;
-      draft_.put(name.prefix, name.key, std::move(next->text));
-      rely(draft_, next->result);
-      work_.push_back(name);
+      if (put_revalidated(draft_, name, std::move(*next)))
+        work_.push_back(name);
     }
     if (strict)
       validated_.insert(ref_head(name.prefix, name.key));
@@ -191,11 +206,44 @@ private:
 
 } // namespace
 
+void revalidate_written(transaction_draft& draft) {
+  struct written_object {
+    name_pair name;
+    std::size_t changes = 0;
+    bool queued = true;
+  };
+  std::deque<written_object> objects;
+  std::deque<written_object*> queue;
+  std::map<std::string, std::vector<written_object*>> dependants; // by ref_head()
+  draft.each_change([&](std::string_view prefix, std::string_view key, bool) {
+    const auto* desc = find_kind(prefix);
+    const auto text = draft.get(prefix, key);
+    if (!desc || desc->references.empty() || !text)
+      return;
+    objects.push_back({.name = {std::string(prefix), std::string(key)}});
+    queue.push_back(&objects.back());
+    const auto fields = projection::all_fields().parse(*msg::object_ref(*text, {}));
+    for (const auto& ref : desc->references)
+      for (const auto& target : referred(ref, fields))
+        dependants[ref_head(ref.target, target)].push_back(&objects.back());
+  });
+  for (; !queue.empty(); queue.pop_front()) {
+    msg::work_meter::spend(32);
+    auto& [name, changes, queued] = *queue.front();
+    queued = false;
+    auto next = revalidate(draft, name);
+    if (next && put_revalidated(draft, name, std::move(*next)) && ++changes <= max_changes_per_object)
+      for (auto* dependant : dependants[ref_head(name.prefix, name.key)])
+        if (!std::exchange(dependant->queued, true))
+          queue.push_back(dependant);
+  }
+}
+
 void settle_references(transaction_draft& draft) {
   std::vector<name_pair> changed;
   draft.each_change([&](std::string_view prefix, std::string_view key, bool) {
     const bool can_be_target = !is_hidden_prefix(prefix) || !msg::public_name(prefix).empty();
-    if (can_be_target && standing_of(draft.get(prefix, key)) != standing_before(draft, prefix, key))
+    if (can_be_target && standing_of(prefix, draft.get(prefix, key)) != standing_before(draft, prefix, key))
       changed.push_back({std::string(prefix), std::string(key)});
   });
   if (!changed.empty())

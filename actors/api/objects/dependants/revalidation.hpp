@@ -2,9 +2,14 @@
 // change's own transaction and records the rest, which the active member then rewrites in batches. Pure; any thread.
 #pragma once
 
+#include "actors/api/objects/transaction_draft.hpp"
 #include "store/object_view.hpp"
 
 namespace holdfast::api {
+
+/// Validates the draft's own objects against each other. put_object() sees only those that were put before, so a write of
+/// objects that refer to each other calls this before settle_references().
+void revalidate_written(transaction_draft& draft);
 
 /// Progress is not stored: a new active member starts over, and skips the objects that are up to date.
 struct revalidation_cursor {

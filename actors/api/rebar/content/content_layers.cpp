@@ -2,6 +2,7 @@
 
 #include "actors/api/access/grants.hpp"
 #include "actors/api/objects/delete_rules.hpp"
+#include "actors/api/objects/dependants/revalidation.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
@@ -227,10 +228,13 @@ standing_object look_below(const transaction_draft& draft, pack& p, const conten
   return out;
 }
 
-void insert(transaction_draft& draft, pack& p, const content_request& request,
+/// Inserts either the objects of strict kinds or all others.
+void insert(transaction_draft& draft, pack& p, const content_request& request, bool strict,
             std::vector<std::string>& why) {
   const auto name = p.name();
   visit_objects(p, [&](const kind& desc, std::string_view key, value& raw) {
+    if (desc.strict != strict)
+      return;
     const std::string where = std::string(desc.name) + ":" + std::string(key);
     check_object(request, desc, draft.base().get(desc.name, key) ? "update" : "create", key);
     auto below = look_below(draft, p, request, desc, key);
@@ -347,7 +351,10 @@ write_plan plan_content_put(const msg::view_ptr& view, const content_request& re
   // The old version leaves first, so that objects which the new one does not have are gone.
   if (auto before = stored_pack(draft, name))
     withdraw(draft, *before, request, "update");
-  insert(draft, p, request, why);
+  insert(draft, p, request, false, why);
+  revalidate_written(draft);
+  // Strict objects are refused if a reference is unavailable, so they come last.
+  insert(draft, p, request, true, why);
   if (!why.empty())
     refuse(name, request.method, std::move(why), http_status::unprocessable_content);
   check_added_objects(draft, request, name);
@@ -373,6 +380,7 @@ write_plan plan_content_delete(const msg::view_ptr& view, const content_request&
     refuse(name, method, {"No such content store"}, http_status::not_found);
   draft.remove(contents_prefix, name);
   withdraw(draft, *p, request, "delete");
+  revalidate_written(draft);
   settle_users(draft);
   settle_references(draft);
   write_plan plan;
