@@ -269,3 +269,20 @@ TEST_CASE("fleet: a pool move in several writes") {
                                       w.matching("machines?Pool=lab&PoolStatus=Free"))) != std::string::npos);
   CHECK(stopped.body.find("Nothing was changed") == std::string::npos);
 }
+
+TEST_CASE("fleet: a dependant of many objects of a pack is not validated for each of them") {
+  const auto work = [](int count) {
+    world w;
+    std::string names;
+    std::string tasks;
+    for (int n = 0; n < count; ++n) {
+      names += fmt::format(R"({}"t{}")", n == 0 ? "" : ",", n);
+      tasks += fmt::format(R"({0}"t{1}":{{"Name":"t{1}"}})", n == 0 ? "" : ",", n);
+    }
+    REQUIRE(w.post("contents", R"({"meta":{"Name":"os"},"sections":{"tasks":{)" + tasks + "}}}").status ==
+            201);
+    REQUIRE(w.post("stages", R"({"Name":"all","Tasks":[)" + names + "]}").status == 201);
+    return metered_work([&] { return w.put("contents/os", R"({"meta":{"Name":"os"}})"); });
+  };
+  CHECK(work(1200) < 5 * work(300));
+}

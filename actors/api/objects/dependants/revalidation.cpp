@@ -10,7 +10,7 @@
 #include "util/work_meter.hpp"
 
 #include <deque>
-#include <set>
+#include <map>
 
 namespace holdfast::api {
 
@@ -117,9 +117,9 @@ public:
   void run(std::deque<name_pair> changed) {
     work_ = std::move(changed);
     std::map<std::string, std::size_t> seen; // number of changes by ref_head()
-    for (; !work_.empty(); work_.pop_front()) {
+    for (; current_ < work_.size(); ++current_) {
       msg::work_meter::spend(32);
-      const auto& [prefix, key] = work_.front();
+      const auto& [prefix, key] = work_[current_];
       const auto target = ref_head(prefix, key);
       // Also if the change was undone meanwhile, because a dependant may have been validated in between.
       if (++seen[target] <= max_changes_per_object)
@@ -163,12 +163,14 @@ private:
 
   /// False if the object does not fit. One that the transaction writes anyway costs nothing.
   bool update(const name_pair& name, bool strict) {
-    if (strict && validated_.contains(ref_head(name.prefix, name.key)))
+    auto& changes_seen = validated_[ref_head(name.prefix, name.key)];
+    if (changes_seen > (strict ? 0 : current_))
       return true;
     const bool counts = !draft_.is_changed(name.prefix, name.key);
     if (counts && left_.objects == 0 && may_defer())
       return false;
     left_.objects -= counts && left_.objects > 0 ? 1 : 0;
+    const auto changes = work_.size();
     if (auto next = revalidate(draft_, name)) {
       if (counts && !fits(*next) && may_defer()) {
         left_.objects = 0;
@@ -178,8 +180,7 @@ private:
       if (put_revalidated(draft_, name, std::move(*next)))
         work_.push_back(name);
     }
-    if (strict)
-      validated_.insert(ref_head(name.prefix, name.key));
+    changes_seen = changes;
     return true;
   }
 
@@ -199,8 +200,10 @@ private:
   transaction_draft& draft_;
   std::size_t max_operations_;
   rewrite_budget left_ = referenced_budget;
-  std::deque<name_pair> work_;
-  std::set<std::string> validated_; ///< of strict kinds
+  std::deque<name_pair> work_; ///< every change of a standing, in order
+  std::size_t current_ = 0;    ///< index into work_
+  /// By ref_head(): the size of work_ when the object was last validated.
+  std::map<std::string, std::size_t> validated_;
   std::optional<bool> may_defer_;
 };
 
@@ -210,10 +213,14 @@ void revalidate_written(transaction_draft& draft) {
   struct written_object {
     name_pair name;
     std::size_t changes = 0;
-    bool queued = true;
+    bool queued = false;
   };
   std::deque<written_object> objects;
   std::deque<written_object*> queue;
+  const auto enqueue = [&queue](written_object* object) {
+    if (!std::exchange(object->queued, true))
+      queue.push_back(object);
+  };
   std::map<std::string, std::vector<written_object*>> dependants; // by ref_head()
   draft.each_change([&](std::string_view prefix, std::string_view key, bool) {
     const auto* desc = find_kind(prefix);
@@ -221,11 +228,12 @@ void revalidate_written(transaction_draft& draft) {
     if (!desc || desc->references.empty() || !text)
       return;
     objects.push_back({.name = {std::string(prefix), std::string(key)}});
-    queue.push_back(&objects.back());
     const auto fields = projection::all_fields().parse(*msg::object_ref(*text, {}));
     for (const auto& ref : desc->references)
-      for (const auto& target : referred(ref, fields))
+      for (const auto& target : referred(ref, fields)) {
         dependants[ref_head(ref.target, target)].push_back(&objects.back());
+        enqueue(&objects.back());
+      }
   });
   for (; !queue.empty(); queue.pop_front()) {
     msg::work_meter::spend(32);
@@ -234,8 +242,7 @@ void revalidate_written(transaction_draft& draft) {
     auto next = revalidate(draft, name);
     if (next && put_revalidated(draft, name, std::move(*next)) && ++changes <= max_changes_per_object)
       for (auto* dependant : dependants[ref_head(name.prefix, name.key)])
-        if (!std::exchange(dependant->queued, true))
-          queue.push_back(dependant);
+        enqueue(dependant);
   }
 }
 
