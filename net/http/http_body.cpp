@@ -8,7 +8,6 @@
 #include <boost/beast/http/error.hpp>
 
 #include <algorithm>
-#include <cstring>
 
 namespace holdfast::net {
 
@@ -55,8 +54,7 @@ asio::awaitable<bool> http_connection::continue_if_expected() {
 }
 
 std::size_t http_connection::take_buffered(std::span<std::byte> into) {
-  const auto n = std::min(into.size(), in_.size());
-  std::memcpy(into.data(), in_.data().data(), n);
+  const auto n = asio::buffer_copy(asio::buffer(into.data(), into.size()), in_.data());
   in_.consume(n);
   return n;
 }

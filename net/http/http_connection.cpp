@@ -15,7 +15,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <utility>
 
 namespace holdfast::net {
@@ -400,9 +399,7 @@ void http_connection::watch() {
   ahead_.resize(in_.size() == 0 ? waiting_room : busy_room);
   stream_->async_read_some(asio::buffer(ahead_), [self = shared_from_this()](error_code ec, std::size_t n) {
     self->watching_ = false;
-    const auto room = self->in_.prepare(n);
-    std::memcpy(room.data(), self->ahead_.data(), n);
-    self->in_.commit(n);
+    self->in_.commit(asio::buffer_copy(self->in_.prepare(n), asio::buffer(self->ahead_, n)));
     if (ec)
       self->mark_gone();
     else if (!self->gone_callbacks_.empty())
