@@ -25,6 +25,11 @@ bool load_reader_filter() {
     if (::seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, call, 0) != 0)
       return false;
   }
+#ifdef __SANITIZE_ADDRESS__
+  // The sanitizer calls this whenever an exception is thrown, and aborts if it fails.
+  if (::seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, SCMP_SYS(sigaltstack), 0) != 0)
+    return false;
+#endif
   const scmp_arg_cmp not_executable{2, SCMP_CMP_MASKED_EQ, PROT_EXEC, 0};
   return ::seccomp_rule_add_array(filter.get(), SCMP_ACT_ALLOW, SCMP_SYS(mmap), 1, &not_executable) == 0 &&
          ::seccomp_load(filter.get()) == 0; // also sets no_new_privs
