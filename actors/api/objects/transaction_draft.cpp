@@ -18,9 +18,7 @@ void transaction_draft::scan(std::string_view prefix,
       visit(key, object->json);
     return true;
   });
-  for (const auto& [key, json] : changed_)
-    if (key.first == prefix && json)
-      visit(key.second, *json);
+  each_put(prefix, "", [&](std::string_view key) { visit(key, get(prefix, key).value_or("")); });
 }
 
 void transaction_draft::count_key(std::string_view prefix, std::string_view key) {
