@@ -10,6 +10,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -18,6 +19,8 @@ from pathlib import Path
 
 LAST_EXEMPT_COMMIT = "0a671f55"
 SKIP = 77
+# Versions of clang-format demand contradictory layouts, and each version of clang-tidy adds checks. CI has this one.
+LLVM_VERSION = "14"
 LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
 # New source may call untyped modules, because those are exempt.
 MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
@@ -89,10 +92,21 @@ def tidy_commands(names: list[str], build: Path) -> Iterator[list[str]]:
                "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
 
 
+def skipped_for_version(tool: str) -> bool:
+    """A tool that is missing or broken is not skipped, so that running it fails."""
+    output = subprocess.run([tool, "--version"], capture_output=True, text=True).stdout if shutil.which(tool) else ""
+    version = re.search(r"version (\d+)\.", output)
+    if not version or version[1] == LLVM_VERSION:
+        return False
+    print(f"skipped: {tool} is version {version[1]}; to lint C++, put version {LLVM_VERSION} first in PATH or use Debian 12")
+    return True
+
+
 def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
     cpp, python, shell = ([str(path) for path in files if language(path) == kind] for kind in ("c++", "python", "shell"))
-    if cpp:
+    if cpp and not skipped_for_version("clang-format"):
         yield ["clang-format", "--dry-run", "--Werror", *cpp]
+    if cpp and not skipped_for_version("clang-tidy"):
         yield from tidy_commands(cpp, build)
     if shell:
         yield ["shellcheck", "--external-sources", *shell]

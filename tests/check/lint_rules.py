@@ -4,6 +4,7 @@
     lint_rules.py ROOT BUILD
 """
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -39,9 +40,11 @@ def check(source, real_build, root, build):
                                 capture_output=True, text=True)
         found = set(re.findall(r"== (\S+) failed", result.stdout))
         assert (found, result.returncode) == (tools, int(bool(tools))), result
+        return result.stdout
 
     (build / "ruff").symlink_to(real_build / "ruff")
     installed = set(FAULTS) if (build / "ruff/bin/ruff").exists() else set(FAULTS) - {"ruff"}
+    installed -= {tool for tool in ("clang-format", "clang-tidy") if b"version 14." not in subprocess.check_output([tool, "--version"])}
     (build / "compile_commands.json").write_text(json.dumps([{"file": "main.cpp", "command": "c++ -std=c++20 -c main.cpp"}]))
     for name in (".clang-format", ".clang-tidy", "ruff.toml"):
         shutil.copy(source / name, root)
@@ -66,6 +69,11 @@ def check(source, real_build, root, build):
     (root / "tests").rename(root / "old")
     commit()
     expect_findings(installed)
+
+    (build / "clang-format").write_text("#!/bin/sh\necho clang-format version 99.0.0\nexit 1\n")
+    (build / "clang-format").chmod(0o755)
+    os.environ["PATH"] = f"{build}:{os.environ['PATH']}"
+    assert "skipped: clang-format is version 99" in expect_findings(installed - {"clang-format"})
 
 
 if __name__ == "__main__":
