@@ -66,7 +66,8 @@ one_round() {
     sleep 0.01
   done
   mount -o loop "$scratch/file" "$live" 2>"$scratch/why" || skip "loop mount: $(cat "$scratch/why")"
-  "$writer" "$1" "$live" >"$scratch/acked" 2>"$scratch/complaint" &
+  # The writer exits when its disk fails. If the kill below interrupts its leak check, the sanitizer reports that.
+  LSAN_OPTIONS=detect_leaks=0 "$writer" "$1" "$live" >"$scratch/acked" 2>"$scratch/complaint" &
   writer_pid=$!
   sleep "$(printf '%d.%03d' $(($2 / 1000)) $(($2 % 1000)))"
   kill -0 "$writer_pid" 2>/dev/null || { cat "$scratch/complaint"; fail "the writer ended by itself"; }
