@@ -153,7 +153,9 @@ private:
   void spread_digest();
   void take_digest(const std::string& from, const std::string& bytes);
   void take_unreached(const std::string& active);
-  [[nodiscard]] msg::admin_result drain(std::uint32_t seconds);
+  /// Responds once the other members know, so that the caller's next request cannot overtake the drain.
+  admin_promise drain(std::uint32_t seconds);
+  void confirm_drains();
   [[nodiscard]] std::optional<msg::member_digest> digest_of(raft::node_id member) const;
   [[nodiscard]] std::vector<successor_candidate> candidates() const;
   [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;
@@ -232,8 +234,13 @@ private:
   msg::member_digest own_;
   msg::member_digest digest_told_;
   raft::instant next_digest_;
-  std::string own_figures_;     ///< of own_.illness
-  std::string leaving_figures_; ///< of own_.leaves_for
+  struct pending_drain {
+    raft::instant began;
+    admin_promise response;
+  };
+  std::deque<pending_drain> pending_drains_; ///< oldest first; each waits at most digest_book::fresh_for
+  std::string own_figures_;                  ///< of own_.illness
+  std::string leaving_figures_;              ///< of own_.leaves_for
   raft::instant leaving_until_;
   raft::term_t attempt_term_; ///< of the last hand-over by a rule
   priority_rule priority_;

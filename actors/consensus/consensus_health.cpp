@@ -121,8 +121,12 @@ void consensus_impl::spread_digest() {
 void consensus_impl::take_digest(const std::string& from, const std::string& bytes) {
   const auto id = raft::parse_node_id(from);
   const auto frame = msg::decode_digest(bytes);
-  if (id && frame && core_ && core_->members().find(*id) != nullptr)
-    digests_.take(*id, *frame, now());
+  if (!id || !frame || !core_ || core_->members().find(*id) == nullptr)
+    return;
+  const auto* previous = digests_.of(*id, now());
+  if (previous != nullptr && previous->draining != frame->digest.draining)
+    next_digest_ = {}; // the sender waits for the echo
+  digests_.take(*id, *frame, now());
 }
 
 void consensus_impl::take_unreached(const std::string& active) {
@@ -130,12 +134,27 @@ void consensus_impl::take_unreached(const std::string& active) {
   unreached_until_ = unreached_.is_nil() ? raft::instant{} : now() + unreached_counts_for;
 }
 
-msg::admin_result consensus_impl::drain(std::uint32_t seconds) {
-  config_.memory->drained_until = now() + std::chrono::seconds(seconds);
+consensus_impl::admin_promise consensus_impl::drain(std::uint32_t seconds) {
+  auto response = make_response_promise<admin_promise>();
+  const auto began = now();
+  config_.memory->drained_until = began + std::chrono::seconds(seconds);
+  next_digest_ = {};
   rest_from_rules_ = {};
   examine();
   consider_activation();
-  return {true, {}, false};
+  // The leader chooses the successor itself, and must respond before the virtual IP moves.
+  if (dead_ || !core_ || core_->is_leader())
+    response.deliver(msg::admin_result{true, {}, false});
+  else
+    pending_drains_.push_back({began, response});
+  return response;
+}
+
+void consensus_impl::confirm_drains() {
+  while (!pending_drains_.empty() && digests_.has_propagated(pending_drains_.front().began, now())) {
+    pending_drains_.front().response.deliver(msg::admin_result{true, {}, false});
+    pending_drains_.pop_front();
+  }
 }
 
 std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member) const {

@@ -11,6 +11,8 @@ void digest_book::take(raft::node_id from, const msg::digest_frame& frame, raft:
   its.digest = frame.digest;
   its.heard = now;
   its.stamp_us = frame.clocks.stamp_us;
+  // An echo from the future refers to the clock of a previous boot.
+  its.echo_us = std::cmp_less_equal(frame.clocks.echo_us, now.us) ? frame.clocks.echo_us : 0;
   note_exchange(its, frame.clocks, now);
 }
 
@@ -47,6 +49,16 @@ msg::clock_exchange digest_book::clocks_for(raft::node_id member, raft::instant 
     out.held_us = static_cast<std::uint64_t>((now - found->second.heard).count());
   }
   return out;
+}
+
+bool digest_book::has_propagated(raft::instant sent, raft::instant now) const {
+  const auto is_informed = [&](const auto& row) {
+    const page& its = row.second;
+    // Release 0.1.0 echoes nothing.
+    return now - its.heard >= fresh_for || its.digest.fit_alone ||
+           std::cmp_greater_equal(its.echo_us, sent.us);
+  };
+  return now - sent >= fresh_for || std::ranges::all_of(pages_, is_informed);
 }
 
 std::vector<msg::heard_digest> digest_book::rows(raft::instant now, std::int64_t wall_us) const {

@@ -26,6 +26,9 @@ public:
   /// What goes to that member with a digest now. `wall_us`: the time of day.
   [[nodiscard]] msg::clock_exchange clocks_for(raft::node_id member, raft::instant now,
                                                std::int64_t wall_us) const;
+  /// Whether no member still acts on a digest that this one sent before `sent`: each that is heard has echoed a later one, or
+  /// the earlier ones have expired.
+  [[nodiscard]] bool has_propagated(raft::instant sent, raft::instant now) const;
   /// The fresh ones.
   [[nodiscard]] std::vector<msg::heard_digest> rows(raft::instant now, std::int64_t wall_us) const;
   /// Drops members that have been silent for a minute.
@@ -40,6 +43,7 @@ private:
     msg::member_digest digest;
     raft::instant heard;
     std::uint64_t stamp_us = 0;
+    std::uint64_t echo_us = 0; ///< when this member sent the newest digest that the other has received
     std::deque<exchange> exchanges;
   };
 

@@ -41,6 +41,12 @@ boost::asio::awaitable<msg::cluster_answer> priorities::manage(msg::manage_prior
   if (!facts.global)
     co_return refused(outcome::unknown,
                       "The priorities cannot be read now: it is safe to repeat the command");
+  // The caller's next request may be a switchover, which does not wait for upkeep to refresh the records.
+  if (auto& cached = known_.records.global) {
+    cached->priorities = facts.global->priorities;
+    cached->failback = facts.global->failback;
+    tell_consensus();
+  }
   msg::priority_list out{facts.global->failback};
   for (const auto& [id, record] : facts.members)
     out.members.push_back(

@@ -14,7 +14,7 @@ import _paths  # noqa: F401
 from cluster_harness import Cluster, node_serves
 from cluster_tools import expect, own_id, quietly
 from harness import Workplace, wait_for
-from steady import STEADY_ACTIVE
+from steady import STEADY_ACTIVE, freeze
 
 HAND_OVER_COUNTS_FOR = 5.5  # s; until then whoever wins an election takes itself for the member that a person named
 
@@ -83,6 +83,40 @@ def test_drain(cluster):
         drain(node, 0)
 
 
+def test_drain_waits_for_the_leader(cluster):
+    """Otherwise the caller's next request could reach the leader first, and move the role to the drained member."""
+    first, _, third = cluster.nodes
+    for seconds in (600, 0):
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            freeze(first)
+            response = beside.submit(drain, third, seconds)
+            early = concurrent.futures.wait([response], timeout=0.2).done
+            first.process.send_signal(signal.SIGCONT)
+            expect(not early, f"a drain of {seconds} s was confirmed before the leader knew of it")
+            expect(response.result() == 200, "the drain")
+        if seconds:
+            expect(hand_over(first, own_id(third))[0] == 409, "the role was handed to a drained member")
+
+
+def test_priority_applies_at_once(cluster):
+    """A suspended `transfer` actor delays the periodic refresh of the settings, which must not be what applies a priority."""
+    first, second, third = cluster.nodes
+
+    def set_priority(node, priority):
+        first.client().call("POST", "system/consensus/priorities", {"Member": own_id(node), "Priority": priority})
+
+    for preferred in (second, third):
+        first.client().call("POST", "system/actors/transfer/suspend")
+        for priority in (1, 200):
+            set_priority(preferred, priority)
+        expect(hand_over(first)[0] == 200, "the switchover")
+        first.client().call("POST", "system/actors/transfer/resume")
+        expect(cluster.active() is preferred, "the switchover ignored a priority that had been confirmed")
+        expect(hand_over(preferred, own_id(first))[0] == 200, "the switchover back")
+        becomes_active(cluster, first, "it was named")
+        set_priority(preferred, 100)
+
+
 def test_crashes(cluster):
     """C-22: three crashes in ten minutes."""
     first, second, third = cluster.nodes
@@ -101,7 +135,7 @@ def test_crashes(cluster):
     drain(third, 600)
     drain(first, 600)
     cluster.put(first, "nobody-is-better", "")
-    expect(cluster.active() is first, "a drain gave the role to the member that keeps ending")
+    expect(cluster.active() is first, "the role moved to a member that is drained or keeps ending")
     for node in (third, first):
         drain(node, 0)
     time.sleep(HAND_OVER_COUNTS_FOR)
@@ -113,7 +147,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     with Workplace(sys.argv[1]) as workplace:
         cluster = Cluster(workplace, 3, STEADY_ACTIVE)
-        for test in (test_newcomer, test_drain, test_crashes):
+        for test in (test_newcomer, test_drain, test_drain_waits_for_the_leader, test_priority_applies_at_once, test_crashes):
             test(cluster)
             print(test.__name__, flush=True)
 

@@ -61,3 +61,41 @@ TEST_CASE("the shortest exchange gives the other member's clock, also after eith
   CHECK(own.of(there, now + 2s) == nullptr);
   CHECK(own.rows(now + 2s, wall()).empty());
 }
+
+TEST_CASE("a digest has propagated when every member that is heard has echoed it") {
+  const auto quick = *raft::parse_node_id("11111111-2222-4333-8444-555555555555");
+  const auto slow = *raft::parse_node_id("22222222-2222-4333-8444-555555555555");
+  const raft::instant earlier{4'000'000};
+  const auto sent = earlier + 1s;
+  consensus::digest_book book;
+  const auto echo = [&](raft::node_id from, raft::instant stamp, raft::instant now) {
+    msg::digest_frame frame;
+    frame.clocks.echo_us = static_cast<std::uint64_t>(stamp.us);
+    book.take(from, frame, now);
+  };
+  echo(slow, earlier, earlier);
+  echo(quick, sent, sent + 1ms);
+  CHECK_FALSE(book.has_propagated(sent, sent + 1ms));
+
+  SUBCASE("the last echo arrives") {
+    echo(slow, sent, sent + 2ms);
+    CHECK(book.has_propagated(sent, sent + 2ms));
+  }
+  SUBCASE("a member falls silent") {
+    CHECK_FALSE(book.has_propagated(sent, sent + 999ms));
+    CHECK(book.has_propagated(sent, sent + 1s));
+  }
+  SUBCASE("a member sends but does not receive") {
+    echo(slow, earlier, sent + 1s);
+    CHECK_FALSE(book.has_propagated(sent, sent + 1999ms));
+    CHECK(book.has_propagated(sent, sent + 2s));
+  }
+  SUBCASE("a member echoes the clock of a previous boot") {
+    echo(slow, sent + 1h, sent + 2ms);
+    CHECK_FALSE(book.has_propagated(sent, sent + 2ms));
+  }
+  SUBCASE("a member runs release 0.1.0") {
+    book.take(slow, *msg::decode_digest("\1\1"), sent + 2ms);
+    CHECK(book.has_propagated(sent, sent + 2ms));
+  }
+}
