@@ -232,6 +232,7 @@ class Workplace:
         return self
 
     def __exit__(self, kind, error, trace):
+        exited = {node: node.process.returncode for node in self.nodes if node.process and node.process.poll() is not None}
         for node in self.nodes:
             if node.process and node.process.poll() is None:
                 node.process.send_signal(signal.SIGCONT)
@@ -242,6 +243,8 @@ class Workplace:
             print(f"kept for inspection: {self.path}", file=sys.stderr)
             for node in self.nodes:
                 print(f"--- {node.log_path}\n{node.log_tail()}", file=sys.stderr)
+            for node, status in exited.items():  # a crash leaves nothing in the log
+                print(f"{node.log_path}: the daemon had exited with status {status}", file=sys.stderr)
 
 
 def need_root():
