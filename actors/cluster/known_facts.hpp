@@ -56,6 +56,7 @@ struct known_facts {
   const std::shared_ptr<void> changing_identity = std::make_shared<int>();
 
   /// The configuration in effect; null while consensus has not spoken in its present life.
+  /// It can become null during any co_await, so copy the pointer first or check it again.
   [[nodiscard]] const msg::members_ptr& members() const { return members_.get(); }
   void set_members(msg::members_ptr next) { members_.set(std::move(next)); }
   /// Returns with the next configuration, at `until`, or when the node ends.

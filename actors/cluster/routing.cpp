@@ -62,7 +62,7 @@ void routing::show() {
 }
 
 void routing::journal_members(const std::vector<msg::routed_member>& now) {
-  if (now.empty())
+  if (now.empty() || !known_.members())
     return;
   const auto tell = [this](const char* event, const msg::routed_member& one, const char* what) {
     msg::log_line(event)

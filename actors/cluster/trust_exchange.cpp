@@ -219,6 +219,9 @@ awaitable<bool> trust_exchange::renew() {
 }
 
 awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
+  const auto members = known_.members();
+  if (!members)
+    co_return "consensus is restarting";
   const auto raw = net::from_base64(known_.public_key_of(raft_id));
   const auto key = raw ? net::public_key::from_raw(*raw) : std::nullopt;
   std::string why;
@@ -238,7 +241,7 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
     co_return given.failure.message;
   if (given.status != 200 || !msg::parse_object(given.body, doc))
     co_return "it returned status " + std::to_string(given.status) + " " + given.body.substr(0, 300);
-  const exchange_terms terms{.cluster = to_string(known_.members()->cluster),
+  const exchange_terms terms{.cluster = to_string(members->cluster),
                              .asker = self,
                              .answerer = raft_id,
                              .nonce = nonce,
@@ -262,6 +265,10 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
   if (client.last_fingerprint() != terms.fingerprint ||
       !holds(*key, answer_text(terms, roots), msg::text_at(body, "Signature")))
     co_return unsigned_answer;
+  // A join may have begun meanwhile, and the roots of the former cluster must not replace those of the new one.
+  const auto current = known_.members();
+  if (!current || current->cluster != members->cluster || current->self != members->self)
+    co_return "this node's membership changed during the exchange";
   co_return co_await take(roots, renewed);
 }
 

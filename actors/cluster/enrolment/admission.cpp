@@ -196,6 +196,8 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
     co_return refused(outcome::invalid, api_error);
   std::vector<join_member> list;
   const auto members = known_.members(); // they may change while one is asked
+  if (!members)
+    co_return refused(outcome::unavailable, "Consensus is restarting on this member: try again in a moment");
   for (const auto& member : members->members) {
     const auto id = to_string(member.id);
     if (known_.to_consensus_id(id) == who.replaces)

@@ -325,14 +325,15 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
     co_return refused(outcome::unavailable, "This node's log could not be moved to the newest format (" +
                                                 gate.reason + "): try again in a moment");
   const auto view = co_await node_.view(msg::consistency::local);
-  if (!view || !known_.members())
+  const auto members = known_.members();
+  if (!view || !members)
     co_return refused(outcome::unavailable, "This node's store does not respond: try again in a moment");
   const auto next = founded_state(posted, dissolved_roots(*view));
   const auto guard = known_.changing_identity;
-  auto written = co_await write_founding(next);
+  auto written = co_await write_founding(next, members->cluster);
   if (!written.ok())
     co_return written;
-  co_return co_await settle_founding(next);
+  co_return co_await settle_founding(next, members->self);
 }
 
 /// What the operator's settings make of this node's own state, with the first root and token of the cluster.
@@ -351,7 +352,8 @@ msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
   return next;
 }
 
-awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& next) {
+awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& next,
+                                                         raft::cluster_id cluster_id) {
   const auto old = *known_.state;
   // First what no log tells again: should this process end now, the next start completes the rest.
   auto local = old;
@@ -364,8 +366,8 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   local.roots = next.roots; // the log has their keys sealed, for whoever holds one of them
   if (const auto error = co_await files_.keep_state(std::move(local)); !error.empty())
     co_return refused(outcome::failed, "The settings of this node could not be saved: " + error);
-  auto tx = founding_transaction(next, to_string(known_.members()->cluster), config_.hostname,
-                                 record_of(next, known_, config_));
+  auto tx =
+      founding_transaction(next, to_string(cluster_id), config_.hostname, record_of(next, known_, config_));
   const auto& global = known_.records.global;
   const bool of_pair = global && !global->consensus_enabled; // its record becomes the cluster's
   tx.preconditions.push_back({std::string(msg::cluster_prefix),
@@ -383,10 +385,10 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
                         "): check the state, then repeat the command");
 }
 
-awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next) {
+awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next, raft::node_id self) {
   raft::membership_change change;
   change.kind = raft::change_kind::set_address;
-  change.id = known_.members()->self;
+  change.id = self;
   change.address = next.consensus_addr;
   const auto moved = co_await node_.change_members(change);
   if (const auto error = co_await files_.keep_state(std::move(next)); !error.empty())

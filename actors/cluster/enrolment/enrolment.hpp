@@ -34,8 +34,8 @@ private:
   answer_t found(msg::ha_state posted);
   [[nodiscard]] msg::ha_state founded_state(const msg::ha_state& posted,
                                             const std::vector<msg::trust_root>& earlier) const;
-  answer_t write_founding(const msg::ha_state& next);
-  answer_t settle_founding(msg::ha_state next);
+  answer_t write_founding(const msg::ha_state& next, raft::cluster_id cluster_id);
+  answer_t settle_founding(msg::ha_state next, raft::node_id self);
   boost::asio::awaitable<std::string> script_defect(std::string path);
   /// Empty if this node may create a cluster with that state.
   boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, bool force);

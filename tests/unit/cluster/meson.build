@@ -2,5 +2,6 @@ test('cluster', executable('unit_cluster', 'certificate_rules_test.cpp', 'change
   'setup_rules_test.cpp',
   dependencies: [cluster_dep, unit_dep], override_options: unit_options), suite: 'pure', timeout: 60)
 # Parts of the actor, without the others.
-test('cluster: the exchange of trust', executable('unit_cluster_parts', 'join_moves_test.cpp', 'member_protocol_test.cpp', 'trust_exchange_test.cpp', dependencies: [cluster_dep, unit_dep],
+test('cluster: the exchange of trust', executable('unit_cluster_parts', 'join_moves_test.cpp', 'member_protocol_test.cpp', 'trust_exchange_test.cpp',
+  'trust_renewal_test.cpp', dependencies: [cluster_dep, unit_dep],
   override_options: unit_options), suite: 'pure', timeout: 60)
