@@ -33,9 +33,10 @@ enum class actor_command : std::uint8_t {
   resume,
   revive, ///< starts a group that had failed permanently
   renew,  ///< restarts the actor's group at once, which counts as no failure
+  stall,  ///< the actor behaves as if it were stuck, until a supervisor restarts it
 };
-inline constexpr std::array<std::string_view, 5> actor_command_names{"kill", "suspend", "resume", "revive",
-                                                                     "renew"};
+inline constexpr std::array<std::string_view, 6> actor_command_names{"kill",   "suspend", "resume",
+                                                                     "revive", "renew",   "stall"};
 
 struct restart_plan; // messages/restart_plan.hpp
 using restart_plan_ptr = std::shared_ptr<const restart_plan>;
@@ -100,6 +101,7 @@ struct consensus_status {
   std::string write_refusal;              ///< why writes fail now; empty: they work
   std::vector<std::string> successors;    ///< raft ids of those that could take over at once, the best first
   std::vector<service_status> services{}; ///< of this host
+  std::vector<part_fault> faults{};       ///< of this member: own.faults with their reasons
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).

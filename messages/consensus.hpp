@@ -189,9 +189,8 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<chunk_atom, snapshot_bytes_ptr>,
     /// From replay: why its state cannot be trusted; empty: it can (again).
     caf::reacts_to<judged_atom, std::string>,
-    // From the supervisor and the API.
-    caf::reacts_to<health_atom, bool, std::string>, caf::reacts_to<caf::tick_atom>,
-    caf::replies_to<status_atom>::with<consensus_status>,
+    // From the API.
+    caf::reacts_to<caf::tick_atom>, caf::replies_to<status_atom>::with<consensus_status>,
     caf::replies_to<members_atom, raft::membership_change>::with<admin_result>,
     /// Hand-over: target (nil: the best candidate), milliseconds until it is given up.
     caf::replies_to<transfer_atom, raft::node_id, std::uint64_t>::with<admin_result>>;

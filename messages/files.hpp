@@ -158,6 +158,7 @@ struct files_fitness {
   bool full = false;
   std::vector<raft::node_id> whole; ///< other voters that lack nothing, heard of within 1 s
   std::vector<raft::node_id> roomy; ///< those of them that have room for more
+  std::string root_trouble{};       ///< why the file root cannot be used; empty: it can
   bool operator==(const files_fitness&) const = default;
 };
 
@@ -170,6 +171,7 @@ struct files_state {
   std::uint64_t missing_bytes = 0;
   std::uint64_t settled = 0; ///< small bodies of entries up to this log index are synced files here
   bool full = false;         ///< below the floor of free space, or over --files-limit
+  bool root_failed = false;  ///< it cannot use its file root, so what it holds is unknown
   bool operator==(const files_state&) const = default;
 };
 
@@ -214,6 +216,8 @@ struct files_status {
   std::string shares_tree_with;  ///< ConsensusID of a member on the same directory: the two are one copy
   std::string names_clash; ///< why two names may be one file here; empty: the file system tells all apart
   std::string trouble;     ///< why content does not arrive; empty: nothing is in the way
+  std::string root_trouble{}; ///< as in files_fitness
+  std::uint64_t repaired = 0; ///< of `bad`: those that a good copy has replaced
 };
 using files_status_ptr = std::shared_ptr<const files_status>;
 

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <string>
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::actor_health)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::host_vitals)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::watch_order)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::remote_down)
@@ -29,8 +30,8 @@ using remote_down_atom = caf::atom_constant<caf::atom("remotedown")>;
 
 /// consensus as those see it who look after this member.
 using supervised_actor = lease_source_actor::extend<
-    /// The supervisor works, and whether a critical group has failed for good. Four times a second.
-    caf::reacts_to<pulse_atom, bool>, caf::reacts_to<vitals_atom, host_vitals>,
+    /// From the supervisor, four times a second and at every change.
+    caf::reacts_to<pulse_atom, actor_health>, caf::reacts_to<vitals_atom, host_vitals>,
     /// How many calls in a row this member's own listener has not answered.
     caf::reacts_to<listener_atom, std::uint32_t>,
     /// The active member (raft id) to which this member's calls fail; empty: none. Holds for three seconds.

@@ -95,6 +95,7 @@ struct vip_status {
   std::uint64_t tickets_relayed = 0;   ///< passed on to the other members over their links
   std::uint64_t tickets_refused = 0;   ///< forged, of no member, of a living holder, of an epoch that is over
   std::vector<virtual_ip> addresses{}; ///< all that are managed, VirtAddr first
+  std::uint64_t pauses = 0; ///< times that the daemon and its guard were paused together, as for a VM snapshot
 };
 
 } // namespace holdfast::msg

@@ -1,6 +1,7 @@
-// What the actor `checkup` measures on this host, for the rules that move the active role (architecture §3). Pure value.
+// What `checkup` and the supervisor observe on this host, for the rules that move the active role (architecture §3). Pure value.
 #pragma once
 
+#include "store/duties.hpp"
 #include "store/service_status.hpp"
 
 #include <cstdint>
@@ -11,6 +12,12 @@ namespace holdfast::msg {
 
 /// Consecutive failures after which a check or probe counts.
 inline constexpr std::uint32_t failures_until_unhealthy = 3;
+
+struct actor_health {
+  std::vector<part_fault> faults; ///< actors that have failed (rule 1) or are stuck (rule 2)
+  part_set unstable;              ///< see member_digest
+  bool operator==(const actor_health&) const = default;
+};
 
 struct host_vitals {
   std::uint32_t sync_p99_us = 0; ///< of the log's syncs in the last ten seconds; 0: there were none

@@ -160,6 +160,8 @@ private:
   [[nodiscard]] std::vector<successor_candidate> candidates() const;
   [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;
   [[nodiscard]] bool hands_over_by_rule(const activation_facts& facts);
+  /// Whether that member can do more than this one; true if nothing is known of it.
+  [[nodiscard]] bool is_more_capable(raft::node_id member) const;
   [[nodiscard]] bool yields_to_priority(const activation_facts& facts);
   [[nodiscard]] std::string objection_to(raft::node_id target) const;
   void note_active();
@@ -204,8 +206,8 @@ private:
   msg::node_uid self_;     ///< as activations name this node
   msg::activation active_; ///< applied last
   std::optional<raft::term_t> activation_proposed_;
-  std::string unhealthy_; ///< why a critical actor's failure bars this node from being active; empty: healthy
-  std::string diverged_;  ///< why replay's state cannot be trusted; empty: it can
+  msg::actor_health actors_;
+  std::string diverged_; ///< why replay's state cannot be trusted; empty: it can
   bool disk_full_ = false;
   bool low_space_ = false;
   bool deletions_only_ = false; ///< as replay was told
@@ -246,7 +248,7 @@ private:
   priority_rule priority_;
   raft::term_t priority_term_; ///< of priority_
   raft::instant rest_from_rules_;
-  bool group_failed_ = false;
+  std::vector<msg::part_fault> faults_; ///< own_.faults with their reasons
   msg::host_vitals host_;
   raft::instant vip_heard_;
   std::uint32_t listener_failures_ = 0;

@@ -41,8 +41,8 @@ bool is_news(msg::member_digest now, const msg::member_digest& told) {
 health_facts consensus_impl::facts_of_health(raft::instant at) const {
   const auto state = core_->status();
   health_facts out;
-  out.unhealthy = unhealthy_;
-  out.group_failed = group_failed_;
+  out.actors = actors_;
+  out.file_root_trouble = files_.root_trouble;
   out.diverged = diverged_;
   out.disk_full = disk_full_;
   out.low_space = low_space_;
@@ -69,13 +69,16 @@ void consensus_impl::examine() {
     return;
   const auto at = now();
   auto verdict = health_.judge(facts_of_health(at), at);
-  if (const auto illness = msg::move_causes[verdict.rule]; illness != own_.illness) {
+  if (const auto illness = msg::rule_name(verdict.rule); illness != own_.illness) {
     own_.illness = illness;
     msg::log_line("own_health").with("rule", illness).with("reason", verdict.figures).info();
   }
   own_figures_ = std::move(verdict.figures);
   own_.cannot_serve = verdict.cannot_serve;
   own_.signs = verdict.signs;
+  own_.faults = msg::parts_of(verdict.faults);
+  own_.unstable = verdict.unstable;
+  faults_ = std::move(verdict.faults);
   const bool vip_speaks = at - vip_heard_ < fitness_counts_for;
   own_.fit = vip_speaks && vip_.fit_here;
   own_.holding = vip_speaks && vip_.holding;
@@ -176,6 +179,11 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
   return role_rules(present, config_.memory->moves, now());
 }
 
+bool consensus_impl::is_more_capable(raft::node_id member) const {
+  const auto* digest = digests_.of(member, now());
+  return digest == nullptr || offers_more(*digest, own_);
+}
+
 /// For a leader that could serve; one that cannot follows next_activation_step(). True when a hand-over began.
 bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
   const bool activated = facts.holds_activation || facts.proposed;
@@ -204,7 +212,7 @@ bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
 std::string consensus_impl::objection_to(raft::node_id target) const {
   const auto* digest = digests_.of(target, now());
   // It would hand the role straight back.
-  if (digest != nullptr && is_unavailable(*digest) && !is_unavailable(own_))
+  if (digest != nullptr && !digest->illness.empty() && offers_more(own_, *digest))
     return "that member is unhealthy (rule " + digest->illness + "); see holdfast ha doctor";
   if (digest == nullptr || !digest->draining)
     return {};
@@ -244,6 +252,7 @@ void consensus_impl::note_active() {
 
 void consensus_impl::tell_health(msg::consensus_status& into) const {
   into.own = own_;
+  into.faults = faults_;
   into.services = host_.services;
   into.own_figures = own_figures_;
   into.digests = digests_.rows(now(), time_of_day_us());
@@ -300,14 +309,16 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
                                      one.silent < config_.limits.election_timeout_max;
                             });
     storing += member.voter && replicates ? 1 : 0;
-    replicas.push_back({member.voter && replicates && !digest.low_space,
-                        !member.observer && !digest.cannot_serve, digest.unheard});
+    const auto duties = digest.duties();
+    const bool serves = duties.has(msg::duty::serve_requests) && duties.has(msg::duty::hold_address);
+    replicas.push_back({member.voter && replicates && duties.has(msg::duty::store_writes),
+                        !member.observer && serves, digest.unheard});
   }
   if (deletions_only_)
     into.write_refusal = msg::low_space_refusal;
   else if (config_.gate->bar() != msg::write_bar::none)
     into.write_refusal = to_string(config_.gate->bar());
-  else if (!diverged_.empty() || core_->status().disk_stalled)
+  else if (blocks_activation(own_.faults))
     into.write_refusal = own_figures_;
   else if (storing * 2 <= into.voters)
     into.write_refusal = "no majority replicates the log";

@@ -50,14 +50,16 @@ std::vector<successor_candidate> consensus_impl::candidates() const {
     const auto linked = linked_at_.find(peer.id);
     if (member == nullptr || linked == linked_at_.end())
       continue;
+    const auto digest = digest_of(peer.id);
     all.push_back({.peer = peer,
                    .voter = member->voter,
                    .observer = member->observer,
                    .silent = now() - peer.last_heard,
                    .linked = now() - linked->second,
-                   .health = standing_of(digest_of(peer.id), vip_.managed),
+                   .health = standing_of(digest, vip_.managed),
                    .stalled = is_stalled(peer.id),
-                   .priority = config_.memory->preferences.priority_of(peer.id)});
+                   .priority = config_.memory->preferences.priority_of(peer.id),
+                   .duties = digest ? digest->duties() : msg::all_duties});
   }
   return all;
 }

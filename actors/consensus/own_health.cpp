@@ -27,6 +27,7 @@ constexpr auto unreached_is_remembered = std::chrono::minutes(1);
 /// Members do not check at the same moment. When a trouble that all share ends, the first to notice must not draw the role before
 /// the active one has checked again, which takes a period and the longest run of the program.
 constexpr auto failed_check_is_remembered = std::chrono::seconds(7);
+constexpr auto file_root_unstable_for = std::chrono::seconds(10);
 
 void show_sign(health_verdict& out, unsigned rule) {
   out.signs = static_cast<std::uint16_t>(out.signs | 1U << rule);
@@ -38,6 +39,13 @@ void name_illness(health_verdict& out, unsigned rule, std::string figures) {
     return;
   out.rule = rule;
   out.figures = std::move(figures);
+}
+
+void note_fault(health_verdict& out, msg::part where, unsigned rule, const std::string& figures) {
+  if (!msg::parts_of(out.faults).has(where))
+    out.faults.push_back({where, static_cast<std::uint8_t>(rule), figures});
+  if (!msg::row_of(where).needed_for.empty())
+    name_illness(out, rule, figures);
 }
 
 /// Whether `condition` has been true for `span` without a break.
@@ -57,23 +65,35 @@ bool half_of_the_others(const health_facts& facts, Test test) {
   return count > 0 && static_cast<std::size_t>(count) * 2 >= facts.other_voters;
 }
 
-void judge_service(const health_facts& facts, health_verdict& out) {
-  if (!facts.unhealthy.empty())
-    name_illness(out, facts.group_failed ? 1 : 2, facts.unhealthy);
-  if (!facts.diverged.empty())
-    name_illness(out, 10, facts.diverged);
-  if (facts.disk_full)
-    name_illness(out, 6, "the disk is full");
-  else if (facts.disk_stalled)
-    name_illness(out, 4, "the disk stalls");
-  if (!facts.address_trouble.empty())
-    name_illness(out, 7, facts.address_trouble);
-  out.cannot_serve = out.rule != 0;
+/// Notes the faulty actors without which the member serves nobody, or else all others.
+void judge_actors(const health_facts& facts, bool essential, health_verdict& out) {
+  for (const auto& fault : facts.actors.faults) {
+    const bool guards_address = fault.where == msg::part::vip;
+    if (guards_address && facts.balanced)
+      continue;
+    if ((guards_address || blocks_activation({fault.where})) == essential)
+      note_fault(out, fault.where, fault.rule, fault.reason);
+  }
 }
 
-void judge_count(health_verdict& out, unsigned rule, std::uint32_t failures, const std::string& what) {
+void judge_service(const health_facts& facts, health_verdict& out) {
+  judge_actors(facts, true, out);
+  if (!facts.diverged.empty())
+    note_fault(out, msg::part::state, 10, facts.diverged);
+  if (facts.disk_full)
+    note_fault(out, msg::part::log_disk, 6, "the disk is full");
+  else if (facts.disk_stalled)
+    note_fault(out, msg::part::log_disk, 4, "the disk stalls");
+  if (!facts.address_trouble.empty())
+    note_fault(out, msg::part::address, 7, facts.address_trouble);
+  const auto faulty = msg::parts_of(out.faults);
+  out.cannot_serve = blocks_activation(faulty) || !msg::duties_of(faulty).has(msg::duty::hold_address);
+}
+
+void judge_count(health_verdict& out, msg::part where, unsigned rule, std::uint32_t failures,
+                 const std::string& what) {
   if (failures >= failures_in_a_row)
-    name_illness(out, rule, what + ", " + std::to_string(failures) + " times in a row");
+    note_fault(out, where, rule, what + ", " + std::to_string(failures) + " times in a row");
   else if (failures > 0)
     show_sign(out, rule);
 }
@@ -116,16 +136,21 @@ bool own_health::requests_hang() const {
 health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   health_verdict out;
   if (requests_stand_still())
-    name_illness(out, 2, "its request event loop has been stalled for 2 s");
+    note_fault(out, msg::part::request_loop, 2, "its request event loop has been stalled for 2 s");
   judge_service(facts, out);
   // The first rule names the illness, so those that leave clients without service come first.
   if (facts.low_space)
-    name_illness(out, 6, "the disk is full");
+    note_fault(out, msg::part::log_space, 6, "the disk is full");
   if (facts.balanced && !facts.host.dead_link.empty())
-    name_illness(out, 7, facts.host.dead_link + ", the interface of the API, has no carrier");
+    note_fault(out, msg::part::listener, 7,
+               facts.host.dead_link + ", the interface of the API, has no carrier");
   if (facts.listener_failures > 0)
-    judge_count(out, 8, facts.listener_failures, "its API listener did not respond to a self-check");
+    judge_count(out, msg::part::listener, 8, facts.listener_failures,
+                "its API listener did not respond to a self-check");
   judge_check(facts, now, out);
+  judge_file_root(facts, now, out);
+  judge_actors(facts, false, out);
+  out.unstable.add(facts.actors.unstable);
   judge_room(facts, out);
   judge_supervisor(out);
   judge_reach(facts, now, out);
@@ -136,20 +161,30 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
 
 void own_health::judge_supervisor(health_verdict& out) const {
   if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience)
-    name_illness(out, 3, "its supervisor has not responded for 3 s");
+    note_fault(out, msg::part::node, 3, "its supervisor has not responded for 3 s");
+}
+
+void own_health::judge_file_root(const health_facts& facts, raft::instant now, health_verdict& out) {
+  if (!facts.file_root_trouble.empty()) {
+    note_fault(out, msg::part::file_root, 13, facts.file_root_trouble);
+    file_root_unstable_until_ = now + file_root_unstable_for;
+  } else if (now < file_root_unstable_until_) {
+    out.unstable.add(msg::part::file_root);
+  }
 }
 
 void own_health::judge_check(const health_facts& facts, raft::instant now, health_verdict& out) {
   const auto service = std::ranges::find_if(facts.host.services, &msg::service_status::failing);
   const bool service_fails = service != facts.host.services.end();
   if (service_fails)
-    name_illness(out, 12, "service " + service->name + " is failing");
+    note_fault(out, msg::part::services, 12, "service " + service->name + " is failing");
   if (service_fails || facts.host.check_failures >= failures_in_a_row)
     check_failed_until_ = now + failed_check_is_remembered;
   if (now < check_failed_until_)
     show_sign(out, 12);
   if (facts.host.check_failures > 0)
-    judge_count(out, 12, facts.host.check_failures, "the health check " + facts.host.check_outcome);
+    judge_count(out, msg::part::services, 12, facts.host.check_failures,
+                "the health check " + facts.host.check_outcome);
 }
 
 void own_health::judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out) {

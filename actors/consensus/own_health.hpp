@@ -1,4 +1,4 @@
-// A member judges itself by the twelve rules (docs/operate/failover.md): which sign it shows, and whether for long enough. Every
+// A member judges itself by the health rules (docs/operate/failover.md): which sign it shows, and whether for long enough. Every
 // member does so, active or not, since its digest says whether it could take over. Pure: times are handed in.
 //
 // A false move costs more than a slow one. So time in which the process stood still counts for no rule but R9, and there as one
@@ -21,8 +21,7 @@ namespace holdfast::consensus {
 
 /// What is so at this moment.
 struct health_facts {
-  std::string unhealthy;     ///< the supervisor's verdict; empty: good
-  bool group_failed = false; ///< that is for a critical group that failed for good
+  msg::actor_health actors;
   std::string diverged;      ///< why the state cannot be trusted; empty: it can
   bool disk_full = false;
   bool disk_stalled = false;
@@ -35,6 +34,7 @@ struct health_facts {
   std::size_t other_voters = 0;
   std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
   bool low_space = false;
+  std::string file_root_trouble{}; ///< empty: none
 };
 
 struct health_verdict {
@@ -42,7 +42,16 @@ struct health_verdict {
   bool cannot_serve = false;
   std::uint16_t signs = 0; ///< msg::member_digest::signs
   std::string figures;     ///< what was measured, for people
+  std::vector<msg::part_fault> faults{};
+  msg::part_set unstable{};
 };
+
+/// Whether a member with these faults must not become active. Faults of the listener and low disk space have rules of their own,
+/// which limit how often the role moves.
+[[nodiscard]] constexpr bool blocks_activation(msg::part_set faulty) {
+  const auto duties = msg::duties_of(faulty.without({msg::part::listener, msg::part::log_space}));
+  return !duties.has(msg::duty::serve_requests) || !duties.has(msg::duty::store_writes);
+}
 
 /// So often the loop that serves clients gives a sign of life to a core that has a thread of its own.
 inline constexpr auto request_pulse = std::chrono::milliseconds(100);
@@ -72,6 +81,7 @@ private:
 
   /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
   void judge_supervisor(health_verdict& out) const;
+  void judge_file_root(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_check(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_syncs(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_room(const health_facts& facts, health_verdict& out);
@@ -86,6 +96,7 @@ private:
   std::optional<raft::instant> late_since_;
   raft::instant unreached_until_;
   raft::instant check_failed_until_;
+  raft::instant file_root_unstable_until_;
   std::uint64_t last_free_ = 0;
   bool short_of_room_ = false;
 };

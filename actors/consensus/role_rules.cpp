@@ -15,8 +15,8 @@ constexpr auto moves_are_counted_for = std::chrono::minutes(10);
 constexpr auto role_stays_for = std::chrono::hours(1);
 constexpr auto rule_rests_for = std::chrono::minutes(1);
 constexpr unsigned rule_of_room = 6;
-/// No carrier, a dead listener, a failing health check: clients get no service although consensus works.
-constexpr std::array outage_rules{7U, 8U, 12U};
+/// No carrier, a dead listener, a failing health check or file root: clients get no service although consensus works.
+constexpr std::array outage_rules{7U, 8U, 12U, 13U};
 /// A check that fails wherever the role goes would move it forever. So many moves in a row, each this soon after the last, show
 /// that.
 constexpr std::size_t futile_moves = 8;
@@ -26,12 +26,18 @@ bool is_outage(unsigned rule) {
   return std::ranges::count(outage_rules, rule) > 0;
 }
 
+/// A failed or stuck actor costs a duty too, and also counts toward the three moves.
+bool loses_duty(unsigned rule) {
+  return is_outage(rule) || rule == 1 || rule == 2;
+}
+
 /// Whether the role would be better off on that member. `rule`: 0 for a cause that is no illness.
 bool is_better_off(const role_situation& present, const role_candidate& other, unsigned rule) {
   const auto its = standing_of(other.digest, present.needs_address);
   if (present.own.cannot_serve || present.own.low_space || present.own.draining)
     return its <= standing::ill;
-
+  if (loses_duty(rule) && its == standing::ill) // the sign of R1 or R2 may be that of another actor
+    return offers_more(*other.digest, present.own) && (!is_outage(rule) || !other.digest->shows(rule));
   if (its != standing::well)
     return false;
   if (rule == 0)
@@ -52,7 +58,8 @@ standing standing_of(const std::optional<msg::member_digest>& digest, bool needs
     return standing::useless;
   if (digest->draining || digest->crashes >= too_many_crashes || (needs_address && !digest->fit))
     return standing::barred;
-  return digest->illness.empty() ? standing::well : standing::ill;
+  const bool stable = msg::duties_of(digest->unstable) == msg::all_duties;
+  return digest->illness.empty() && stable ? standing::well : standing::ill;
 }
 
 void past_moves::note(const std::string& cause, raft::instant now) {
@@ -62,14 +69,14 @@ void past_moves::note(const std::string& cause, raft::instant now) {
     stays_until_ = {};
     outage_moves_ = 0;
   }
-  if (is_outage(msg::rule_number(cause))) {
+  const auto rule = msg::rule_number(cause);
+  if (loses_duty(rule)) {
     const auto since = now - std::exchange(last_outage_move_, now);
     const bool futile =
         since < futile_within + (outage_moves_ >= futile_moves ? rule_rests_for : std::chrono::minutes(0));
     outage_moves_ = futile ? outage_moves_ + 1 : 1;
-    return;
   }
-  if (msg::rule_number(cause) == 0)
+  if (rule == 0 || is_outage(rule))
     return;
   moves_.push_back({cause, now});
   if (moves_.size() > moves_until_it_stays)
@@ -82,8 +89,10 @@ bool past_moves::outage_follows_role(raft::instant now) const {
   return outage_moves_ >= futile_moves && now - last_outage_move_ < rule_rests_for;
 }
 
-bool is_unavailable(const msg::member_digest& digest) {
-  return digest.cannot_serve || digest.low_space || is_outage(msg::rule_number(digest.illness));
+bool offers_more(const msg::member_digest& other, const msg::member_digest& own) {
+  auto faulty = other.faulty_parts();
+  faulty.add(other.unstable.common_with(own.faulty_parts()));
+  return msg::can_do_more(msg::duties_of(faulty), own.duties());
 }
 
 bool past_moves::lately_by(const std::string& rule, raft::instant now) const {
@@ -110,10 +119,12 @@ std::optional<role_move> role_rules(const role_situation& present, const past_mo
   // A role that stays where it serves nobody, or soon will not, helps nobody.
   const bool may_wait = rule != 0 && rule != rule_of_room && !present.own.cannot_serve;
   if (may_wait &&
-      (is_outage(rule) ? past.outage_follows_role(now) : past.too_often(now) || past.lately_by(cause, now)))
+      (loses_duty(rule) ? past.outage_follows_role(now) : past.too_often(now) || past.lately_by(cause, now)))
     return std::nullopt;
   const auto order = [&](const role_candidate& one) {
-    return std::tuple(standing_of(one.digest, present.needs_address), ~one.priority, one.behind);
+    const auto duties = one.digest ? one.digest->duties() : msg::all_duties;
+    return std::tuple(standing_of(one.digest, present.needs_address), ~duties.bits, ~one.priority,
+                      one.behind);
   };
   const role_candidate* best = nullptr;
   for (const auto& other : present.others) {

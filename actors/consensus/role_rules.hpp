@@ -24,7 +24,7 @@ inline constexpr std::uint64_t little_room = std::uint64_t{256} << 20U;
 /// From the best to the worst.
 enum class standing : std::uint8_t {
   well,    ///< or nothing is known of it
-  ill,     ///< it serves, but a rule would move the role off it
+  ill,     ///< it serves, but a rule would move the role off it, or did a moment ago
   barred,  ///< it is drained, keeps ending, or cannot carry the virtual address
   useless, ///< it serves nobody
 };
@@ -32,8 +32,9 @@ enum class standing : std::uint8_t {
 /// `needs_address`: the cluster has a virtual address that its members carry.
 [[nodiscard]] standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address);
 
-/// Whether clients would get no service if that member were active.
-[[nodiscard]] bool is_unavailable(const msg::member_digest& digest);
+/// Whether `other` can do more than `own`. A part that is faulty here and has only just recovered there counts as faulty on both,
+/// so that a fault that all members share does not pass the role around.
+[[nodiscard]] bool offers_more(const msg::member_digest& other, const msg::member_digest& own);
 
 /// Another voter that may become active.
 struct role_candidate {
@@ -51,7 +52,7 @@ public:
   void note(const std::string& cause, raft::instant now);
   /// Three moves by rules within ten minutes make the role stay, until a person moves it or an hour has passed.
   [[nodiscard]] bool too_often(raft::instant now) const { return now < stays_until_; }
-  /// R7, R8 and R12 are exempt from the other two limits. They rest only when moving has repeatedly not helped.
+  /// Rules that report a lost duty are exempt from the other two limits. They rest only when moving has repeatedly not helped.
   [[nodiscard]] bool outage_follows_role(raft::instant now) const;
   /// Whether that rule moved the role within the last minute.
   [[nodiscard]] bool lately_by(const std::string& rule, raft::instant now) const;

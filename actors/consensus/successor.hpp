@@ -21,11 +21,12 @@ struct successor_candidate {
   standing health = standing::well;
   bool stalled = false; ///< it is behind and stores nothing
   std::uint64_t priority = 0;
+  msg::duty_set duties = msg::all_duties;
 };
 
 /// Smaller is better.
 [[nodiscard]] inline auto preference_order(const successor_candidate& one) {
-  return std::tuple(one.observer, one.health, ~one.priority, one.peer.behind);
+  return std::tuple(one.observer, one.health, ~one.duties.bits, ~one.priority, one.peer.behind);
 }
 
 /// It votes, is heard and is nearly caught up.

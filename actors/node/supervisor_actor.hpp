@@ -15,6 +15,7 @@
 #include "actors/node/restart_policy.hpp"
 #include "actors/runtime/counting_actor.hpp"
 #include "messages/actors.hpp"
+#include "messages/vitals.hpp"
 #include "util/fatal.hpp"
 
 #include <chrono>
@@ -45,14 +46,10 @@ struct supervisor_config {
   std::vector<std::string> prompt;
   std::chrono::milliseconds prompt_stuck_after{2'000};
   std::chrono::milliseconds suspend_limit{60'000}; ///< a suspended actor goes on by itself after that
-  /// The verdict on this node changed: whether all critical groups are well, and which is not. Supervisor's
-  /// thread.
-  std::function<void(bool healthy, const std::string& reason)> verdict;
   msg::fatal_handler
       fatal; ///< a vital group failed for good. Supervisor's thread; null: the node stays as it is
-  /// Called at every look, before `verdict`, with whether a critical group has failed for good. Whoever misses these calls knows
-  /// that nobody supervises. May be null.
-  std::function<void(bool failed)> pulse;
+  /// Called at every look and every change. May be null.
+  std::function<void(const msg::actor_health&)> pulse;
   /// Another critical group failed for good, and there was time to hand the role over: the process is to end in order and be
   /// started again. May be null.
   std::function<void()> give_up;
@@ -116,7 +113,6 @@ private:
   std::map<std::string, progress> seen_;
   std::map<std::string, std::uint64_t> suspensions_; ///< how many there were, by name
   bool ending_ = false;
-  std::string unhealthy_;
 };
 
 /// Starts it on the event loop. Any thread.

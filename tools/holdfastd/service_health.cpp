@@ -13,11 +13,8 @@ void service::supervise_health(node::supervisor_config& config) {
   group_.set_digest_links(links_.handle());
   config.groups.push_back(checkup_child());
   config.prompt = {"consensus", "replay", "api"};
-  config.verdict = [consensus = group_.consensus()](bool healthy, const std::string& reason) {
-    caf::anon_send(consensus, msg::health_atom::value, healthy, reason);
-  };
-  config.pulse = [consensus = group_.consensus()](bool failed) {
-    caf::anon_send(consensus, msg::pulse_atom::value, failed);
+  config.pulse = [consensus = group_.consensus()](const msg::actor_health& actors) {
+    caf::anon_send(consensus, msg::pulse_atom::value, actors);
   };
   config.give_up = [this] { signals_.put(start_again); };
 }

@@ -31,6 +31,11 @@ awaitable<net::http_response> get_info(request_context& ctx, system_services& wi
                                     pair.get()));
 }
 
+bool serves_requests(const std::optional<msg::consensus_status>& status, const system_services& with) {
+  const auto place = with.shared.place ? with.shared.place() : nullptr;
+  return status && msg::serves_requests(status->own.faults, place && place->paired);
+}
+
 /// 200 while this node serves reads of its own; load balancers and scripts ask this.
 awaitable<net::http_response> get_ready(request_context&, system_services& with) {
   const auto view = co_await local_view(with);
@@ -45,6 +50,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   // A standby has no leader. It serves local reads that are worth something while it is in sync.
   if (const auto pair = co_await pair_status(with); pair && pair->role != msg::standby_role::active)
     ready = filled && pair->state == msg::sync_state::in_sync;
+  ready = ready && serves_requests(status, with);
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);
 }
@@ -55,7 +61,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
 awaitable<net::http_response> get_active(request_context&, system_services& with) {
   const auto status = co_await with.node.status();
   const auto place = with.shared.place ? with.shared.place() : nullptr;
-  const bool active = status.has_value() && !status->active_id.empty() &&
+  const bool active = serves_requests(status, with) && !status->active_id.empty() &&
                       status->active_id == status->node_id && !msg::awaits_enrolment(*with.node.ha_state()) &&
                       (!with.node.facts().joins_unattended || with.node.ha_state()->consensus_enabled) &&
                       (!place || !place->paired || place->serves);

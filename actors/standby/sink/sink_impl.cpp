@@ -89,21 +89,20 @@ sink_impl::behavior_type sink_impl::make_behavior() {
         if (plan_ && !doubt.empty())
           perform(plan_->distrust(doubt));
       },
-      [](health_atom, bool, const std::string&) {},
       [this](caf::tick_atom) { tick(); },
       [this](status_atom) { return status(); },
       [refusal](members_atom, const raft::membership_change&) { return refusal; },
       [refusal](transfer_atom, raft::node_id, std::uint64_t) { return refusal; },
       [](ticket_atom, std::uint64_t) {},
       [](fitness_atom, const vip_fitness&) {},
-      [](pulse_atom, bool) {},
+      [this](pulse_atom, const actor_health& actors) { actor_faults_ = actors.faults; },
       [](vitals_atom, const host_vitals&) {},
       [](listener_atom, std::uint32_t) {},
       [](unreached_atom, const std::string&) {},
       [](prefer_atom, const role_preferences&) {},
       [](digest_atom, const std::string&, const std::string&) {},
       [refusal](drain_atom, std::uint32_t) { return refusal; },
-      [](files_atom, const files_fitness&) {},
+      [this](files_atom, const files_fitness& files) { file_root_trouble_ = files.root_trouble; },
       [](ceiling_atom) {},
       [this](orders_atom, const sink_orders_ptr& orders) { follow(orders); },
       [this](heard_atom, const heard_frame& frame) {
@@ -456,6 +455,10 @@ msg::consensus_status sink_impl::status() const {
   msg::consensus_status out;
   out.role = "follower";
   out.applied_index = applied_;
+  out.faults = actor_faults_;
+  if (!file_root_trouble_.empty())
+    out.faults.push_back({msg::part::file_root, 13, file_root_trouble_});
+  out.own.faults = msg::parts_of(out.faults);
   if (plan_) {
     const auto& news = plan_->news();
     out.commit_index =

@@ -118,6 +118,8 @@ private:
   bool reading_ = false;
   bool asking_files_ = false;
   bool disk_full_ = false;
+  std::vector<msg::part_fault> actor_faults_;
+  std::string file_root_trouble_;
 };
 
 /// Starts it on the event loop. Any thread.

@@ -19,18 +19,40 @@ std::uint8_t cause_number(std::string_view cause) {
 } // namespace
 
 unsigned rule_number(std::string_view cause) {
-  const unsigned number = cause_number(cause);
-  return number <= rule_count ? number : 0;
+  const auto position = cause_number(cause);
+  return !move_causes[position].starts_with('R') ? 0 : std::min<unsigned>(position, rule_count);
+}
+
+std::string_view rule_name(unsigned rule) {
+  return rule == rule_count ? move_causes.back() : move_causes.at(rule);
+}
+
+part_set member_digest::faulty_parts() const {
+  if (!faults.empty())
+    return faults;
+  part_set out;
+  const auto rule = rule_number(illness);
+  if (low_space)
+    out.add(part::log_space);
+  if (cannot_serve)
+    out.add(rule == 7 ? part::address : rule == 4 || rule == 6 ? part::log_disk : part::api);
+  else if (rule == 7 || rule == 8)
+    out.add(part::listener);
+  else if (rule == 12)
+    out.add(part::services);
+  return out;
 }
 
 std::string encode_digest(const digest_frame& frame) {
   const auto& digest = frame.digest;
   byte_buffer bytes;
   wire_writer out(bytes);
+  const bool has_parts = !digest.faults.empty() || !digest.unstable.empty();
   out.u8(digest_version);
   out.u8(static_cast<std::uint8_t>((digest.fit ? 1U : 0U) | (digest.draining ? 2U : 0U) |
                                    (digest.holding ? 4U : 0U) | (digest.cannot_serve ? 8U : 0U) |
-                                   (digest.low_space ? 16U : 0U) | (digest.unheard != 0 ? 32U : 0U)));
+                                   (digest.low_space ? 16U : 0U) | (digest.unheard != 0 ? 32U : 0U) |
+                                   (has_parts ? 64U : 0U)));
   out.u8(cause_number(digest.illness));
   out.u8(cause_number(digest.leaves_for));
   out.u16(digest.signs);
@@ -47,6 +69,10 @@ std::string encode_digest(const digest_frame& frame) {
   out.text(std::string_view(digest.version).substr(0, longest_program_version));
   if (digest.unheard != 0)
     out.u64(digest.unheard);
+  if (has_parts) {
+    out.u32(digest.faults.bits);
+    out.u32(digest.unstable.bits);
+  }
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
@@ -65,7 +91,7 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
   digest.draining = (flags & 2U) != 0;
   digest.holding = (flags & 4U) != 0;
   digest.cannot_serve = (flags & 8U) != 0;
-  if (const auto rule = in.u8(); rule <= rule_count)
+  if (const auto rule = in.u8(); rule < move_causes.size() && rule_number(move_causes[rule]) != 0)
     digest.illness = move_causes[rule];
   if (const auto cause = in.u8(); cause < move_causes.size())
     digest.leaves_for = move_causes[cause];
@@ -83,6 +109,10 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
   digest.version = in.text(longest_program_version);
   digest.low_space = (flags & 16U) != 0;
   digest.unheard = (flags & 32U) != 0 ? in.u64() : 0;
+  if ((flags & 64U) != 0) {
+    digest.faults.bits = in.u32();
+    digest.unstable.bits = in.u32();
+  }
   const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
     return std::nullopt;

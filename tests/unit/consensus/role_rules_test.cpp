@@ -93,8 +93,8 @@ TEST_CASE("each rule makes a member ill after its time and not before, and moves
   };
   const row rows[] = {
       {1, true, 0s,
-       [](patient& p) { p.facts.unhealthy = "api failed for good", p.facts.group_failed = true; }},
-      {2, true, 0s, [](patient& p) { p.facts.unhealthy = "replay handles none of its messages"; }},
+       [](patient& p) { p.facts.actors.faults = {{msg::part::api, 1, "api failed for good"}}; }},
+      {2, true, 0s, [](patient& p) { p.facts.actors.faults = {{msg::part::replay, 2, "replay is stuck"}}; }},
       {3, false, 2950ms, [](patient& p) { p.supervised = false; }},
       {4, true, 0s, [](patient& p) { p.facts.disk_stalled = true; }},
       {5, false, 30s, [](patient& p) { p.facts.host.sync_slow_us = 150'000; }},
@@ -266,7 +266,7 @@ TEST_CASE("of 10,000 random digests none moves the role to a member that is as i
   const auto one_in = [&](unsigned n) { return dice() % n == 0; };
   const auto random_digest = [&] {
     auto digest = sound_digest();
-    digest.illness = one_in(2) ? "" : msg::move_causes[1 + dice() % msg::rule_count];
+    digest.illness = one_in(2) ? "" : msg::rule_name(static_cast<unsigned>(1 + dice() % msg::rule_count));
     digest.cannot_serve = !digest.illness.empty() && one_in(3);
     digest.signs = static_cast<std::uint16_t>(dice() & dice() & dice());
     digest.draining = one_in(10);

@@ -4,9 +4,9 @@
 // A digest is the body of a frame between members, sent twice a second and at every change. Fields as in util/wire.hpp:
 //
 //   u8    version (2). Version 1 ends after the flags, and its readers skip the rest
-//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve, 4 low_space, 5 unheard follows
+//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve, 4 low_space, 5 unheard follows, 6 parts follow
 //   u8    illness, and
-//   u8    leaves_for: 0 none, 1 to 12 the rules, then as in move_causes; an unknown number counts as none
+//   u8    leaves_for: the position in move_causes; an unknown number counts as none
 //   u16   signs
 //   u32   sync_p99_us
 //   u32   loop_late_us
@@ -17,10 +17,14 @@
 //   u64   wall_us, stamp_us, echo_us, held_us (clock_exchange)
 //   text  version, at most 32 printable characters
 //   u64   unheard, only with flag 5
+//   u32   faults, and
+//   u32   unstable, only with flag 6
 //
 // A later version may add bytes behind these; they are skipped. The codec is pure and fuzzed.
 // Requirements: C-22.
 #pragma once
+
+#include "store/duties.hpp"
 
 #include <array>
 #include <cstdint>
@@ -30,17 +34,19 @@
 
 namespace holdfast::msg {
 
-/// Why a member gives the active role away: the twelve rules (docs/operate/failover.md); it is drained; a person or a stop asked
+/// Why a member gives the active role away: the health rules (docs/operate/failover.md); it is drained; a person or a stop asked
 /// for it; it has no room for files, or lacks some; its daemon keeps ending; another member has a higher priority.
-inline constexpr std::array<std::string_view, 18> move_causes = {
-    "",   "R1",  "R2",  "R3",  "R4",    "R5",    "R6",    "R7",      "R8",
-    "R9", "R10", "R11", "R12", "drain", "asked", "files", "crashes", "priority"};
+inline constexpr std::array<std::string_view, 19> move_causes = {
+    "",    "R1",  "R2",  "R3",    "R4",    "R5",    "R6",      "R7",       "R8", "R9",
+    "R10", "R11", "R12", "drain", "asked", "files", "crashes", "priority", "R13"};
 /// The cause of a change of the active member that the one before did not announce: it died, or was cut off.
 inline constexpr std::string_view cause_lost = "lost";
-inline constexpr unsigned rule_count = 12;
+inline constexpr unsigned rule_count = 13;
 
-/// 1 to 12 for "R1" to "R12"; 0 for everything else.
+/// 1 to 13 for "R1" to "R13"; 0 for everything else.
 [[nodiscard]] unsigned rule_number(std::string_view cause);
+/// The inverse; empty for 0.
+[[nodiscard]] std::string_view rule_name(unsigned rule);
 
 struct member_digest {
   bool fit = false;               ///< it can carry the virtual address
@@ -51,7 +57,7 @@ struct member_digest {
   std::uint64_t disk_size = 0;    ///< bytes; 0: not known
   std::uint32_t crashes = 0;      ///< how often its daemon ended by itself in the last ten minutes
   std::string version;            ///< of the program that runs; empty: not known
-  std::string illness;       ///< the rule (R1 to R12) that would move the active role off it; empty: none
+  std::string illness;       ///< the rule (R1 to R13) that would move the active role off it; empty: none
   bool cannot_serve = false; ///< the illness is one with which it serves nobody
   std::uint16_t signs = 0;   ///< bit N: it shows the sign of rule N, perhaps not for long enough yet
   bool holding = false;      ///< the virtual address is on it
@@ -61,7 +67,13 @@ struct member_digest {
   bool fit_alone = false;    ///< a digest of version 1: nothing but `fit` is known
   bool low_space = false;    ///< its log has room only for deletions, or none
   std::uint64_t unheard = 0; ///< bit N: it does not hear member N of the configuration
+  part_set faults;           ///< empty from releases before 0.4.0; see faulty_parts()
+  part_set unstable;         ///< parts that work now, but were faulty or crashed repeatedly just before
   bool operator==(const member_digest&) const = default;
+
+  /// `faults`, or what the other fields say about them.
+  [[nodiscard]] part_set faulty_parts() const;
+  [[nodiscard]] duty_set duties() const { return duties_of(faulty_parts()); }
 
   [[nodiscard]] bool shows(unsigned rule) const { return (signs >> rule & 1U) != 0; }
 };
