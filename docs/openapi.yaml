@@ -801,7 +801,7 @@ paths:
   /api/v3/system/actors/{name}/{verb}:
     parameters: [{$ref: "#/components/parameters/name"}, {name: verb, in: path, required: true, schema: {type: string}}]
     post:
-      summary: "kill, suspend, resume or revive an actor; superusers alone. A suspended one goes on by itself after 60 s."
+      summary: "kill, stall, suspend, resume or revive an actor; superusers alone. A suspended one goes on by itself after 60 s."
       parameters:
         - {name: member, in: query, description: "Name or ConsensusID of the member that is meant; without it, the one that is asked.", schema: {type: string}}
         - {name: why, in: query, description: "For the journal.", schema: {type: string, maxLength: 512}}

@@ -135,7 +135,7 @@ msg::actor_row actor_card::row() const {
   msg::actor_row row;
   row.name = name_;
   row.parent = parent_;
-  row.state = to_string(suspended() ? life_state::suspended : state());
+  row.state = to_string(suspended_by_operator() ? life_state::suspended : state());
   row.id = id_.load(std::memory_order_relaxed);
   row.messages = messages_.load(std::memory_order_relaxed);
   row.earlier_messages = earlier_messages_.load(std::memory_order_relaxed);

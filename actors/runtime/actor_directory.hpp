@@ -75,7 +75,16 @@ public:
   /// While suspended the actor leaves its messages in the mailbox (see counting_actor).
   void suspend(bool on) {
     suspensions_ += on ? 1 : 0;
+    stalled_.store(false, std::memory_order_relaxed);
     suspended_.store(on, std::memory_order_relaxed);
+  }
+  /// Fault injection: the same, but the actor is reported as running, so that it looks stuck.
+  void stall() {
+    suspend(true);
+    stalled_.store(true, std::memory_order_relaxed);
+  }
+  [[nodiscard]] bool suspended_by_operator() const {
+    return suspended() && !stalled_.load(std::memory_order_relaxed);
   }
   [[nodiscard]] std::uint64_t suspensions() const { return suspensions_; }
   /// The actor has handled what arrived during its first `count` suspensions. Until then its tasks are held.
@@ -112,6 +121,7 @@ private:
   std::atomic<std::int64_t> started_ms_{0};
   std::atomic<life_state> state_{life_state::starting};
   std::atomic<bool> suspended_{false};
+  std::atomic<bool> stalled_{false};
   std::atomic<std::uint64_t> suspensions_{0};
   std::atomic<std::uint64_t> caught_up_{0};
   mutable std::mutex error_mutex_;

@@ -50,7 +50,8 @@ bool nobody_could_take_over(const msg::consensus_status& status) {
 
 awaitable<net::http_response> control_actor(request_context& ctx, system_services& with) {
   static const std::map<std::string, std::string, std::less<>> done_by_verb{
-      {"kill", "killed"}, {"suspend", "suspended"}, {"resume", "resumed"}, {"revive", "revived"}};
+      {"kill", "killed"}, {"suspend", "suspended"}, {"resume", "resumed"},
+      {"revive", "revived"}, {"stall", "stalled"}};
   const std::string name(ctx.param("name"));
   const std::string verb(ctx.param("verb"));
   const auto why = given_reason(ctx);
@@ -58,13 +59,13 @@ awaitable<net::http_response> control_actor(request_context& ctx, system_service
     return api_error({"actors", name, ctx.head().method_name, {std::move(text)}, status});
   };
   if (!done_by_verb.contains(verb))
-    throw refuse("No such action " + verb + ": kill, suspend, resume or revive", http_status::not_found);
+    throw refuse("No such action " + verb + ": kill, stall, suspend, resume or revive", http_status::not_found);
   const auto state = with.node.ha_state();
   const auto view = with.shared.routing ? with.shared.routing() : nullptr;
   auto member = with.node.facts().hostname;
   for (const auto& one : view ? view->known : std::vector<msg::routed_member>{})
     member = one.consensus_id == state->consensus_id ? one.name : member;
-  const bool stops_writes = (verb == "kill" || verb == "suspend") &&
+  const bool stops_writes = (verb == "kill" || verb == "suspend" || verb == "stall") &&
                             (name == "consensus" || name == "replay" || name == "log_writer");
   if (stops_writes && state->consensus_enabled && !ctx.force()) {
     const auto status = co_await with.node.status();

@@ -39,15 +39,17 @@ void add_actor_verb(CLI::App& actors, const std::string& verb, const std::string
 } // namespace
 
 void add_actor_commands(CLI::App& app, context& c) {
-  auto* actors = app.add_subcommand("actors", "list a member's actors; kill, suspend, resume or revive one");
+  auto* actors =
+      app.add_subcommand("actors", "list a member's actors; kill, stall, suspend, resume or revive one");
   actors->callback([actors, &c] {
     if (actors->get_subcommands().empty())
       list_actors(c);
   });
   add_actor_verb(*actors, "kill", "terminate an actor; its supervisor restarts it", c);
+  add_actor_verb(*actors, "stall", "make an actor appear stuck; a supervisor restarts it", c);
   add_actor_verb(*actors, "suspend", "pause an actor for at most a minute", c);
   add_actor_verb(*actors, "resume", "resume a suspended actor", c);
-  add_actor_verb(*actors, "revive", "restart a permanently failed actor and its group", c);
+  add_actor_verb(*actors, "revive", "restart a failed actor and its group now", c);
 }
 
 } // namespace holdfast::cli
