@@ -31,9 +31,15 @@ awaitable<net::http_response> get_info(request_context& ctx, system_services& wi
                                     pair.get()));
 }
 
+/// The request that asks disproves a fault of the listener. A faulty `cluster` matters once the routes it has published are outdated.
 bool serves_requests(const std::optional<msg::consensus_status>& status, const system_services& with) {
-  const auto place = with.shared.place ? with.shared.place() : nullptr;
-  return status && msg::serves_requests(status->own.faults, place && place->paired);
+  if (!status)
+    return false;
+  auto faulty = status->own.faults.without({msg::part::listener});
+  if (const auto routes = with.shared.routing ? with.shared.routing() : nullptr;
+      routes && (!routes->clustered || routes->active_id == status->active_id))
+    faulty = faulty.without({msg::part::cluster});
+  return msg::duties_of(faulty).has(msg::duty::serve_requests);
 }
 
 /// 200 while this node serves reads of its own; load balancers and scripts ask this.

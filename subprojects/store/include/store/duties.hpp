@@ -104,7 +104,7 @@ inline constexpr std::array part_table{
     part_row{part::links, "links", true, all_duties},
     part_row{part::vip, "vip", true, {duty::hold_address}},
     part_row{part::transfer, "transfer", true, {duty::serve_files}},
-    part_row{part::standby, "standby", true, {duty::administer}, api_duties},
+    part_row{part::standby, "standby", true, {duty::administer}, {duty::store_writes}},
     part_row{part::cluster, "cluster", true, api_duties},
     part_row{part::rotation, "rotation", true, {duty::administer}},
     part_row{part::api, "api", true, api_duties},
@@ -147,11 +147,6 @@ static_assert(std::ranges::all_of(part_table, [](const part_row& row) {
 /// A strict total order, so that members with different faults cannot pass the role back and forth.
 [[nodiscard]] constexpr bool can_do_more(duty_set one, duty_set other) {
   return one.bits > other.bits;
-}
-
-/// For /health/*. A request that has arrived disproves a fault of the listener.
-[[nodiscard]] constexpr bool serves_requests(part_set faulty, bool paired) {
-  return duties_of(faulty.without({part::listener}), paired).has(duty::serve_requests);
 }
 
 /// The most important first.

@@ -18,7 +18,7 @@ enum class exit_code : int {
   log_io = 74,        ///< a write or sync of the log failed
   disk_full = 75,     ///< the disk filled up while the log was being opened
   locked = 73,        ///< another process runs on this base root
-  unhealthy = 76,     ///< a critical actor failed for good
+  unhealthy = 76,     ///< an actor could not be repaired
   restart = 77, ///< an operator asked for a restart: an orderly end, after which it is to be started again
 };
 
