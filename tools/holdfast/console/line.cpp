@@ -9,7 +9,7 @@
 namespace holdfast::cli::console {
 
 struct line::reader {
-  static constexpr int deepest = 4;
+  static constexpr int deepest = 6;
   static constexpr double largest = 9007199254740992.0;
 
   static std::string text_of(const rapidjson::Value& from) {

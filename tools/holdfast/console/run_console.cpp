@@ -33,7 +33,8 @@ int size_from(const environment& env, const char* name) {
 bool belongs_to_view(const std::string& kind, const std::string& view_name) {
   static const std::multimap<std::string, std::string> kinds{
       {"cluster", "node"}, {"cluster", "link"}, {"actors", "actor"},    {"writes", "write"},
-      {"address", "vip"},  {"files", "file"},   {"journal", "journal"}, {"findings", "finding"}};
+      {"address", "vip"},  {"files", "file"},   {"journal", "journal"}, {"findings", "finding"},
+      {"supervision", "actor"}, {"supervision", "journal"}};
   const auto [first, last] = kinds.equal_range(view_name);
   return view_name.empty() ||
          std::any_of(first, last, [&kind](const auto& one) { return one.second == kind; });
@@ -44,7 +45,7 @@ std::vector<std::string> kinds_for(const console_wish& wished, const std::option
                                    bool interactive) {
   std::vector<std::string> out{"node", "link", "vip", "file", "finding", "journal"};
   if (interactive || (wished.json && wished.view.empty()) || !wished.record.empty() ||
-      wished.view == "actors" || (until && until->asks_of_actors()))
+      wished.view == "actors" || wished.view == "supervision" || (until && until->asks_of_actors()))
     out.emplace_back("actor");
   return out;
 }

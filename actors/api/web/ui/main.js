@@ -9,12 +9,13 @@ import {files, objects} from './object_views.js';
 import {badge, empty, place, problem} from './parts.js';
 import {keys, services} from './service_views.js';
 import {follow, watch} from './stream.js';
+import {supervision} from './supervision_views.js';
 import {begin, closeTask, paintTask} from './task_dialog.js';
 import {changePassword} from './tasks.js';
 import {plural, span} from './words.js';
 import {writes} from './write_views.js';
 
-const VIEWS = {overview, members, writes, actors, address, services, files, objects, keys, journal, logs};
+const VIEWS = {overview, members, writes, actors, supervision, address, services, files, objects, keys, journal, logs};
 const STALE_MS = 2500; // a connection that is back sooner is not worth a word
 const DEFAULT_USER = 'rocketskates';
 

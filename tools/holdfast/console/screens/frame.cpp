@@ -9,13 +9,13 @@ namespace holdfast::cli::console {
 namespace {
 
 constexpr std::pair<const char*, const char*> key_help[] = {
-    {"1-7  Tab", "switch view; also the left and right arrows"},
+    {"1-8  Tab", "switch view; also the left and right arrows"},
     {"Up Down", "move; also PgUp, PgDn, Home, End"},
     {"Enter", "show row details; Esc goes back and clears filter and sort"},
     {"/", "filter rows by text"},
     {"s  S", "sort by the next column; reverse the order"},
     {"m", "cycle through the members, then show all"},
-    {"T", "show actors as a supervision tree"},
+    {"T", "show each member's actors as a tree"},
     {"t", "trace an actor's messages; in Writes, send a probe"},
     {"p", "pause or resume"},
     {"[  ]", "step 5 s back or forward; { and } step a minute"},
@@ -56,11 +56,12 @@ text_line head_line(const scene& now) {
 }
 
 text_line tab_line(const scene& now, std::size_t shown) {
-  constexpr int room_for_titles = 78;
+  constexpr int room_for_all_titles = 94;
+  const int room_for_titles = shown == at_supervision ? room_for_all_titles : 78;
   text_line out;
   for (std::size_t i = 0; i < views.size(); ++i) {
     auto title = fmt::format("{}", i + 1);
-    if (now.width >= room_for_titles || i == shown)
+    if (now.width >= (i == at_supervision ? room_for_all_titles : room_for_titles) || i == shown)
       title += std::string{" "} + views[i]->title;
     const bool calls = i == at_findings && now.judged.needing_attention > 0;
     title += calls ? fmt::format("({})", now.judged.needing_attention) : "";

@@ -34,7 +34,8 @@ enum view_index : std::uint8_t {
   at_address,
   at_files,
   at_journal,
-  at_findings
+  at_findings,
+  at_supervision
 };
 
 extern const view cluster_view;
@@ -44,9 +45,11 @@ extern const view address_view;
 extern const view files_view;
 extern const view journal_view;
 extern const view findings_view;
+extern const view supervision_view;
 
-inline constexpr std::array<const view*, 7> views{&cluster_view, &actors_view,  &writes_view,  &address_view,
-                                                  &files_view,   &journal_view, &findings_view};
+inline constexpr std::array<const view*, 8> views{&cluster_view,  &actors_view,     &writes_view,
+                                                  &address_view,  &files_view,      &journal_view,
+                                                  &findings_view, &supervision_view};
 
 // What several views show.
 
