@@ -43,7 +43,10 @@ inline constexpr std::size_t max_files = std::size_t{64} << 10;
 inline constexpr std::uint8_t frame_watch = 9;
 inline constexpr std::uint8_t frame_down = 10;
 inline constexpr std::size_t max_watch = 512;
-inline constexpr std::uint8_t frame_newest = frame_down; ///< that this program knows
+/// Reports and orders between supervisors (actors/peer/supervisor_frames.hpp). Only on links of protocol 2 and newer.
+inline constexpr std::uint8_t frame_supervise = 11;
+inline constexpr std::size_t max_supervise = std::size_t{16} << 10U;
+inline constexpr std::uint8_t frame_newest = frame_supervise; ///< that this program knows
 
 struct handled_news {
   std::uint64_t index = 0;

@@ -7,6 +7,7 @@
 
 #include "actors/peer/peer_actor.hpp"
 #include "actors/peer/watch_book.hpp"
+#include "messages/escalation.hpp"
 #include "messages/files.hpp"
 #include "messages/supervision.hpp"
 #include "messages/vip.hpp"
@@ -28,6 +29,7 @@ struct links_config {
   raft::limits limits;
   msg::files_actor files{}; ///< a relay; may be null
   std::uint64_t run = 0;    ///< which start of this daemon it is (msg::actor_life)
+  msg::supervisor_channel supervisor{}; ///< may be null
 };
 
 /// What net reported, on its way from the observer's callback into the actor's mailbox.
@@ -52,7 +54,7 @@ namespace holdfast::peer {
 
 using leave_atom = caf::atom_constant<caf::atom("leave")>;
 using links_self = msg::supervising_links_actor::extend<
-    caf::reacts_to<caf::tick_atom>,
+    caf::reacts_to<caf::tick_atom>, caf::reacts_to<msg::supervise_atom, std::string, msg::supervisor_message>,
     /// A frame about a watch: the member, the frame's type, its body.
     caf::reacts_to<msg::watch_atom, std::string, std::uint8_t, std::string>,
     caf::reacts_to<event_atom, link_event_ptr>, caf::reacts_to<leave_atom, std::string>,
@@ -92,7 +94,7 @@ private:
   /// To every member whose link is up.
   void spread(std::uint8_t frame, const std::string& body);
   /// To that member, or to every one (""), as far as their links have such frames.
-  void send_files(const std::string& to, const std::string& body);
+  void send_to(const std::string& to, std::uint8_t frame, const std::string& body);
   std::string set_up(const msg::links_setup_ptr& setup);
   void stop();
   void follow(const msg::members_ptr& members);

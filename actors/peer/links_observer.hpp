@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/peer/links_actor.hpp"
+#include "actors/peer/supervisor_frames.hpp"
 
 #include <raft/codec.hpp>
 
@@ -16,7 +17,7 @@ class links_impl::observer final : public net::peer_observer {
 public:
   observer(caf::actor owner, const links_config& config)
       : owner_(std::move(owner)), consensus_(config.consensus), vip_(config.vip), files_(config.files),
-        limits_(config.limits) {}
+        supervisor_(config.supervisor), limits_(config.limits) {}
 
   void on_link_up(const net::peer_link_ptr& link) override {
     tell({.what = link_event::kind::up,
@@ -62,6 +63,10 @@ public:
     } else if ((frame.type == frame_watch || frame.type == frame_down) && frame.body.size() <= max_watch &&
                link.protocol() >= net::protocol_that_skips) {
       caf::anon_send(owner_, msg::watch_atom::value, link.peer_id(), frame.type, std::string(frame.body));
+    } else if (frame.type == frame_supervise && frame.body.size() <= max_supervise &&
+               link.protocol() >= net::protocol_that_skips) {
+      if (auto message = decode_supervisor_message(frame.body); message && supervisor_)
+        caf::anon_send(supervisor_, msg::supervise_atom::value, link.peer_id(), std::move(*message));
     } else if (frame.type <= frame_newest || link.protocol() < net::protocol_that_skips) {
       link.close("a frame of an unknown type, or out of its bounds");
     } // else: a newer program sent it, and must do without an answer
@@ -97,6 +102,7 @@ private:
   msg::consensus_actor consensus_;
   msg::vip_actor vip_;
   msg::files_actor files_;
+  msg::supervisor_channel supervisor_;
   raft::limits limits_;
 };
 

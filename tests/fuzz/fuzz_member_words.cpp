@@ -1,6 +1,7 @@
 // What members tell one another of themselves: health digests, how their actors fare, and what happened to the virtual address. A
 // member of another version, or one that was taken over, crashes nobody and makes no broken JSON.
 #include "actors/consensus/digest_book.hpp"
+#include "actors/peer/supervisor_frames.hpp"
 #include "actors/peer/watch_frames.hpp"
 #include "actors/protocol/health_json.hpp"
 #include "actors/vip/vip_notice.hpp"
@@ -31,6 +32,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     require(peer::decode_watch_question(peer::encode_watch(*question)) == question);
   if (const auto answer = peer::decode_watch_answer(bytes))
     require(peer::decode_watch_answer(peer::encode_watch(*answer)) == answer);
+  if (const auto message = peer::decode_supervisor_message(bytes))
+    require(peer::decode_supervisor_message(peer::encode_supervisor_message(*message)) == message);
   if (const auto notice = decode_notice(bytes)) {
     require(decode_notice(encode_notice(*notice)) == notice);
     require(encode_notice(*notice).size() <= size); // a later version may have added bytes
@@ -55,6 +58,11 @@ std::vector<std::vector<std::uint8_t>> holdfast::fuzz::seeds() {
   add(msg::encode_digest(frame));
   add(peer::encode_watch(peer::watch_question{7, "cluster", "replay", {3, 2}}));
   add(peer::encode_watch(peer::watch_answer{7, {3, 2}, {3, 3}, msg::down_how::failed, "it threw"}));
+  frame.digest.faults = {msg::part::file_root};
+  add(msg::encode_digest(frame));
+  const msg::actor_status failed{msg::part::cluster, msg::actor_condition::failed, 6, 1, {}, "it threw", "no"};
+  add(peer::encode_supervisor_message(msg::supervisor_report{3, true, {{msg::part::api}, failed}}));
+  add(peer::encode_supervisor_message(msg::repair_order{3, msg::part::cluster, 6, 1, {}, "a note"}));
   add(encode_notice({vip_change::taken, 7, 1'700'000'000'000, "10.0.0.9/24", "eth0", ""}));
   add(encode_notice({vip_change::fit, ~std::uint64_t{0}, -1, "fd00::9/64", "", std::string(255, '\xff')}));
   return all;

@@ -1,10 +1,12 @@
 """A client of the console's stream that holds every line against docs/console.schema.json; standard library alone."""
+import contextlib
 import itertools
 import json
 import pathlib
+import threading
 import time
 
-from cluster_tools import expect
+from cluster_tools import expect, quietly
 from harness import BASIC, wait_for
 from timing import DEADLINE
 from websocket_client import WebSocket
@@ -124,8 +126,25 @@ def life_of(node, actor):
     return row["State"], row["Restarts"]
 
 
+@contextlib.contextmanager
+def kept_failing(node, actor):
+    """Kills the actor whenever it runs, as a fault that lasts would."""
+    stop, client = threading.Event(), node.client(timeout=2)
+
+    def kill():
+        while not stop.wait(0.1):
+            quietly(lambda: client.request("POST", f"/api/v3/system/actors/{actor}/kill"))
+
+    killer = threading.Thread(target=kill)
+    killer.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        killer.join()
+
+
 def fail_for_good(node, actor):
-    while (before := life_of(node, actor))[0] != "failed":
-        if before[0] == "running":
-            node.client().call("POST", f"system/actors/{actor}/kill")
-        wait_for(lambda: life_of(node, actor) != before, 90, f"{actor} to end, or to start again")
+    """Returns when the actor has failed so often that its next revival is 8 s away."""
+    with kept_failing(node, actor):
+        wait_for(lambda: node.log_text().count(f"event=actor_failed group={actor}") >= 4, 30, f"{actor} to keep failing")

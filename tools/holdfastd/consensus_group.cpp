@@ -52,8 +52,11 @@ void consensus_group::run_in(runtime::lane* core) {
 }
 
 node::child_group consensus_group::as_child() {
-  return {"consensus",          {"log_writer", "replay", "consensus"}, true, true, [this] { return start(); },
-          [this] { stopped(); }};
+  return {"consensus",
+          {"log_writer", "replay", "consensus"},
+          [this] { return start(); },
+          [this] { stopped(); },
+          {"log_writer"}};
 }
 
 // The indexes of the next life name other entries, and what was derived from the state so far may be untrue there.

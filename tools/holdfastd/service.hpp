@@ -51,7 +51,8 @@ private:
   [[nodiscard]] std::vector<msg::actor_row> named(std::vector<msg::actor_row> rows) const;
   // What the rules of the active role are told (service_health.cpp).
   void supervise_health(node::supervisor_config& config);
-  [[nodiscard]] node::child_group checkup_child();
+  [[nodiscard]] node::child_group checkup_child(std::vector<std::chrono::steady_clock::time_point> crashes);
+  void configure_repairs(node::supervisor_config& config);
 
   /// Empty unless this node holds the virtual IP as a local address.
   boost::asio::awaitable<std::string> held_virtual_ip();
@@ -135,7 +136,9 @@ private:
   std::shared_ptr<void> instances_ =
       std::make_shared<int>(); ///< also held by the actors whose tasks wait for other threads
   std::shared_ptr<transfer::file_worker> file_worker_ = std::make_shared<transfer::file_worker>();
-  msg::node_actor root_;
+  msg::member_supervisor_actor root_;
+  std::shared_ptr<runtime::published<msg::supervision_view_ptr>> supervision_ =
+      std::make_shared<runtime::published<msg::supervision_view_ptr>>();
   boost::asio::steady_timer watchdog_;
   std::uint64_t core_job_ = 0; ///< that the core had in hand when the watchdog last looked; loop thread
   signal_inbox signals_;

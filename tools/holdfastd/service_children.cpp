@@ -23,11 +23,11 @@ node::child_group service::links_child() {
   node::child_group child;
   child.name = "links";
   child.members = {"links"};
-  child.critical = true;
   child.start = [this] {
     peer::links_config config{
         links_context().get_executor(), directory_,      group_.consensus(), vip_.handle(),
-        consensus_limits(settings_),    files_.handle(), with_.starts};
+        consensus_limits(settings_),    files_.handle(), with_.starts,
+        root_};
     const auto made = peer::start_links(host_.system(), directory_->open("links", "node"), std::move(config));
     links_.aim(made);
     tell_cluster(msg::neighbor_event::links_started);
@@ -61,7 +61,6 @@ node::child_group service::vip_child() {
   node::child_group child;
   child.name = "vip";
   child.members = {"vip"};
-  child.critical = true;
   child.start = [this] {
     vip::vip_config config;
     config.executor = links_context().get_executor();

@@ -1,29 +1,66 @@
 // What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
 #include "actors/checkup/checkup_actor.hpp"
 #include "service.hpp"
+#include "tools/holdfastd/fatal_exit.hpp"
 #include "tools/holdfastd/own_ends.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/ip_text.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace holdfast::daemon {
 
 void service::supervise_health(node::supervisor_config& config) {
   group_.set_digest_links(links_.handle());
-  config.groups.push_back(checkup_child());
-  config.prompt = {"consensus", "replay", "api"};
+  const auto crashes = count_own_ends(with_.layout.raft);
+  config.groups.push_back(checkup_child(crashes));
+  if (!crashes.empty())
+    config.restarted_for_fault_until = std::ranges::max(crashes);
   config.pulse = [consensus = group_.consensus()](const msg::actor_health& actors) {
     caf::anon_send(consensus, msg::pulse_atom::value, actors);
   };
-  config.give_up = [this] { signals_.put(start_again); };
+  configure_repairs(config);
 }
 
-node::child_group service::checkup_child() {
+void service::configure_repairs(node::supervisor_config& config) {
+  config.run = with_.starts;
+  config.paired = with_.pair.paired;
+  config.links = links_.handle();
+  config.cluster = cluster_.handle();
+  config.group = group_.snapshot();
+  config.view = supervision_;
+  config.member_name = [this](const std::string& raft_id) {
+    const auto view = routing_->get();
+    for (const auto& member : view ? view->known : std::vector<msg::routed_member>{}) {
+      if (member.raft_id == raft_id)
+        return member.name;
+    }
+    const bool own = raft_id == to_string(group_.snapshot()->role.get().self);
+    return !own ? raft_id : settings_.drp_id.empty() ? with_.host.hostname : settings_.drp_id;
+  };
+  config.program_defect = [this]() -> std::string {
+    const auto program = installed_.look();
+    if (!program.trouble.empty() || program.version.empty())
+      return "the installed program is not known to run";
+    return program.format < cluster_snapshot_->get()->format ? "the installed program cannot read the log" : "";
+  };
+  if (!settings_.supervised)
+    return;
+  config.restart_daemon = [this](bool in_order, const std::string& reason) {
+    if (!in_order)
+      exit_fatally({msg::exit_code::unhealthy, reason,
+                    "nothing acknowledged is lost; the service manager starts the daemon again"});
+    signals_.put(start_again);
+  };
+}
+
+node::child_group service::checkup_child(std::vector<std::chrono::steady_clock::time_point> crashes) {
   node::child_group child;
   child.name = "checkup";
   child.members = {"checkup"};
-  child.start = [this, crashes = count_own_ends(with_.layout.raft)] {
+  child.own_threads = {"checkup"};
+  child.start = [this, crashes = std::move(crashes)] {
     checkup::checkup_config config;
     config.consensus = group_.consensus();
     config.syncs = group_.syncs();

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Kills every restartable actor of the live tree by the superuser's call, again and again under load: service
 goes on, nothing acknowledged is lost, the tree counts the restarts and says why, and only the group of the
-killed actor is restarted. A replicated state that fails again and again ends the process instead.
+killed actor is restarted. A replicated state that fails again and again is revived.
 
     kill_actors.py DAEMON [--writers N]
 """
@@ -18,7 +18,6 @@ from workload import Writers
 TOGETHER = [{"consensus", "replay", "log_writer"}]
 ROOT = "node"
 MOST_RESTARTS = 5  # within 30 s
-UNHEALTHY = 76
 
 
 def rows(client):
@@ -53,8 +52,7 @@ def kill(client, victim, crew):
 
 
 def given_up(node):
-    """Without the replicated state a node is good for nothing: its process ends, for a service manager to start a new
-    one, which finds what was acknowledged."""
+    """A lone node without a service manager revives its replicated state, and finds what was acknowledged."""
     client = node.start().client()
     client.call("POST", "profiles", {"Name": "kept"})
 
@@ -74,13 +72,10 @@ def given_up(node):
     for restarts in range(MOST_RESTARTS + 1):
         wait_for(lambda: runs_again(restarts), 10, f"restart {restarts} of consensus")
         assert node.process.poll() is None, f"the process ended after {restarts} restarts"
-        try:
-            wait_for(killed, 10, "the kill to be accepted")
-        except TRANSPORT:
-            assert restarts == MOST_RESTARTS, node.log_tail()  # the process may end before it answers
-    assert node.wait_end(20) == UNHEALTHY, node.log_tail()
-    assert "consensus failed permanently" in node.log_text(), node.log_tail()
-    assert node.start().client().call("GET", "profiles/kept")["Name"] == "kept"
+        wait_for(killed, 10, "the kill to be accepted")
+    wait_for(lambda: "event=repair step=revive name=consensus" in node.log_text(), 10, "the revival")
+    wait_for(node.ready, 10, "the node to serve")
+    assert node.client().call("GET", "profiles/kept")["Name"] == "kept"
     assert node.terminate() == 0, node.log_tail()
 
 

@@ -278,10 +278,9 @@ def test_failed_actor(cli, cluster):
         wait_for(lambda: "actor_failed" in active.log_text() or quietly(lambda: node_serves(active)), 20, "the next life")
     expect("actor_failed" in active.log_text(), "the API is past its restarts")
     new = another_active(cluster, active)
-    expect("hand_over" in active.log_text() and "api failed permanently" in active.log_text(), "the reason is logged")
+    expect("hand_over" in active.log_text() and "api has used up its restarts" in active.log_text(), "the reason is logged")
     expect(written(new, "after-the-failure"), "the new active serves")
-    expect(active.wait_end(30) == 76, f"the daemon ends, to be started again: {active.log_tail()}")
-    active.start(wait=False)
+    wait_for(lambda: node_serves(active), 10, "the API to be revived")
     wait_for(lambda: quietly(lambda: cluster.active() is not None), 30, "all three")
 
 

@@ -26,16 +26,15 @@ struct tree {
   runtime::test_world world;
   runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>();
   std::vector<std::string> log; ///< starts and stops of groups
-  std::string verdict = "none";
+  msg::actor_health health;
   int refuse_starts = 0;
   msg::node_actor root;
   std::map<std::string, caf::actor> actors; ///< the latest life of each
 
-  node::child_group group(const std::string& name, std::vector<std::string> members, bool critical) {
+  node::child_group group(const std::string& name, std::vector<std::string> members) {
     node::child_group out;
     out.name = name;
     out.members = members;
-    out.critical = critical;
     out.start = [this, name, members] {
       if (refuse_starts > 0) {
         --refuse_starts;
@@ -54,20 +53,16 @@ struct tree {
     return out;
   }
 
-  std::vector<msg::fatal_report> fatal;
   int pulses = 0;
-  int given_up = 0;
+  int daemon_restarts = 0;
 
-  explicit tree(bool vital = false) {
+  explicit tree(bool supervised = false) {
     node::supervisor_config config;
     config.directory = directory;
-    config.groups = {group("trio", {"a", "b", "c"}, true), group("solo", {"d"}, false)};
-    config.groups[0].vital = vital;
-    config.fatal = [this](const msg::fatal_report& report) { fatal.push_back(report); };
-    config.verdict = [this](bool healthy, const std::string& reason) { verdict = healthy ? "" : reason; };
-    config.prompt = {"c"};
-    config.pulse = [this](bool) { ++pulses; };
-    config.give_up = [this] { ++given_up; };
+    config.groups = {group("trio", {"log_writer", "replay", "consensus"}), group("solo", {"transfer"})};
+    config.pulse = [this](const msg::actor_health& now) { ++pulses, health = now; };
+    if (supervised)
+      config.restart_daemon = [this](bool, const std::string&) { ++daemon_restarts; };
     root = world.system().spawn<node::supervisor_impl>(directory->open("node", ""), config);
     world.settle();
   }
@@ -80,41 +75,47 @@ struct tree {
     return world.ask<std::string>(root, msg::control_atom::value, verb, name).value_or("no answer");
   }
   msg::actor_row row(const std::string& name) { return directory->find(name)->row(); }
+  msg::part_set faults() const { return msg::parts_of(health.faults); }
+  /// Kills the actor whenever it runs, until its group has failed.
+  void exhaust(const std::string& name) {
+    for (; row(name).state != "failed"; world.advance(10ms))
+      control(msg::actor_command::kill, name);
+  }
 };
 
 } // namespace
 
 TEST_CASE("killing one child of a group restarts the whole group and nobody else") {
   tree nodes;
-  const auto before = nodes.row("d").id;
-  CHECK(nodes.control(msg::actor_command::kill, "b").empty());
+  const auto before = nodes.row("transfer").id;
+  CHECK(nodes.control(msg::actor_command::kill, "replay").empty());
   nodes.world.advance(1s);
   CHECK(nodes.log == std::vector<std::string>{"start trio", "start solo", "stopped trio", "start trio"});
-  for (const auto* name : {"a", "b", "c"}) {
+  for (const auto* name : {"log_writer", "replay", "consensus"}) {
     CHECK(nodes.row(name).state == "running");
     CHECK(nodes.row(name).restarts == 1);
   }
-  CHECK(nodes.row("d").id == before);
-  CHECK(nodes.row("d").restarts == 0);
+  CHECK(nodes.row("transfer").id == before);
+  CHECK(nodes.row("transfer").restarts == 0);
 }
 
 TEST_CASE("a new life that was planned is no failure: no restart is counted and no error is shown") {
   tree nodes;
-  const auto before = nodes.row("b").id;
+  const auto before = nodes.row("replay").id;
   for (int i = 0; i < 10; ++i) { // more than a failing group may
-    CHECK(nodes.control(msg::actor_command::renew, "b").empty());
+    CHECK(nodes.control(msg::actor_command::renew, "replay").empty());
     nodes.world.advance(100ms);
   }
-  for (const auto* name : {"a", "b", "c"}) {
+  for (const auto* name : {"log_writer", "replay", "consensus"}) {
     CHECK(nodes.row(name).state == "running");
     CHECK(nodes.row(name).restarts == 0);
     CHECK(nodes.row(name).last_error.empty());
   }
-  CHECK(nodes.row("b").id != before);
-  CHECK(nodes.verdict == "none");
-  CHECK(nodes.control(msg::actor_command::kill, "b").empty());
+  CHECK(nodes.row("replay").id != before);
+  CHECK(nodes.health == msg::actor_health{});
+  CHECK(nodes.control(msg::actor_command::kill, "replay").empty());
   nodes.world.advance(1s);
-  CHECK(nodes.row("b").restarts == 1);
+  CHECK(nodes.row("replay").restarts == 1);
 }
 
 TEST_CASE("the live tree names every actor with its parent, state and counters") {
@@ -126,69 +127,80 @@ TEST_CASE("the live tree names every actor with its parent, state and counters")
   CHECK(std::count_if(rows->begin(), rows->end(), [](const auto& row) { return row.parent == "node"; }) == 4);
 }
 
-TEST_CASE("a critical group that keeps failing is given up: failed in the tree, and the verdict says so") {
+TEST_CASE("a group that keeps failing is reported as a fault, and is revived without an operator") {
   tree nodes;
   for (int i = 0; i < 5; ++i) {
-    CHECK(nodes.control(msg::actor_command::kill, "a").empty());
+    CHECK(nodes.control(msg::actor_command::kill, "log_writer").empty());
     nodes.world.advance(2500ms);
-    CHECK(nodes.row("a").state == "running");
+    CHECK(nodes.row("log_writer").state == "running");
   }
-  CHECK(nodes.verdict == "none");
-  CHECK(nodes.control(msg::actor_command::kill, "a").empty());
-  nodes.world.advance(60s);
-  CHECK(nodes.row("a").state == "failed");
-  CHECK(nodes.row("c").state == "failed");
-  CHECK(nodes.verdict == "trio failed permanently");
-  CHECK(nodes.row("d").state == "running");
-  CHECK_FALSE(nodes.control(msg::actor_command::kill, "a").empty());
+  CHECK(nodes.faults().empty());
+  CHECK(nodes.health.unstable.has(msg::part::log_writer));
+  CHECK(nodes.control(msg::actor_command::kill, "log_writer").empty());
+  CHECK(nodes.row("log_writer").state == "failed");
+  CHECK(nodes.row("consensus").state == "failed");
+  CHECK(nodes.faults() == msg::part_set{msg::part::log_writer, msg::part::replay, msg::part::consensus});
+  CHECK(nodes.row("transfer").state == "running");
+  CHECK_FALSE(nodes.control(msg::actor_command::kill, "log_writer").empty());
+  nodes.world.advance(1250ms);
+  CHECK(nodes.row("consensus").state == "running");
+  CHECK(nodes.faults().empty());
+  nodes.world.advance(11s);
+  CHECK(nodes.health == msg::actor_health{});
 }
 
-TEST_CASE("a vital group that failed for good ends the process, and no other one does") {
-  for (const bool vital : {true, false}) {
-    tree nodes(vital);
-    for (int i = 0; i < 6; ++i) {
-      CHECK(nodes.fatal.empty());
-      CHECK(nodes.control(msg::actor_command::kill, "a").empty());
-      nodes.world.advance(2500ms);
+TEST_CASE("a lone daemon is restarted only if it serves nobody and a service manager will start it again") {
+  for (const bool supervised : {true, false}) {
+    for (const std::string name : {"consensus", "transfer"}) {
+      tree nodes(supervised);
+      for (int round = 0; round < 4; ++round) {
+        CHECK(nodes.daemon_restarts == 0);
+        nodes.exhaust(name);
+        nodes.world.advance(9s);
+      }
+      const bool restarted = supervised && name == "consensus";
+      CHECK(nodes.daemon_restarts == (restarted ? 1 : 0));
+      CHECK(nodes.row(name).state == (restarted ? "failed" : "running"));
     }
-    REQUIRE(nodes.fatal.size() == (vital ? 1 : 0));
-    if (vital)
-      CHECK(nodes.fatal.front().code == msg::exit_code::unhealthy);
   }
 }
 
-TEST_CASE("a group that starts after another failed for good hears the verdict too") {
-  tree nodes;
-  for (int i = 0; i < 6; ++i) {
-    CHECK(nodes.control(msg::actor_command::kill, "a").empty());
-    nodes.world.advance(2500ms);
+TEST_CASE("the daemon is not restarted while an operator has suspended one of its actors") {
+  tree nodes(true);
+  CHECK(nodes.control(msg::actor_command::suspend, "transfer").empty());
+  for (int round = 0; round < 4; ++round) {
+    nodes.exhaust("consensus");
+    nodes.world.advance(9s);
   }
-  nodes.world.advance(60s);
-  REQUIRE(nodes.verdict == "trio failed permanently");
-  nodes.verdict = "none";
-  CHECK(nodes.control(msg::actor_command::kill, "d").empty());
-  nodes.world.advance(1s);
-  CHECK(nodes.row("d").state == "running");
-  CHECK(nodes.verdict == "trio failed permanently");
+  CHECK(nodes.daemon_restarts == 0);
+  CHECK(nodes.row("transfer").state == "suspended");
+}
+
+TEST_CASE("an actor without a row in the table of duties does not start") {
+  tree nodes;
+  node::supervisor_config config;
+  config.groups = {nodes.group("new", {"unlisted"})};
+  CHECK_THROWS_AS(node::start_supervisor(nodes.world.system(), nodes.directory->open("other", ""), config),
+                  std::logic_error);
 }
 
 TEST_CASE("a child that cannot be started counts as one that ended, and comes back") {
   tree nodes;
   nodes.refuse_starts = 2;
-  CHECK(nodes.control(msg::actor_command::kill, "d").empty());
+  CHECK(nodes.control(msg::actor_command::kill, "transfer").empty());
   nodes.world.advance(2s);
-  CHECK(nodes.row("d").state == "running");
-  CHECK(nodes.row("d").restarts == 3);
+  CHECK(nodes.row("transfer").state == "running");
+  CHECK(nodes.row("transfer").restarts == 3);
 }
 
 TEST_CASE(
     "suspend keeps a child's messages until resume; unknown names and verbs are refused with the reason") {
   tree nodes;
-  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
-  CHECK(nodes.row("d").state == "suspended");
-  CHECK(nodes.control(msg::actor_command::resume, "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "transfer").empty());
+  CHECK(nodes.row("transfer").state == "suspended");
+  CHECK(nodes.control(msg::actor_command::resume, "transfer").empty());
   nodes.world.settle();
-  CHECK(nodes.row("d").state == "running");
+  CHECK(nodes.row("transfer").state == "running");
   CHECK(nodes.control(msg::actor_command::kill, "nobody") == "no actor of that name");
   CHECK(nodes.control(msg::actor_command::kill, "node").find("stop the daemon") != std::string::npos);
   CHECK(nodes.row("node").state == "running");
@@ -196,75 +208,68 @@ TEST_CASE(
 
 TEST_CASE("a suspended child goes on by itself after a minute, each suspension counted for itself") {
   tree nodes;
-  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "transfer").empty());
   nodes.world.advance(40s);
-  CHECK(nodes.control(msg::actor_command::resume, "d").empty());
-  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
+  CHECK(nodes.control(msg::actor_command::resume, "transfer").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "transfer").empty());
   nodes.world.advance(40s); // the time of the first is over
-  CHECK(nodes.row("d").state == "suspended");
+  CHECK(nodes.row("transfer").state == "suspended");
   nodes.world.advance(21s);
-  CHECK(nodes.row("d").state == "running");
+  CHECK(nodes.row("transfer").state == "running");
 }
 
-TEST_CASE("a critical child that leaves its messages alone makes the verdict bad until it moves again") {
+TEST_CASE("a suspended child that has messages is a fault until it is resumed, and is never restarted") {
   tree nodes;
-  CHECK(nodes.control(msg::actor_command::suspend, "b").empty());
-  CHECK(nodes.control(msg::actor_command::suspend, "d").empty());
+  CHECK(nodes.control(msg::actor_command::suspend, "replay").empty());
   nodes.world.advance(20s);
-  CHECK(nodes.verdict == "none"); // nobody wants anything of them
-  caf::anon_send(nodes.actors.at("b"), poke_atom::value);
-  caf::anon_send(nodes.actors.at("d"), poke_atom::value);
-  nodes.world.advance(8s);
-  CHECK(nodes.verdict == "none");
-  nodes.world.advance(4s);
-  CHECK(nodes.verdict == "b is not processing messages"); // d is not critical
-  CHECK(nodes.control(msg::actor_command::resume, "b").empty());
-  nodes.world.advance(2s);
-  CHECK(nodes.verdict.empty());
+  CHECK(nodes.faults().empty()); // nobody wants anything of it
+  caf::anon_send(nodes.actors.at("replay"), poke_atom::value);
+  nodes.world.advance(1750ms);
+  CHECK(nodes.faults().empty());
+  nodes.world.advance(30s);
+  REQUIRE(nodes.health.faults.size() == 1);
+  CHECK(nodes.health.faults[0] == msg::part_fault{msg::part::replay, 2, "replay is not processing messages"});
+  CHECK(nodes.row("replay").restarts == 0);
+  CHECK(nodes.control(msg::actor_command::resume, "replay").empty());
+  nodes.world.advance(500ms);
+  CHECK(nodes.health == msg::actor_health{});
 }
 
 TEST_CASE("the end comes in the opposite order of the start, group by group, and nothing is restarted") {
   tree nodes;
   caf::anon_send_exit(nodes.root, caf::exit_reason::user_shutdown);
   nodes.world.advance(10s);
-  for (const auto* name : {"a", "b", "c", "d", "node"})
+  for (const auto* name : {"log_writer", "replay", "consensus", "transfer", "node"})
     CHECK(nodes.row(name).state == "stopped");
   CHECK(nodes.log == std::vector<std::string>{"start trio", "start solo", "stopped solo", "stopped trio"});
 }
 
-TEST_CASE(
-    "R1: a critical group that failed for good ends the daemon in order; another one waits to be revived") {
+TEST_CASE("R1: an operator may revive a failed group at once, and is not refused if the supervisor was quicker") {
   tree nodes;
-  const auto kill_six_times = [&](const char* name) {
-    for (int i = 0; i < 6; ++i) {
-      nodes.world.advance(2500ms);
-      CHECK(nodes.control(msg::actor_command::kill, name).empty());
-    }
-    nodes.world.settle();
-  };
-  CHECK_FALSE(nodes.control(msg::actor_command::revive, "d").empty());
-  for (int round = 0; round < 2; ++round) { // each time it has all its restarts
-    kill_six_times("d");
-    CHECK(nodes.row("d").state == "failed");
-    CHECK(nodes.control(msg::actor_command::revive, "d").empty());
-    CHECK(nodes.row("d").state == "running");
+  CHECK_FALSE(nodes.control(msg::actor_command::revive, "transfer").empty());
+  for (int round = 0; round < 2; ++round) {
+    nodes.exhaust("transfer");
+    CHECK(nodes.control(msg::actor_command::revive, "transfer").empty());
+    CHECK(nodes.row("transfer").state == "running");
   }
-  kill_six_times("a");
-  CHECK(nodes.verdict == "trio failed permanently");
-  CHECK(nodes.given_up == 0);
-  nodes.world.advance(1100ms);
-  CHECK(nodes.given_up == 1);
+  nodes.exhaust("transfer");
+  nodes.world.advance(2s);
+  CHECK(nodes.row("transfer").state == "running");
+  CHECK(nodes.control(msg::actor_command::revive, "transfer").empty());
 }
 
-TEST_CASE("R2: an actor that writes depend on is stuck after two seconds") {
+TEST_CASE("R2: an actor is stuck after two seconds, and is then restarted") {
   tree nodes;
-  CHECK(nodes.control(msg::actor_command::suspend, "c").empty());
+  CHECK(nodes.control(msg::actor_command::stall, "transfer").empty());
   nodes.world.advance(1s);
-  caf::anon_send(nodes.actors.at("c"), poke_atom::value);
+  caf::anon_send(nodes.actors.at("transfer"), poke_atom::value);
   nodes.world.advance(1750ms);
-  CHECK(nodes.verdict == "none");
-  nodes.world.advance(500ms);
-  CHECK(nodes.verdict == "c is not processing messages");
+  CHECK(nodes.faults().empty());
+  nodes.world.advance(250ms);
+  CHECK(nodes.faults() == msg::part_set{msg::part::transfer});
+  nodes.world.advance(1s);
+  CHECK(nodes.faults().empty());
+  CHECK(nodes.row("transfer").restarts == 1);
 }
 
 TEST_CASE("R3: a suspended root is silent, and goes on when it is told or after a minute") {
