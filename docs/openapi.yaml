@@ -45,6 +45,23 @@ components:
           from: {type: string}
           value: {}
     Any: {description: "Any JSON."}
+    Faults:
+      type: array
+      items: {type: object, properties: {Part: {type: string}, Rule: {type: string}, Reason: {type: string}}}
+    Duties:
+      type: array
+      description: "What the member can do. Absent if that is not known."
+      items: {type: string, enum: [vote, serve-requests, store-writes, hold-address, run-services, serve-files, administer]}
+    MemberHealth:
+      type: object
+      description: "Has more fields than are listed here."
+      properties:
+        Faults: {$ref: "#/components/schemas/Faults"}
+        Duties: {$ref: "#/components/schemas/Duties"}
+        Unresponsive: {type: array, items: {type: string}}
+        Members:
+          type: array
+          items: {type: object, properties: {Faults: {$ref: "#/components/schemas/Faults"}, Duties: {$ref: "#/components/schemas/Duties"}}}
     KeyWrite: {type: object, properties: {Revision: {type: integer}}}
     KeyTransaction:
       type: object
@@ -927,7 +944,7 @@ paths:
     get:
       summary: "How this member is: quorum, lag, links, disk, clock, certificates. Asks for the claim system list."
       responses:
-        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/MemberHealth"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/verify:
     get:

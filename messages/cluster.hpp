@@ -2,9 +2,10 @@
 #pragma once
 
 #include "messages/cluster_calls.hpp"
+#include "messages/files.hpp"
 #include "messages/license.hpp"
 #include "messages/links.hpp"
-#include "messages/member_health.hpp"
+#include "messages/vip.hpp"
 
 #include <caf/all.hpp>
 
@@ -37,7 +38,6 @@ struct pair_trust {
 using neighbor_atom = caf::atom_constant<caf::atom("neighbor")>;
 using trust_atom = caf::atom_constant<caf::atom("trust")>;
 using license_atom = caf::atom_constant<caf::atom("license")>;
-using vip_atom = caf::atom_constant<caf::atom("vip")>;
 using call_atom = caf::atom_constant<caf::atom("call")>;
 
 } // namespace holdfast::msg
@@ -46,8 +46,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::cluster_call_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::cluster_answer_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::neighbor_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::pair_trust)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::member_health_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::vip_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::optional<holdfast::msg::license_facts>)
 
 namespace holdfast::msg {
@@ -58,8 +56,7 @@ using cluster_actor = caf::typed_actor<
     // From replay.
     caf::reacts_to<changes_atom, changes_ptr>, caf::reacts_to<caf::tick_atom>,
     caf::replies_to<call_atom, cluster_call_ptr>::with<cluster_answer_ptr>,
-    caf::reacts_to<neighbor_atom, neighbor_event>, caf::replies_to<health_atom>::with<member_health_ptr>,
-    caf::replies_to<vip_atom>::with<vip_report>,
+    caf::reacts_to<neighbor_atom, neighbor_event>,
     /// The entitlement in that view; nothing if this node requires none.
     caf::replies_to<license_atom, view_ptr>::with<std::optional<license_facts>>,
     /// Stores them in ha-state.json. An empty string, or what failed.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
+#include "store/member_health.hpp"
 #include "store/trust_status.hpp"
 
 #include <map>
@@ -12,6 +13,7 @@ struct cluster_snapshot {
   std::vector<std::pair<std::string, member_row>> rows; ///< with raft ids, which are empty in a pair
   std::map<std::string, std::string> consensus_ids;     ///< by raft id
   member_trust_status trust;
+  member_health health; ///< only the fields that `cluster` knows
   bool removed = false;
   std::uint64_t backup_bytes = 0;
   std::uint64_t format = 0;

@@ -1,9 +1,11 @@
-// What the actor `health` tells the API for the console's stream (docs/console.schema.json), and what the API tells it of itself.
-// A reader keeps its own place in findings and journal and asks for what came since: one that is slow costs the actor nothing.
+// What the health monitor tells the API for the console's stream (docs/console.schema.json), and what the API tells it of itself.
+// A reader keeps its own place in findings and journal and asks for what came since: one that is slow costs the monitor nothing.
 // Requirements: LOG-05.
 #pragma once
 
-#include "messages/member_health.hpp"
+#include "messages/actors.hpp"
+#include "messages/notice.hpp"
+#include "store/member_health.hpp"
 #include "util/journal_sink.hpp"
 
 #include <array>
@@ -100,7 +102,7 @@ struct finding_change {
 };
 
 struct health_sample {
-  member_health_ptr health; ///< null: `cluster` did not respond, and only the actors' counters are current
+  member_health_ptr health; ///< never null
   member_counters before;
   member_counters now;
 };
@@ -121,7 +123,6 @@ struct health_answer {
   std::uint64_t findings_place = 0;
   std::uint64_t journal_place = 0;
   std::vector<standing_finding> standing;
-  health_trends trends;
   std::int64_t clock_offset_us = 0; ///< this member's wall clock minus the leader's
   std::int64_t clock_error_us = -1; ///< negative: not measured
 };

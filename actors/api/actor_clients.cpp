@@ -17,7 +17,6 @@ using namespace std::chrono_literals;
 constexpr auto read_limit = 5s;
 constexpr auto write_limit = 10s;
 constexpr auto enrol_limit = 120s;
-constexpr auto health_limit = 3s;                        ///< each of its parts may be silent for 400 ms
 constexpr auto standby_limit = std::chrono::seconds(45); ///< a change of role waits for the other node
 constexpr auto digest_limit = 5s;
 constexpr auto status_limit = 800ms; ///< STA-10: within 1 s
@@ -103,12 +102,12 @@ awaitable<msg::cluster_answer> actor_node_client::cluster(msg::cluster_call call
   co_return out;
 }
 
-awaitable<runtime::asked<msg::member_health_ptr>> actor_node_client::member_health() {
-  return ask_.ask(parts_.cluster, health_limit, msg::health_atom::value);
+awaitable<msg::member_health_ptr> actor_node_client::member_health() {
+  return parts_.member_health();
 }
 
 awaitable<runtime::asked<msg::vip_report>> actor_node_client::vip_report() {
-  return ask_.ask(parts_.cluster, health_limit, msg::vip_atom::value);
+  return parts_.vip_report();
 }
 
 awaitable<std::optional<msg::license_facts>> actor_node_client::license(msg::view_ptr view) {
@@ -180,10 +179,7 @@ awaitable<std::vector<msg::actor_row>> actor_node_client::actors() {
 }
 
 awaitable<msg::health_answer_ptr> actor_node_client::health(msg::health_query query) {
-  const bool waits_for_others = query.sample || query.past_entries > 0;
-  const std::chrono::milliseconds limit = waits_for_others ? read_limit : part_limit;
-  const auto asked = co_await ask_.ask(parts_.health, limit, msg::query_atom::value, query);
-  co_return asked ? *asked.value : nullptr;
+  return parts_.health(query);
 }
 
 awaitable<std::optional<msg::vip_status>> actor_node_client::vip() {

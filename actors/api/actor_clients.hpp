@@ -54,7 +54,10 @@ public:
     msg::vip_actor vip;              ///< a relay
     msg::rotation_actor rotation;    ///< a relay
     msg::standby_actor standby;      ///< a relay
-    msg::health_actor health;        ///< a relay
+    // The health monitor, which depends on no single actor.
+    std::function<boost::asio::awaitable<msg::health_answer_ptr>(msg::health_query)> health;
+    std::function<boost::asio::awaitable<msg::member_health_ptr>()> member_health;
+    std::function<boost::asio::awaitable<runtime::asked<msg::vip_report>>()> vip_report;
     /// Gives actors the names that people know; may be empty.
     std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
     msg::log_source_actor log_writer;
@@ -90,7 +93,7 @@ public:
   node_figures figures() const override { return parts_.figures ? parts_.figures() : node_figures{}; }
   msg::ha_state_ptr ha_state() const override { return parts_.ha_state->get(); }
   boost::asio::awaitable<std::optional<msg::license_facts>> license(msg::view_ptr view) override;
-  boost::asio::awaitable<runtime::asked<msg::member_health_ptr>> member_health() override;
+  boost::asio::awaitable<msg::member_health_ptr> member_health() override;
   boost::asio::awaitable<runtime::asked<msg::vip_report>> vip_report() override;
   net::http_server_stats http() const override;
   net::pem_pair certificate() const override { return parts_.certificates->current(); }

@@ -15,7 +15,6 @@
 #include "actors/cluster/enrolment/enrolment.hpp"
 #include "actors/cluster/format_gate.hpp"
 #include "actors/cluster/hand_over.hpp"
-#include "actors/cluster/health.hpp"
 #include "actors/cluster/operation/address_change.hpp"
 #include "actors/cluster/operation/backup_turn.hpp"
 #include "actors/cluster/operation/departure.hpp"
@@ -29,6 +28,7 @@
 #include "actors/cluster/upkeep/start_comparison.hpp"
 #include "actors/cluster/upkeep/trust_watch.hpp"
 #include "actors/cluster/upkeep/upkeep.hpp"
+#include "actors/cluster/vip_calls.hpp"
 
 #include <memory>
 
@@ -45,8 +45,6 @@ public:
   /// The actor exits. Leaves what the next run starts from.
   void close();
 
-  boost::asio::awaitable<msg::member_health_ptr> report_health() { return health_.report(); }
-  boost::asio::awaitable<msg::vip_report> report_vip() { return vip_.status(); }
   [[nodiscard]] std::optional<msg::license_facts> license(const msg::object_view& view) {
     return entitlement_.license(view);
   }
@@ -123,7 +121,6 @@ private:
   backup_care backups_{tools_};
   trust_watch trust_watch_{tools_};
   routing routing_{tools_, links_, trust_watch_, backups_};
-  health health_{tools_, vip_, backups_, trust_watch_};
   trust_exchange trust_{tools_};
   removal removal_{tools_, records_, held_};
   hand_over hand_over_{tools_, held_};

@@ -49,8 +49,6 @@ cluster_impl::behavior_type cluster_impl::make_behavior() {
         return respond(cluster_, cluster_->answer(*call));
       },
       [this](msg::neighbor_atom, msg::neighbor_event event) { cluster_->on_neighbor(event); },
-      [this](msg::health_atom) { return respond(cluster_, cluster_->report_health()); },
-      [this](msg::vip_atom) { return respond(cluster_, cluster_->report_vip()); },
       [this](msg::license_atom, const msg::view_ptr& view) { return cluster_->license(*view); },
       [this](msg::trust_atom, const msg::pair_trust& trust) {
         return respond(cluster_, cluster_->keep_trust(trust.roots, trust.token));

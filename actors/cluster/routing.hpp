@@ -21,6 +21,7 @@ public:
 
 private:
   [[nodiscard]] msg::member_row row_of(const msg::member_info& member) const;
+  [[nodiscard]] msg::member_health health_facts() const;
   void note_active(const msg::routing_view& before, const msg::routing_view& now);
   void journal_members(const std::vector<msg::routed_member>& now);
   void journal_active(const std::string& active_id);

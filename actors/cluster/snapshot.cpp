@@ -1,6 +1,7 @@
 #include "actors/cluster/routing.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "util/wall_clock.hpp"
 
 namespace holdfast::cluster {
 
@@ -43,6 +44,38 @@ msg::member_row routing::row_of(const msg::member_info& member) const {
   return row;
 }
 
+msg::member_health routing::health_facts() const {
+  msg::member_health out;
+  out.name = name_of_member(known_.state->consensus_id, known_, config_);
+  out.joining = known_.enrolment.join() != nullptr;
+  out.copied = known_.copied;
+  out.key_unknown = has_foreign_key(known_, config_);
+  out.format = known_.records.format();
+  out.upgraded_s = known_.records.global ? known_.records.global->upgraded_ms / 1000 : 0;
+  out.backup_bytes = backups_.bytes();
+  const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
+  if (known_.backup_made_ms != 0)
+    out.backup_age_s = (now_ms - std::min(now_ms, known_.backup_made_ms)) / 1000;
+  out.vote_waits = known_.vote_waits;
+  trust_.write_health(out);
+  for (const auto& member : known_members(known_, config_)) {
+    msg::peer_health row{member.consensus_id, member.name, member.api_url, member.observer, member.votes};
+    row.raft_id = member.raft_id;
+    const auto link = known_.protocols.find(member.raft_id);
+    const bool went_back = link != known_.protocols.end() && link->second == 1;
+    if (went_back)
+      row.without_console = true;
+    if (const auto* record = known_.records.by_raft_id(member.raft_id)) {
+      row.version = record->version;
+      row.silent = false;
+      // Members with a name send digests, unless they went back to 0.1.0 and left their record as it was.
+      row.sends_digests = !record->name.empty() && !went_back;
+    }
+    out.members.push_back(std::move(row));
+  }
+  return out;
+}
+
 void routing::publish() const {
   if (known_.closed)
     return;
@@ -78,6 +111,7 @@ void routing::publish() const {
     add_id(record.raft_id);
   for (const auto& member : known_.noted_members())
     add_id(member.raft_id);
+  next->health = health_facts();
   next->trust = trust_.status();
   next->backup_bytes = backups_.bytes();
   next->format = known_.records.format();

@@ -60,30 +60,4 @@ void vip_calls::repeat() {
                    msg::vip_setup_ptr(std::make_shared<const msg::vip_setup>(*told_)));
 }
 
-/// GET system/vip: how the virtual address stands, as this node sees it.
-boost::asio::awaitable<msg::vip_report> vip_calls::status() {
-  const auto asked =
-      co_await config_.ask->ask(config_.vip, std::chrono::milliseconds(800), msg::status_atom::value);
-  if (!asked)
-    throw std::runtime_error("the vip actor does not respond: " + asked.error);
-  const auto raw = co_await node_.status();
-  co_return report(*asked.value, raw);
-}
-
-msg::vip_report vip_calls::report(const msg::vip_status& vip, const msg::consensus_status& raw) const {
-  const auto& state = *known_.state;
-  const auto* mode = !state.consensus_enabled && !place_in_pair() ? "none"
-                     : state.load_balanced                        ? "load-balanced"
-                     : state.virt_interface_script.empty()        ? "address"
-                                                                  : "script";
-  return {vip,
-          state.consensus_id,
-          mode,
-          state.virt_addr,
-          state.virt_interface,
-          state.virt_interface_script,
-          state.load_balanced ? std::string() : known_.to_consensus_id(raw.active_id),
-          raw.term};
-}
-
 } // namespace holdfast::cluster

@@ -1,4 +1,4 @@
-// Tells the actor `vip` what to guard, and answers for the virtual address. Loop thread only.
+// Tells the actor `vip` what to guard. Loop thread only.
 #pragma once
 
 #include "actors/cluster/cluster_part.hpp"
@@ -13,8 +13,6 @@ public:
   void tell();
   /// The actor has begun a new life: what it was told last, at once.
   void repeat();
-  boost::asio::awaitable<msg::vip_report> status();
-  [[nodiscard]] msg::vip_report report(const msg::vip_status& vip, const msg::consensus_status& raw) const;
 
 private:
   /// The room `standby` says whether this node of a synchronous pair may carry the address.

@@ -1,4 +1,4 @@
-// health: gives the monitor its beat, and passes questions on to it.
+// health: drives the monitor while no client does, so that findings reach the journal and the history has no gaps.
 #pragma once
 
 #include "actors/health/health_monitor.hpp"
@@ -6,8 +6,10 @@
 
 namespace holdfast::node {
 
-/// Starts it on the event loop.
+/// Starts it on `loop`. The daemon waits for the release of `life` before it exits.
 [[nodiscard]] msg::health_actor start_health(caf::actor_system& system, runtime::card_ptr card,
-                                             monitor_config config);
+                                             const boost::asio::any_io_executor& loop,
+                                             std::shared_ptr<health_monitor> monitor,
+                                             std::shared_ptr<void> life);
 
 } // namespace holdfast::node

@@ -1,10 +1,7 @@
 #include "actors/health/health_monitor.hpp"
 
-#include "actors/protocol/health_json.hpp"
 #include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
-#include "findings/health_fields.hpp"
-#include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/utf8_repair.hpp"
 #include "util/wall_clock.hpp"
@@ -22,6 +19,8 @@ constexpr std::chrono::milliseconds judged_every{1000};
 constexpr std::chrono::milliseconds oldest_sample{200};
 constexpr std::chrono::milliseconds tick_slack{125}; ///< a tick that is a little early for a look takes it
 constexpr std::chrono::seconds journal_patience{1};
+constexpr std::chrono::milliseconds longest_shared_look{1200};
+constexpr std::chrono::seconds outdated_after{3};
 
 std::chrono::nanoseconds cpu_of_process() {
   timespec used{};
@@ -52,39 +51,69 @@ void note_in_journal(const findings::told_finding& told) {
 
 } // namespace
 
-health_monitor::health_monitor(monitor_config config) : config_(std::move(config)) {}
+health_monitor::health_monitor(monitor_config config) : config_(std::move(config)) {
+  record_.announced = config_.entries->newest();
+}
 
 boost::asio::awaitable<void> health_monitor::tick() {
   const auto self = shared_from_this();
-  if (!looking_.get())
+  if (looking_.get() == 0 || steady::now() - look_began_ > outdated_after)
     co_await look_unless_younger(judged_every - tick_slack);
   announce_entries();
 }
 
-/// Those who come while a look is under way share it.
+/// Those who come while a look is under way share it. Its task may belong to an actor that is suspended, so
+/// they wait only briefly, and then replace it.
 boost::asio::awaitable<void> health_monitor::look_unless_younger(std::chrono::milliseconds age) {
   if (health_ && steady::now() - looked_ < age)
     co_return;
-  if (looking_.get())
-    co_return co_await looking_.changed(looking_.version(), steady::time_point::max());
-  looking_.set(true);
-  const std::shared_ptr<void> done(nullptr, [this](void*) { looking_.set(false); });
-  constexpr std::chrono::milliseconds part_limit{400};
-  const auto api = co_await config_.ask->ask(config_.api, part_limit, msg::health_atom::value);
-  api_ = api.value.value_or(api_);
-  const auto pair = co_await config_.ask->ask(config_.standby, part_limit, msg::status_atom::value);
-  pair_ = pair.value.value_or(pair_);
-  const auto report =
-      co_await config_.ask->ask(config_.cluster, std::chrono::seconds(3), msg::health_atom::value);
-  take(report.value.value_or(nullptr));
+  const auto before = looked_;
+  if (looking_.get() != 0)
+    co_await looking_.changed(looking_.version(), look_began_ + longest_shared_look);
+  if (looked_ != before)
+    co_return;
+  const auto number = ++looks_;
+  const auto began = look_began_ = steady::now();
+  looking_.set(number);
+  const std::shared_ptr<void> done(nullptr, [this, number](void*) {
+    if (looking_.get() == number)
+      looking_.set(0);
+  });
+  const auto& source = config_.source;
+  const auto api =
+      co_await source.ask->ask(config_.api, source.patience_with(msg::part::api), msg::health_atom::value);
+  const auto pair = co_await source.ask->ask(config_.standby, source.patience_with(msg::part::standby),
+                                             msg::status_atom::value);
+  auto gathered = co_await source.report();
+  if (looked_ > began && looking_.get() != number && steady::now() - began > longest_shared_look)
+    co_return; // a newer look has ended meanwhile
+  if (api.value) {
+    api_ = *api.value;
+    api_replied_ = steady::now();
+  } else if (steady::now() - api_replied_ > outdated_after) {
+    api_.health.reset();
+  }
+  if (pair.value) {
+    pair_ = *pair.value;
+    pair_replied_ = steady::now();
+  } else if (steady::now() - pair_replied_ > outdated_after) {
+    pair_.reset();
+  }
+  take(std::move(gathered));
 }
 
-/// `report` is null while `cluster` is suspended, stuck or failed. The actors' cards still show that.
-void health_monitor::take(const msg::member_health_ptr& report) {
-  if (report)
-    health_ = report;
-  if (!health_)
-    return;
+/// Then nobody has observed for how long a condition holds.
+bool health_monitor::beat_has_stopped() const {
+  return steady::now() - looked_ > outdated_after &&
+         (health_->able.is_faulty(msg::part::health) ||
+          std::ranges::any_of(health_->actors, [](const msg::troubled_actor& one) {
+            return one.name == "health" && one.state != "running";
+          }));
+}
+
+void health_monitor::take(msg::member_health report) {
+  health_ = std::make_shared<const msg::member_health>(std::move(report));
+  const auto holds = beat_has_stopped() ? findings::hold_times::waived : findings::hold_times::applied;
   looked_ = steady::now();
   if (const auto& active = health_->consensus.active_id; !active.empty() && active != record_.active) {
     record_.active = active;
@@ -98,11 +127,10 @@ void health_monitor::take(const msg::member_health_ptr& report) {
   counters_.push_back(count());
   while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
     counters_.pop_front();
-  if (report)
-    record_.history.offer(*report, counters_.back(), msg::wall_ms());
+  record_.history.offer(*health_, counters_.back(), msg::wall_ms());
   sample_ = std::make_shared<const msg::health_sample>(
-      msg::health_sample{report, counters_.front(), counters_.back()});
-  judge(report != nullptr);
+      msg::health_sample{health_, counters_.front(), counters_.back()});
+  judge(holds);
 }
 
 msg::member_counters health_monitor::count() {
@@ -114,14 +142,14 @@ msg::member_counters health_monitor::count() {
   out.uptime_s = static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::seconds>(looked_ - record_.started).count());
   out.active_since_ms = record_.active_since_ms;
-  const auto cards = config_.directory->cards();
+  const auto cards = config_.source.directory->cards();
   std::vector<msg::actor_row> rows;
   for (const auto& card : cards)
     rows.push_back(card->row());
   rows = config_.named(std::move(rows));
   if (looked_ >= trends_due_) {
     trends_due_ = looked_ + judged_every - tick_slack;
-    record_.trends.look(rows, health_->consensus.own.disk_free, looked_, msg::wall_ms());
+    record_.trends.look(rows, health_->consensus.disk_free, looked_, msg::wall_ms());
   }
   const auto now_ns = steady::now().time_since_epoch().count();
   for (std::size_t at = 0; at < cards.size(); ++at) {
@@ -141,21 +169,15 @@ msg::member_counters health_monitor::count() {
   return out;
 }
 
-/// The rules read JSON, because `ha doctor` applies them to members of any release.
-void health_monitor::judge(bool reported) {
+void health_monitor::judge(findings::hold_times holds) {
   auto whole = *health_;
   whole.api = api_.health;
   whole.trends = record_.trends.current();
-  if (!reported || whole.actors.empty())
-    whole.actors = config_.directory->rows();
-  auto health = json::parse(protocol::to_json(whole));
-  auto pair = json::parse(pair_ && pair_->paired ? protocol::to_json(*pair_) : "null");
-  if (!health || !pair)
-    throw std::logic_error("the health report is not valid JSON");
-  const auto members = findings::seen_from(std::move(*health), std::move(*pair));
+  auto pair = pair_ ? protocol::report_of(*pair_) : msg::pair_report{.paired = config_.source.is_paired()};
+  const auto members = findings::seen_from(std::move(whole), std::move(pair));
   const auto now_ms = msg::wall_ms();
   auto holding = findings::examine(members, static_cast<std::uint64_t>(now_ms / 1000));
-  for (const auto& told : record_.book.note(std::move(holding), members, looked_, now_ms))
+  for (const auto& told : record_.book.note(std::move(holding), members, looked_, now_ms, holds))
     note_in_journal(told);
 }
 
@@ -199,6 +221,14 @@ boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(
   co_return kept;
 }
 
+boost::asio::awaitable<msg::member_health_ptr> health_monitor::report() {
+  const auto self = shared_from_this();
+  auto out = co_await config_.source.report();
+  if (steady::now() - looked_ < outdated_after)
+    out.trends = record_.trends.current();
+  co_return std::make_shared<const msg::member_health>(std::move(out));
+}
+
 boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::health_query query) {
   const auto self = shared_from_this();
   msg::health_answer out;
@@ -206,8 +236,7 @@ boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::healt
     out.history = record_.history.kept();
   if (query.past_entries > 0)
     out.journal = co_await read_journal(query.past_since_ms, query.past_entries);
-  if (query.sample)
-    co_await look_unless_younger(oldest_sample);
+  co_await look_unless_younger(query.sample ? oldest_sample : outdated_after);
   if (query.findings_after) {
     for (const auto& told : record_.book.after(*query.findings_after))
       out.findings.push_back(change_of(told));
@@ -222,7 +251,6 @@ boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::healt
     out.sample = sample_;
   for (const auto& told : record_.book.after(0))
     out.standing.push_back({told.found.rule->id, to_string(told.found.how)});
-  out.trends = record_.trends.current();
   out.clock_offset_us = clock_.offset_us;
   out.clock_error_us = clock_.error_us;
   co_return std::make_shared<const msg::health_answer>(std::move(out));

@@ -1,8 +1,10 @@
 // Looks at this member once a second, and more often while a console asks: it judges the findings, keeps the history, and tells
-// the watchers of events what the journal got. Each run of the actor `health` makes its own. Loop thread only.
+// the watchers of events what the journal got. It outlives the actor `health`, and the API calls it directly, so that clients get
+// current results while that actor is down. Loop thread only.
 // Requirements: LOG-05, C-23.
 #pragma once
 
+#include "actors/health/health_source.hpp"
 #include "actors/health/journal.hpp"
 #include "actors/health/sample_history.hpp"
 #include "actors/health/trends.hpp"
@@ -17,7 +19,7 @@
 
 namespace holdfast::node {
 
-/// Past observations, which cannot be rebuilt and so outlive the actor, as the journal does. Only the running actor uses it.
+/// Past observations.
 struct health_record {
   runtime::clock::time_point started = runtime::clock::now();
   node::trends trends;
@@ -29,15 +31,10 @@ struct health_record {
 };
 
 struct monitor_config {
-  boost::asio::any_io_executor executor;
-  runtime::asker* ask = nullptr;
-  msg::cluster_actor cluster;
+  health_source source;
   msg::standby_actor standby;
   msg::api_reporter_actor api;
   msg::notice_sink_actor watchers;
-  std::shared_ptr<health_record> record = std::make_shared<health_record>();
-  std::shared_ptr<void> life; ///< the daemon waits for its release before it exits
-  runtime::directory_ptr directory;
   std::shared_ptr<journal> entries;
   /// The actors, under the names that people know.
   std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
@@ -50,26 +47,34 @@ public:
   /// A few times a second.
   boost::asio::awaitable<void> tick();
   boost::asio::awaitable<msg::health_answer_ptr> answer(msg::health_query query);
+  /// A new report, with all but `api`.
+  boost::asio::awaitable<msg::member_health_ptr> report();
+  [[nodiscard]] const health_source& source() const { return config_.source; }
 
 private:
   using steady = runtime::clock;
 
   boost::asio::awaitable<void> look_unless_younger(std::chrono::milliseconds age);
-  void take(const msg::member_health_ptr& report);
+  void take(msg::member_health report);
   [[nodiscard]] msg::member_counters count();
-  void judge(bool reported);
+  void judge(findings::hold_times holds);
+  [[nodiscard]] bool beat_has_stopped() const;
   void announce_entries();
   boost::asio::awaitable<std::vector<journal_entry>> read_journal(std::int64_t since_ms, std::size_t most);
 
   monitor_config config_;
-  health_record& record_ = *config_.record;
-  runtime::watched_value<bool> looking_;
+  health_record record_;
+  runtime::watched_value<std::uint64_t> looking_; ///< the number of the look that is under way; 0: none
+  std::uint64_t looks_ = 0;
+  steady::time_point look_began_{};
   steady::time_point looked_{};
   steady::time_point trends_due_{};
-  // The last replies. They stay while an actor does not respond, so that its findings do too.
   msg::member_health_ptr health_;
+  // The last replies. Their findings stay for a moment while the actor does not respond.
   msg::standby_status_ptr pair_;
+  steady::time_point pair_replied_{};
   msg::api_report api_;
+  steady::time_point api_replied_{};
   std::deque<msg::member_counters> counters_; ///< the newest, back to the one that is a second older
   std::shared_ptr<const msg::health_sample> sample_;
   msg::clock_difference clock_;

@@ -1,2 +1,3 @@
-health_sources = files('health_actor.cpp', 'health_monitor.cpp', 'journal.cpp', 'trends.cpp')
+health_sources = files('health_actor.cpp', 'health_monitor.cpp', 'health_report.cpp', 'health_source.cpp',
+  'journal.cpp', 'trends.cpp')
 health_needs = [findings_dep, protocol_dep]

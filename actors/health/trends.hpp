@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "messages/member_health.hpp"
+#include "store/member_health.hpp"
 
 #include <chrono>
 #include <deque>

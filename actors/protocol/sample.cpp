@@ -69,7 +69,7 @@ std::uint64_t behind_commit(const msg::member_health& health) {
 std::string node_json(const msg::member_health& health, const interval& span) {
   const auto clock = clock_against_leader(health);
   const auto tolerance = health.consensus.failure_tolerance;
-  const auto lease_ms = std::max<std::int64_t>(health.vip ? health.vip->status.lease_left_ms : 0, 0);
+  const auto lease_ms = std::max<std::int64_t>(health.vip.lease_left_ms, 0);
   const auto role = health.consensus.role;
   return msg::json_object()
       .text("Role", role.empty() ? "unknown" : role)
@@ -78,9 +78,12 @@ std::string node_json(const msg::member_health& health, const interval& span) {
       .raw("ActiveSinceMs", std::to_string(span.now.active_since_ms))
       .number("Voters", health.consensus.voters)
       .text("Version", HOLDFAST_VERSION)
-      .flag("Draining", health.consensus.own.draining)
-      .text("Illness", health.consensus.own.illness)
+      .flag("Draining", health.consensus.draining)
+      .text("Illness", health.consensus.illness)
       .text("WriteRefusal", health.consensus.write_refusal)
+      .raw("Faults", json::encode(health.able.faults))
+      .raw("LostDuties", json::encode(names_of(health.able.lost_duties())))
+      .raw("Unresponsive", json::encode(health.unresponsive))
       .raw("Services", json::encode(health.consensus.services))
       .raw("FailureTolerance", tolerance ? std::to_string(*tolerance) : "-1")
       .number("Term", health.consensus.term)
@@ -92,12 +95,12 @@ std::string node_json(const msg::member_health& health, const interval& span) {
       .raw("Reads", rounded(span.reads()))
       .number("P50Us", span.write_us(50))
       .number("P99Us", span.write_us(99))
-      .number("SyncP99Us", health.consensus.own.sync_p99_us)
-      .number("LoopLateUs", health.consensus.own.loop_late_us)
+      .number("SyncP99Us", health.consensus.sync_p99_us.value_or(0))
+      .number("LoopLateUs", health.consensus.loop_late_us)
       .raw("CpuPercent", rounded(span.cpu_percent()))
       .number("Rss", span.now.api.resident_bytes)
-      .number("DiskFree", health.consensus.own.disk_free)
-      .number("DiskSize", health.consensus.own.disk_size)
+      .number("DiskFree", health.consensus.disk_free)
+      .number("DiskSize", health.consensus.disk_size)
       .raw("ClockOffsetUs", std::to_string(clock.offset_us))
       .raw("ClockErrorUs", std::to_string(clock.error_us))
       .number("Uptime", span.now.uptime_s)
@@ -106,7 +109,12 @@ std::string node_json(const msg::member_health& health, const interval& span) {
       .take();
 }
 
-std::string actor_json(const actor_counters& now, const interval& span) {
+struct actor_line {
+  std::string json;
+  double weight = 0; ///< the number under the key to sort by
+};
+
+actor_line actor_json(const actor_counters& now, const interval& span, std::string_view sort) {
   const auto& row = now.row;
   const auto earlier =
       std::ranges::find_if(span.before.actors, [&](const auto& one) { return one.row.name == row.name; });
@@ -120,42 +128,45 @@ std::string actor_json(const actor_counters& now, const interval& span) {
     if (const auto more = gained(counted == before.words.end() ? 0 : counted->second, count); more > 0)
       words.raw(word, rounded(span.per_second(more)));
   }
-  return msg::json_object()
-      .text("Actor", row.name)
-      .text("Parent", row.parent)
-      .text("State", row.state != "running" ? row.state
-                     : now.now.empty()      ? "idle"
-                                            : "working")
-      .number("Mailbox", row.mailbox)
-      .number("High", row.mailbox_high)
-      .raw("PerSecond", rounded(span.per_second(messages)))
-      .raw("BusyPercent", rounded(span.percent_of_time(busy_ns)))
-      .number("MeanUs", messages == 0 ? 0 : busy_ns / messages / 1000)
-      .number("P99Us", time_histogram::percentile(before.times, now.times, 99))
-      .number("WaitUs", messages == 0 && row.mailbox == 0 ? 0 : whole_us(now.waits_ns))
-      .text("Now", now.now)
-      .number("NowUs", whole_us(now.now_ns))
-      .number("Restarts", row.restarts)
-      .raw("StartedMs", std::to_string(row.started_ms))
-      .text("LastError", row.last_error)
-      .raw("LastErrorMs", std::to_string(now.restarted_ms))
-      .raw("Watches", json::encode(row.watches))
-      .raw("WatchedBy", json::encode(row.watched_by))
-      .raw("Words", words.take())
-      .take();
+  msg::json_object out;
+  const json::field_writer map{out.writer()};
+  map("Actor", row.name, "Parent", row.parent, "Now", now.now, "LastError", row.last_error);
+  map("State", row.state != "running" ? row.state : now.now.empty() ? "idle" : "working");
+  map("Watches", row.watches, "WatchedBy", row.watched_by);
+  double weight = 0;
+  const auto figure = [&](std::string_view key, auto amount) {
+    out.raw(key, rounded(static_cast<double>(amount)));
+    weight = key == sort ? static_cast<double>(amount) : weight;
+  };
+  figure("Mailbox", row.mailbox);
+  figure("High", row.mailbox_high);
+  figure("PerSecond", span.per_second(messages));
+  figure("BusyPercent", span.percent_of_time(busy_ns));
+  figure("MeanUs", messages == 0 ? 0 : busy_ns / messages / 1000);
+  figure("P99Us", time_histogram::percentile(before.times, now.times, 99));
+  figure("WaitUs", messages == 0 && row.mailbox == 0 ? 0 : whole_us(now.waits_ns));
+  figure("NowUs", whole_us(now.now_ns));
+  figure("Restarts", row.restarts);
+  figure("StartedMs", row.started_ms);
+  figure("LastErrorMs", now.restarted_ms);
+  return {out.raw("Words", words.take()).take(), weight};
 }
 
 std::string link_json(const msg::peer_health& member, const msg::member_health& health) {
-  const auto found = std::ranges::find(health.links, member.consensus_id, &msg::link_row::peer);
-  const auto link = found != health.links.end() ? *found : msg::link_row{};
+  const auto found = std::ranges::find(health.links, member.consensus_id, &msg::link_health::consensus_id);
+  const auto link = found != health.links.end() ? *found : msg::link_health{};
   msg::json_object out;
   const json::field_writer map{out.writer()};
-  map("Peer", member.consensus_id, "PeerName", member.name, "Up", link.up, "Bulk", link.bulk_up);
+  map("Peer", member.consensus_id, "PeerName", member.name, "Up", link.up, "Bulk", link.bulk);
   map("Trouble", link.trouble, "ClockOffsetUs", member.clock_offset_us.value_or(-1));
   map("ClockErrorUs", member.clock_error_us.value_or(-1), "WithoutConsole", member.without_console);
+  if (!member.able.faults.empty())
+    map("Faults", member.able.faults, "LostDuties", names_of(member.able.lost_duties()));
+  if (member.holding.value_or(false))
+    map("Holding", true);
   for (const auto& progress : health.consensus.progress)
-    if (progress.id == member.consensus_id)
-      map("Behind", progress.behind, "SilentMs", std::max<std::int64_t>(progress.silent_ms, 0));
+    if (progress.consensus_id == member.consensus_id)
+      map("Behind", progress.behind, "SilentMs", progress.silent_ms);
   return out.take();
 }
 
@@ -183,25 +194,28 @@ msg::clock_difference clock_against_leader(const msg::member_health& health) {
   return {};
 }
 
-std::vector<console_line> sample_lines(const msg::health_answer& answer) {
+std::vector<console_line> sample_lines(const msg::health_answer& answer, std::size_t top,
+                                       std::string_view sort) {
   if (!answer.sample)
     return {};
   const auto& [health, before, now] = *answer.sample;
   const interval span{before, now};
-  std::vector<console_line> out;
+  std::vector<actor_line> actors;
   for (const auto& actor : now.actors)
-    out.push_back({"actor", actor_json(actor, span)});
-  if (!health)
-    return out;
-  out.insert(out.begin(), {"node", node_json(*health, span)});
+    actors.push_back(actor_json(actor, span, sort));
+  if (top != 0 && actors.size() > top) {
+    std::ranges::stable_sort(actors, std::greater{}, &actor_line::weight);
+    actors.resize(top);
+  }
+  std::vector<console_line> out{{"node", node_json(*health, span)}};
+  for (auto& actor : actors)
+    out.push_back({"actor", std::move(actor.json)});
   for (const auto& member : health->members)
     if (member.consensus_id != health->consensus_id)
       out.push_back({"link", link_json(member, *health)});
-  out.push_back(
-      {"vip",
-       msg::json_object().raw("Vip", health->vip ? to_json(*health->vip) : R"({"Mode":"unknown"})").take()});
+  out.push_back({"vip", msg::json_object().raw("Vip", json::encode(health->vip)).take()});
   if (health->files)
-    out.push_back({"file", msg::json_object().raw("Files", to_json(*health->files)).take()});
+    out.push_back({"file", msg::json_object().raw("Files", json::encode(*health->files)).take()});
   return out;
 }
 
@@ -219,9 +233,9 @@ std::vector<console_line> event_lines(const msg::health_answer& answer) {
 std::array<double, 11> history_row(const msg::member_health& health, const member_counters& before,
                                    const member_counters& now) {
   const interval span{before, now};
-  const auto& own = health.consensus.own;
+  const auto& own = health.consensus;
   const auto row = [](auto... figures) { return std::array{static_cast<double>(figures)...}; };
-  return row(span.writes(), span.reads(), span.write_us(50), span.write_us(99), own.sync_p99_us,
+  return row(span.writes(), span.reads(), span.write_us(50), span.write_us(99), own.sync_p99_us.value_or(0),
              own.loop_late_us, span.cpu_percent(), now.api.resident_bytes, own.disk_free,
              behind_commit(health), is_active(health));
 }

@@ -1,4 +1,4 @@
-// The lines of the console's stream, from the replies of the actor `health`
+// The lines of the console's stream, from the replies of the health monitor
 // (docs/console.schema.json). Pure; any thread.
 #pragma once
 
@@ -19,8 +19,10 @@ struct console_line {
 };
 
 [[nodiscard]] msg::clock_difference clock_against_leader(const msg::member_health& health);
-/// node, actor, link, vip and file. None without a sample.
-[[nodiscard]] std::vector<console_line> sample_lines(const msg::health_answer& answer);
+/// node, actor, link, vip and file. None without a sample. Unless `top` is 0, only that many actors are listed:
+/// those with the largest number under the key `sort`.
+[[nodiscard]] std::vector<console_line> sample_lines(const msg::health_answer& answer, std::size_t top,
+                                                     std::string_view sort);
 /// history, finding and journal.
 [[nodiscard]] std::vector<console_line> event_lines(const msg::health_answer& answer);
 /// In the order of msg::health_history::columns.

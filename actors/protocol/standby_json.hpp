@@ -1,17 +1,14 @@
-// `GET system/standby`:
-//   {"Paired":true,"Role":"active","State":"In-Sync","Epoch":4,"Node":"…","Index":812,"Forced":false,"Before":[…],
-//    "SeenEpoch":4,"SeenNode":"…","ActiveId":"…","ActiveUrl":"…","Alone":false,"FirstCopy":{"Bytes":n,"Of":n},
-//    "Diverged":0,"Trouble":"","Streams":[{"Id","Name","Address","Purpose","State","Electable","OnDisk","Applied","Files",
-//    "LagBytes","LagMs","SilentMs"}…]}
-// Pure.
+// `GET system/standby`. Pure.
 #pragma once
 
 #include "messages/standby.hpp"
+#include "store/pair_report.hpp"
 
 #include <string>
 
 namespace holdfast::protocol {
 
+[[nodiscard]] msg::pair_report report_of(const msg::standby_status& status);
 [[nodiscard]] std::string to_json(const msg::standby_status& status);
 
 } // namespace holdfast::protocol

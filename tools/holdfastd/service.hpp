@@ -46,7 +46,8 @@ private:
   [[nodiscard]] node::child_group rotation_child();
   [[nodiscard]] node::child_group transfer_child();
   [[nodiscard]] node::child_group standby_child();
-  [[nodiscard]] node::child_group health_child();
+  [[nodiscard]] node::child_group health_child(const std::shared_ptr<node::health_monitor>& monitor);
+  [[nodiscard]] std::shared_ptr<node::health_monitor> make_health_monitor();
   /// `peer:` actors get the name of their member.
   [[nodiscard]] std::vector<msg::actor_row> named(std::vector<msg::actor_row> rows) const;
   // What the rules of the active role are told (service_health.cpp).
@@ -119,7 +120,6 @@ private:
   runtime::relay<msg::following_files_actor> files_;
   runtime::relay<msg::standby_actor> standby_;
   runtime::relay<api::api_handle> api_;
-  runtime::relay<msg::health_actor> health_{host_.system()};
 
   std::shared_ptr<vip::guard_link> guard_;
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing_ =

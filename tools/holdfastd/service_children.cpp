@@ -177,29 +177,40 @@ node::child_group service::standby_child() {
   return child;
 }
 
-node::child_group service::health_child() {
+std::shared_ptr<node::health_monitor> service::make_health_monitor() {
   node::monitor_config config;
-  config.directory = directory_;
+  config.source = {.ask = &host_.ask(),
+                   .directory = directory_,
+                   .consensus = group_.consensus(),
+                   .log_writer = group_.log_writer(),
+                   .links = links_.handle(),
+                   .vip = vip_.handle(),
+                   .files = files_.handle(),
+                   .ha_state = ha_state_,
+                   .cluster = cluster_snapshot_,
+                   .routing = routing_,
+                   .place = place_,
+                   .verdict = verdict_,
+                   .installed = [this] { return installed_.look(); },
+                   .limits = consensus_limits(settings_),
+                   .supervised = settings_.supervised};
   config.entries = journal_;
-  config.record->announced = journal_->newest();
-  config.executor = loop_.context().get_executor();
-  config.ask = &host_.ask();
-  config.cluster = cluster_.handle();
   config.standby = standby_.handle();
   config.api = api_.handle();
   config.named = [this](std::vector<msg::actor_row> rows) { return named(std::move(rows)); };
   config.watchers = api_.handle();
+  return std::make_shared<node::health_monitor>(std::move(config));
+}
+
+node::child_group service::health_child(const std::shared_ptr<node::health_monitor>& monitor) {
   node::child_group child;
   child.name = "health";
   child.members = {"health"};
-  child.start = [this, config] {
-    auto own = config;
-    own.life = instances_;
-    const auto made = node::start_health(host_.system(), directory_->open("health", "node"), std::move(own));
-    health_.aim(made);
+  child.start = [this, monitor] {
+    const auto made = node::start_health(host_.system(), directory_->open("health", "node"),
+                                         loop_.context().get_executor(), monitor, instances_);
     return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
-  child.stopped = [this] { health_.aim(nullptr); };
   return child;
 }
 

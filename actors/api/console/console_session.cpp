@@ -23,7 +23,7 @@ constexpr auto history_pace = std::chrono::milliseconds(100);
 constexpr auto history_time = std::chrono::seconds(8);
 constexpr std::uint16_t policy_violation = 1008; // RFC 6455 §7.4.1
 constexpr std::uint16_t service_restart = 1012;
-constexpr const char* no_health = "the health actor does not respond";
+constexpr const char* no_health = "this node has no health monitor";
 
 std::string members_json(const std::vector<msg::routed_member>& members) {
   std::vector<std::string> rows;
@@ -36,27 +36,6 @@ std::string members_json(const std::vector<msg::routed_member>& members) {
                        .flag("Observer", one.observer)
                        .take());
   return msg::json_list(rows);
-}
-
-/// Of the actors' lines, those with the largest number under `key` stay.
-void keep_top_actors(std::vector<protocol::console_line>& lines, std::size_t top, const std::string& key) {
-  const auto is_actor = [](const protocol::console_line& line) { return line.kind == "actor"; };
-  const auto first = std::ranges::find_if(lines, is_actor);
-  const auto last = std::find_if_not(first, lines.end(), is_actor);
-  if (top == 0 || static_cast<std::size_t>(last - first) <= top)
-    return;
-  std::vector<std::pair<double, protocol::console_line>> weighed;
-  for (auto line = first; line != last; ++line) {
-    rapidjson::Document doc;
-    const bool counted =
-        msg::parse_object(line->json, doc) && doc.HasMember(key.c_str()) && doc[key.c_str()].IsNumber();
-    weighed.emplace_back(counted ? -doc[key.c_str()].GetDouble() : 0, std::move(*line));
-  }
-  std::ranges::stable_sort(weighed, {}, [](const auto& one) { return one.first; });
-  auto into = first;
-  for (std::size_t at = 0; at < top; ++at)
-    *into++ = std::move(weighed[at].second);
-  lines.erase(into, last);
 }
 
 } // namespace
@@ -308,7 +287,7 @@ awaitable<void> console_session::tell_news() {
   if (query.findings_after)
     findings_place_ = news->findings_place;
   if (query.sample)
-    tell_sample(protocol::sample_lines(*news));
+    tell_sample(protocol::sample_lines(*news, watch_->top, watch_->sort));
   if (reads && watch_->wants("log") && with_.ring && (who_->superuser() || who_->may("logs", "get", "")))
     tell_log();
 }
@@ -316,7 +295,6 @@ awaitable<void> console_session::tell_news() {
 void console_session::tell_sample(std::vector<protocol::console_line> lines) {
   constexpr std::size_t bytes_of_common_keys = 110;
   std::erase_if(lines, [this](const protocol::console_line& line) { return !watch_->wants(line.kind); });
-  keep_top_actors(lines, watch_->top, watch_->sort);
   std::size_t bytes = 0;
   for (const auto& line : lines)
     bytes += bytes_of_common_keys + line.json.size();

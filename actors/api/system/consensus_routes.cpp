@@ -9,12 +9,12 @@
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/api/text/time_span.hpp"
-#include "actors/protocol/health_json.hpp"
 #include "actors/protocol/member_protocol.hpp"
 #include "actors/runtime/clock.hpp"
 #include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "store/enrolment_state.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
 #include "util/limits.hpp"
@@ -118,20 +118,6 @@ constexpr std::size_t short_wish_body = 1024;
 /// For the open routes: a member, or a node that is to become one, proves itself with what it sends.
 constexpr std::size_t member_body = msg::limit("member-call-bytes");
 
-/// Adds a member at the end of an answer that is an object.
-template <class Report>
-const Report& require_report(const request_context& ctx, const char* name,
-                             const runtime::asked<Report>& asked) {
-  if (!asked)
-    throw api_error({"system",
-                     name,
-                     ctx.head().method_name,
-                     {"the cluster actor of this node gave no report: " + asked.error},
-                     asked.status == runtime::ask_status::timed_out ? http_status::gateway_timeout
-                                                                    : http_status::service_unavailable});
-  return *asked.value;
-}
-
 msg::enrol_node parse_enrolment(const request_context& ctx, std::string_view body) {
   auto parsed = msg::parse_ha_state(body);
   if (const auto* why = std::get_if<std::string>(&parsed))
@@ -158,7 +144,13 @@ awaitable<net::http_response> get_introduction(request_context& ctx, system_serv
 }
 awaitable<net::http_response> get_vip(request_context& ctx, system_services& with) {
   const auto asked = co_await with.node.vip_report();
-  co_return json_response(protocol::to_json(require_report(ctx, "vip", asked)));
+  if (!asked.value)
+    throw api_error({"system",
+                     "vip",
+                     ctx.head().method_name,
+                     {"the vip actor does not respond: " + asked.error},
+                     http_status::service_unavailable});
+  co_return json_response(json::encode(*asked.value));
 }
 awaitable<net::http_response> post_enroll(request_context& ctx, system_services& with) {
   const bool open_to_all = co_await everybody_knows_password(with);
@@ -172,14 +164,11 @@ awaitable<net::http_response> post_enroll(request_context& ctx, system_services&
                     R"(cluster: change it now with `holdfast users password rocketskates`"])");
   co_return render(ctx, "enroll", answer);
 }
-awaitable<net::http_response> get_health(request_context& ctx, system_services& with) {
-  const auto asked = co_await with.node.member_health();
-  auto health = *require_report(ctx, "health", asked);
+awaitable<net::http_response> get_health(request_context&, system_services& with) {
+  const auto gathered = co_await with.node.member_health();
+  auto health = *gathered;
   health.api = co_await health_of_api(with);
-  const msg::health_query nothing;
-  if (const auto seen = co_await with.node.health(nothing))
-    health.trends = seen->trends;
-  co_return json_response(protocol::to_json(health));
+  co_return json_response(json::encode(health));
 }
 awaitable<net::http_response> post_prove(request_context& ctx, system_services& with) {
   auto call = parse_call<msg::prove_cluster>(ctx, co_await ctx.json_body(member_body));

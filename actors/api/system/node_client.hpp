@@ -55,7 +55,7 @@ public:
   virtual boost::asio::awaitable<std::vector<msg::actor_row>> actors() = 0;
   /// The virtual address as this node sees it. Nothing when its actor does not answer.
   virtual boost::asio::awaitable<std::optional<msg::vip_status>> vip() { co_return std::nullopt; }
-  /// Findings, journal and samples. Null when the actor `health` does not answer.
+  /// Findings, journal and samples. Null without a health monitor.
   virtual boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query) { co_return nullptr; }
   /// An empty string, or why it was refused.
   virtual boost::asio::awaitable<std::string> control(msg::actor_command verb, std::string name) = 0;
@@ -68,8 +68,8 @@ public:
     co_return msg::cluster_answer::refused(msg::outcome::unsupported,
                                            "Cluster management is not available on this node");
   }
-  virtual boost::asio::awaitable<runtime::asked<msg::member_health_ptr>> member_health() {
-    co_return runtime::asked<msg::member_health_ptr>{};
+  virtual boost::asio::awaitable<msg::member_health_ptr> member_health() {
+    co_return std::make_shared<const msg::member_health>();
   }
   virtual boost::asio::awaitable<runtime::asked<msg::vip_report>> vip_report() {
     co_return runtime::asked<msg::vip_report>{};

@@ -18,7 +18,7 @@ void finding_book::tell(record& one, told_finding next, time_point now) {
 
 std::vector<told_finding> finding_book::note(std::vector<finding> holding,
                                              const std::vector<examined_member>& members, time_point now,
-                                             std::int64_t wall_ms) {
+                                             std::int64_t wall_ms, hold_times holds) {
   std::vector<told_finding> changes;
   for (auto& found : holding) {
     auto& one = records_[{found.rule->id, found.member}];
@@ -30,7 +30,7 @@ std::vector<told_finding> finding_book::note(std::vector<finding> holding,
       const bool reworded = before.what != found.what || before.remedy != found.remedy;
       if (before.how != found.how || (reworded && now - one.told_at >= reworded_after))
         tell(one, {std::move(found), std::move(name), one.told->since_ms, 0}, now);
-    } else if (held >= found.rule->begins) {
+    } else if (holds == hold_times::waived || held >= found.rule->begins) {
       const auto since_ms = wall_ms - std::chrono::duration_cast<std::chrono::milliseconds>(held).count();
       tell(one, {std::move(found), std::move(name), since_ms, 0}, now);
       changes.push_back(*one.told);

@@ -1,6 +1,7 @@
 #include "findings/findings_parts.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -18,11 +19,19 @@ constexpr const char* state_differs = "Not serving: the state of ";
 const examined_member* leader_of(const std::vector<examined_member>& members) {
   const examined_member* best = nullptr;
   for (const auto& member : members) {
-    const bool leads = member.error.empty() && text(member.health, "Leader") == member.id;
-    if (leads && (best == nullptr || number(member.health, "Term") > number(best->health, "Term")))
+    const bool leads = member.error.empty() && member.health.consensus.leader_id == member.id;
+    if (leads && (best == nullptr || member.health.consensus.term > best->health.consensus.term))
       best = &member;
   }
   return best;
+}
+
+msg::api_health api_of(const examined_member& member) {
+  return member.health.api.value_or(msg::api_health{});
+}
+
+msg::log_health log_of(const examined_member& member) {
+  return member.health.log.value_or(msg::log_health{});
 }
 
 struct lag {
@@ -36,15 +45,15 @@ lag lag_of(const examined_member& member, const examined_member* leader) {
   lag out;
   if (leader == nullptr || leader == &member)
     return out;
-  for_each_in(leader->health, "Progress", [&](const value& row) {
-    if (text(row, "ConsensusID") == member.id) {
-      out.entries = number(row, "Behind");
-      out.seconds = out.entries > 0 ? static_cast<double>(number(row, "SilentMs")) / 1000 : 0;
+  for (const auto& row : leader->health.consensus.progress) {
+    if (row.consensus_id == member.id) {
+      out.entries = row.behind;
+      out.seconds = out.entries > 0 ? static_cast<double>(row.silent_ms) / 1000 : 0;
     }
-  });
-  const auto there = number(leader->health, "LogBytes");
-  const auto here = number(member.health, "LogBytes");
-  const bool same = number(leader->health, "Generation") == number(member.health, "Generation");
+  }
+  const auto there = log_of(*leader).bytes;
+  const auto here = log_of(member).bytes;
+  const bool same = log_of(*leader).generation == log_of(member).generation;
   if (out.entries > 0 && same && there > here && !member.second_hand)
     out.bytes = there - here;
   return out;
@@ -103,6 +112,7 @@ public:
     look_at_password();
     look_at_job_logs();
     look_at_timing();
+    examine_duties(members_, out_);
     examine_vip(members_, out_);
     examine_trust(members_, now_s_, out_);
     examine_files(members_, out_);
@@ -121,7 +131,7 @@ private:
   }
 
   void look_at_member(const examined_member& member, bool majority) {
-    const auto differs = number(member.health, "StateDiffers");
+    const auto differs = member.health.state_differs;
     if (differs != 0 || member.error.find(state_differs) != std::string::npos)
       return add("state-differs", severity::error, member.id,
                  "is not serving: " +
@@ -133,6 +143,11 @@ private:
                  "the rest recover automatically");
     look_at_progress(member);
     // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
+    if (member.heard && !member.error.empty())
+      return add("member-away", severity::error, member.id,
+                 "does not respond at " + member.address +
+                     ", although other members hear it: " + member.error,
+                 "check that its daemon is running and its API address is reachable from here");
     if (!member.error.empty())
       return add("member-away", severity::error, member.id,
                  (member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") +
@@ -147,7 +162,7 @@ private:
 
   void look_at_moves() {
     if (std::ranges::any_of(members_,
-                            [](const examined_member& one) { return flag(one.health, "RoleMovesOften"); }))
+                            [](const examined_member& one) { return one.health.consensus.role_moves_often; }))
       add("role-moves-often", severity::warning, "",
           "the active role has moved three times in ten minutes, and now stays where it is unless that "
           "member fails",
@@ -162,16 +177,22 @@ private:
     std::string active;
     std::size_t answering = 0;
     for (const auto& member : members_) {
-      if (!member.error.empty())
+      if (!member.error.empty() && !member.heard)
         continue;
-      answering += text(member.health, "Role") != "learner" ? 1 : 0;
-      if (const auto own = number(member.health, "Term"); own >= term) {
+      const bool votes =
+          member.health.consensus.role != "learner" && !member.health.able.is_faulty(msg::part::consensus);
+      answering += votes ? 1 : 0;
+      if (const auto own = member.health.consensus.term; own >= term) {
         term = own;
-        voters = std::max(voters, number(member.health, "Voters"));
-        active = text(member.health, "Active").empty() ? active : text(member.health, "Active");
+        voters = std::max(voters, member.health.consensus.voters);
+        active = member.health.consensus.active_id.empty() ? active : member.health.consensus.active_id;
       }
     }
     if (voters == 0) {
+      // The other members may know better, and the actor is the finding.
+      if (!members_.empty() && members_.front().own_view &&
+          has_actor_finding(members_.front().health, msg::part::consensus))
+        return false;
       add("nothing-known", severity::error, "", "quorum unknown: no member reported its health",
           "check the error from each member; the user needs permission to list `system`");
       return false;
@@ -200,7 +221,7 @@ private:
   void look_at_versions() {
     std::set<std::string> seen;
     for (const auto& member : members_) {
-      if (const auto version = text(member.health, "Version"); member.error.empty() && !version.empty())
+      if (const auto& version = member.health.program.version; member.error.empty() && !version.empty())
         seen.insert(version);
     }
     if (seen.size() > 1)
@@ -214,7 +235,7 @@ private:
     constexpr std::uint64_t reminded_after = 7 * day_s;
     std::uint64_t since = 0;
     for (const auto& member : members_)
-      since = std::max(since, member.error.empty() ? number(member.health, "UpgradedAt") : 0);
+      since = std::max(since, member.error.empty() ? member.health.upgraded_s : 0);
     if (since != 0 && since + reminded_after < now_s_)
       add("gate-open", severity::warning, "",
           fmt::format(
@@ -226,13 +247,13 @@ private:
   /// A package restarts nothing (VER-05).
   void look_at_installed() {
     for (const auto& member : members_) {
-      const auto installed = text(member.health, "Installed");
-      if (const auto trouble = text(member.health, "InstalledTrouble"); !trouble.empty())
+      const auto& installed = member.health.program.installed;
+      if (const auto& trouble = member.health.program.installed_trouble; !trouble.empty())
         add("upgrade-waits", severity::warning, member.id, "would fail to restart: " + trouble,
             "reinstall the holdfastd package on that member");
-      else if (flag(member.health, "Replaced") && !installed.empty())
+      else if (member.health.program.replaced && !installed.empty())
         add("upgrade-waits", severity::note, member.id,
-            fmt::format("{} installed, {} running", installed, text(member.health, "Version")),
+            fmt::format("{} installed, {} running", installed, member.health.program.version),
             "when all members have it installed: holdfast ha upgrade");
     }
   }
@@ -240,9 +261,8 @@ private:
   /// A warning once the timer makes backups, because the operator then relies on them.
   void look_at_recovery_key() {
     for (const auto& member : members_) {
-      if (const auto lost = text(member.health, "NotInBackups"); !lost.empty())
-        return add("no-recovery-key",
-                   member.health.HasMember("BackupAgeS") ? severity::warning : severity::note, "",
+      if (const auto lost = api_of(member).not_in_backups.value_or(""); !lost.empty())
+        return add("no-recovery-key", member.health.backup_age_s ? severity::warning : severity::note, "",
                    "no recovery key is set: a restore from backup would lose " + lost,
                    "run `holdfast backup key FILE`, and store that file away from the servers");
     }
@@ -252,7 +272,7 @@ private:
   void look_at_backup() {
     std::uint64_t age_s = 0;
     for (const auto& member : members_)
-      age_s = std::max(age_s, number(member.health, "BackupAgeS"));
+      age_s = std::max(age_s, member.health.backup_age_s.value_or(0));
     if (age_s >= 2 * day_s)
       add("backup-old", severity::warning, "", fmt::format("the last backup is {} days old", age_s / day_s),
           "check `systemctl status holdfast-backup` and that its timer is enabled on all members");
@@ -260,7 +280,7 @@ private:
 
   void look_at_password() {
     const bool known = std::any_of(members_.begin(), members_.end(), [](const examined_member& member) {
-      return member.error.empty() && flag(member.health, "DefaultPassword");
+      return member.error.empty() && api_of(member).default_password;
     });
     if (known)
       add("default-password", severity::warning, "",
@@ -275,8 +295,8 @@ private:
     constexpr std::uint64_t warned_at = 80;
     std::uint64_t used = 0;
     for (const auto& member : members_) {
-      const auto limit = member.error.empty() ? number(member.health, "JobLogLimitBytes") : 0;
-      used = std::max(used, limit == 0 ? 0 : number(member.health, "JobLogBytes") * percent / limit);
+      const auto limit = member.error.empty() ? api_of(member).log_limit_bytes.value_or(0) : 0;
+      used = std::max(used, limit == 0 ? 0 : api_of(member).log_bytes.value_or(0) * percent / limit);
     }
     if (used >= warned_at)
       add("job-logs-full", severity::warning, "",
@@ -290,10 +310,9 @@ private:
   void look_at_timing() {
     std::map<std::string, std::vector<std::string>> seen;
     for (const auto& member : members_) {
-      if (const auto* timing = object_in(member.health, "Timing"); member.error.empty() && timing != nullptr)
-        seen[fmt::format("--heartbeat {}ms --election-timeout {}ms --lease {}ms",
-                         number(*timing, "Heartbeat"), number(*timing, "ElectionTimeout"),
-                         number(*timing, "Lease"))]
+      if (const auto& timing = member.health.timing; member.error.empty() && timing)
+        seen[fmt::format("--heartbeat {}ms --election-timeout {}ms --lease {}ms", timing->heartbeat,
+                         timing->election_timeout, timing->lease)]
             .push_back(member.id);
     }
     if (seen.size() < 2)
@@ -307,18 +326,18 @@ private:
   }
 
   void look_at_progress(const examined_member& member) {
-    if (leader_ == nullptr || flag(member.health, "DiskFull"))
+    if (leader_ == nullptr || member.health.consensus.disk_full || shares_slow_storage(member, members_))
       return;
-    for_each_in(leader_->health, "Progress", [&](const value& row) {
-      const bool runs = flag(row, "Reconnects") || (member.error.empty() && !member.second_hand);
-      if (text(row, "ConsensusID") == member.id && number(row, "StalledMs") > 0 && runs)
+    for (const auto& row : leader_->health.consensus.progress) {
+      const bool runs = row.reconnects || (member.error.empty() && !member.second_hand);
+      if (row.consensus_id == member.id && row.stalled_ms > 0 && runs)
         add("member-stalled", severity::error, member.id,
             fmt::format(
                 "is running but has stored nothing for {} s, so it does not count toward failure tolerance",
-                number(row, "StalledMs") / 1000),
+                row.stalled_ms / 1000),
             "check its disk and the firewall, and that the MTU is the same on both hosts and every switch "
             "port between them");
-    });
+    }
   }
 
   void look_at_lag(const examined_member& member) {
@@ -328,7 +347,7 @@ private:
           fmt::format("is {} entries ({} bytes, {:.1f} s) behind the leader", behind.entries, behind.bytes,
                       behind.seconds),
           "check its disk latency and network; it is not a failover candidate until it has caught up");
-    else if (behind.entries > 0 && behind.seconds > 2)
+    else if (behind.entries > 0 && behind.seconds > 2 && !shares_slow_storage(member, members_))
       add("follower-behind", severity::warning, member.id,
           fmt::format("has replicated nothing for {:.1f} s and is {} entries behind", behind.seconds,
                       behind.entries),
@@ -357,7 +376,8 @@ std::string to_string(severity how) {
 }
 
 std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s) {
-  return examination{members, now_s}.run();
+  const auto known = with_digests(members);
+  return examination{known, now_s}.run();
 }
 
 std::string name_of(const std::vector<examined_member>& members, const std::string& id) {
@@ -370,12 +390,12 @@ rapidjson::Document member_rows(const std::vector<examined_member>& members, std
   auto& alloc = out.GetAllocator();
   const auto* leader = leader_of(members);
   for (const auto& member : members) {
-    value row{rapidjson::kObjectType};
+    rapidjson::Value row{rapidjson::kObjectType};
     const auto put_text = [&](const char* name, const std::string& content) {
-      row.AddMember(value{name, alloc}, value{content.c_str(), alloc}, alloc);
+      row.AddMember(rapidjson::Value{name, alloc}, rapidjson::Value{content.c_str(), alloc}, alloc);
     };
     const auto put_number = [&](const char* name, auto content) {
-      row.AddMember(value{name, alloc}, value{content}, alloc);
+      row.AddMember(rapidjson::Value{name, alloc}, rapidjson::Value{content}, alloc);
     };
     put_text("ConsensusID", member.id);
     put_text("Name", member.name);
@@ -383,18 +403,18 @@ rapidjson::Document member_rows(const std::vector<examined_member>& members, std
     put_text("Error", member.error);
     if (member.error.empty()) {
       const auto behind = lag_of(member, leader);
-      const auto ends = number(member.health, "CertificateEnds");
-      put_text("Version", text(member.health, "Version"));
-      put_text("Role", text(member.health, "Role"));
-      row.AddMember("Active", text(member.health, "Active") == member.id, alloc);
+      const auto ends = member.health.certificates.value_or(msg::certificate_dates{}).ends;
+      put_text("Version", member.health.program.version);
+      put_text("Role", member.health.consensus.role);
+      row.AddMember("Active", member.health.consensus.active_id == member.id, alloc);
       row.AddMember("Observer", member.observer, alloc);
-      put_number("Term", number(member.health, "Term"));
-      put_number("LastIndex", number(member.health, "LastIndex"));
+      put_number("Term", member.health.consensus.term);
+      put_number("LastIndex", member.health.consensus.last_index);
       put_number("LagEntries", behind.entries);
       put_number("LagBytes", behind.bytes);
       put_number("LagSeconds", behind.seconds);
       put_number("CertificateDays", ends > now_s ? static_cast<double>(ends - now_s) / day_s : 0.0);
-      put_number("LongestSyncMs", static_cast<double>(number(member.health, "LongestSyncUs")) / 1000);
+      put_number("LongestSyncMs", static_cast<double>(log_of(member).longest_sync_us) / 1000);
       put_number("SkewMs", member.skew_ms);
       put_number("AnswerMs", member.answer_ms);
     }

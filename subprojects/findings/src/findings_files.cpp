@@ -18,14 +18,19 @@ public:
   file_examination(std::vector<finding>& out, bool alone) : out_{out}, alone_{alone} {}
 
   void look_at(const examined_member& member) {
-    if (const auto why = text(member.health, "VoteWaits"); !why.empty())
+    if (const auto& why = member.health.vote_waits; !why.empty())
       add("vote-waits", severity::note, "", "promotion of a new member to voter is delayed: " + why,
           "wait until the others have all files: holdfast files status");
-    const auto* files = object_in(member.health, "Files");
-    if (files == nullptr)
-      return; // an older member, or its room of files is being restarted
+    const auto& files = member.health.files;
+    if (!files)
+      return; // an older member, or its actor `transfer` does not respond
+    // What it reports as missing, corrupt or lost then says nothing about the files.
+    if (!files->root_trouble.empty())
+      return add("file-root-fails", severity::error, member.id,
+                 "cannot use its file root, so it cannot serve files from it: " + files->root_trouble,
+                 "check the disk and the mount of its --file-root; it retries automatically");
     look_at_copies(member.id, *files);
-    look_at_tree(member.id, *files, alone_ || text(member.health, "Active") == member.id);
+    look_at_tree(member.id, *files, alone_ || member.health.consensus.active_id == member.id);
   }
 
 private:
@@ -33,71 +38,74 @@ private:
     out_.push_back({rule, how, member, std::move(what), std::move(remedy)});
   }
 
-  void look_at_copies(const std::string& member, const value& files) {
+  void look_at_copies(const std::string& member, const msg::files_health& files) {
     look_at_lost(files);
-    if (flag(files, "Full"))
+    if (files.full)
       add("files-full", severity::error, member,
-          fmt::format("has no disk space for files: {} free, {} files missing",
-                      mib(number(files, "FreeBytes")), number(files, "Missing")),
+          fmt::format("has no disk space for files: {} free, {} files missing", mib(files.free_bytes),
+                      files.missing),
           "free space or inodes (df -i) on the disk of --file-root, or raise --files-limit; replication "
           "resumes automatically");
     else if (!alone_) // else what is missing is lost
       look_at_missing(member, files);
-    if (const auto bad = number(files, "Bad"); bad > 0)
-      add("file-damaged", severity::warning, member,
-          fmt::format("found {} corrupt files since it started", bad),
-          std::string(alone_ ? "upload the lost files again" : "they were repaired from other members") +
-              "; check the health of its disk");
+    if (files.bad == 0)
+      return;
+    auto what = fmt::format("found {} corrupt files since it started", files.bad);
+    if (files.repaired > 0)
+      what += fmt::format(", and repaired {} of them", files.repaired);
+    add("file-damaged", severity::warning, member, std::move(what),
+        alone_ && files.repaired < files.bad ? "upload the lost files again; check the health of its disk"
+        : files.repaired < files.bad
+            ? "check the health of its disk; `holdfast files status` shows whether it still lacks files"
+            : "check the health of its disk");
   }
 
-  void look_at_lost(const value& files) {
-    for_each_in(files, "Lost", [&](const value& name) {
-      if (!name.IsString() || !lost_.insert(name.GetString()).second)
-        return;
-      const std::string file = name.GetString();
+  void look_at_lost(const msg::files_health& files) {
+    for (const auto& file : files.lost) {
+      if (!lost_.insert(file).second)
+        continue;
       add("file-lost", severity::error, "",
           alone_ ? "the content of " + file + " is corrupt or missing, and there is no other copy"
                  : "no member has the content of " + file + " any more",
           "upload it again; a backup, or tftpboot/ of a former member or of the other node of a pair, may "
           "have the last copy. Otherwise delete it");
-    });
+    }
   }
 
-  void look_at_missing(const std::string& member, const value& files) {
-    const auto missing = number(files, "Missing");
-    const auto trouble = text(files, "Trouble");
+  void look_at_missing(const std::string& member, const msg::files_health& files) {
+    const auto missing = files.missing;
+    const auto& trouble = files.trouble;
     if (missing > 0 && !trouble.empty())
       add("file-missing", severity::warning, member,
           fmt::format("is missing {} files, and replication is stalled: {}", missing, trouble),
           "check its network and its disk; `holdfast files status` shows the progress");
     else if (missing > 0)
       add("file-missing", severity::note, member,
-          fmt::format("is missing {} files ({}) and is copying them", missing,
-                      mib(number(files, "MissingBytes"))),
+          fmt::format("is missing {} files ({}) and is copying them", missing, mib(files.missing_bytes)),
           "wait: holdfast files wait --all");
   }
 
   /// `adopts`: only the active member can give names to what is in its tree.
-  void look_at_tree(const std::string& member, const value& files, bool adopts) {
-    if (const auto other = text(files, "SharesTreeWith"); !other.empty())
+  void look_at_tree(const std::string& member, const msg::files_health& files, bool adopts) {
+    if (const auto& other = files.shares_tree_with; !other.empty())
       add("tree-shared", severity::warning, member,
           fmt::format("shares its file root with {}: they count as one copy", other),
           "give each member its own --file-root, unless the shared storage is redundant");
-    if (const auto why = text(files, "NamesClash"); !why.empty())
+    if (const auto& why = files.names_clash; !why.empty())
       add("tree-names-clash", severity::warning, member,
           "its file system treats different names as the same: " + why,
           "the API is not affected; for TFTP and HTTP servers put --file-root on a file system such as ext4 "
           "or xfs");
-    if (const auto strangers = number(files, "Strangers"); strangers > 0)
+    if (const auto strangers = files.strangers; strangers > 0)
       add("tree-strangers", severity::note, member,
           fmt::format("its file root has {} untracked files, which are not replicated", strangers),
           adopts ? "delete them, or add them to the cluster: holdfast files adopt PATH"
                  : "delete them, or upload them from its host: holdfast files upload FILE as PATH");
-    if (const auto aside = number(files, "Aside"); aside > 0)
+    if (const auto aside = files.aside; aside > 0)
       add("files-aside", severity::note, member,
           fmt::format("quarantined {} files that conflicted with the cluster's files", aside),
           "check whether you need them; each is deleted after 90 days. To delete them now: rm -r '" +
-              text(files, "AsideDirectory") + "'");
+              files.aside_directory + "'");
   }
 
   std::vector<finding>& out_;

@@ -8,8 +8,7 @@ namespace holdfast::findings {
 
 namespace {
 
-constexpr std::uint64_t stalling_sync_us = 500'000; ///< the shortest election timeout: the role moves at that
-constexpr std::uint64_t slow_sync_us = 100'000;
+constexpr std::uint64_t stalling_sync_us = 500'000; ///< the shortest election timeout
 constexpr std::uint64_t late_loop_us = 200'000;
 constexpr std::uint64_t large_backup = std::uint64_t{4} << 30;
 constexpr std::uint64_t plenty_of_room = std::uint64_t{10} << 30;
@@ -21,18 +20,19 @@ class member_examination {
 public:
   member_examination(const examined_member& member, const std::vector<examined_member>& members,
                      std::vector<finding>& out)
-      : member_{member}, health_{member.health}, members_{members}, out_{out} {
-    if (const auto* found = object_in(health_, "Trends"))
-      trends_ = found;
-  }
+      : member_{member}, health_{member.health}, members_{members}, out_{out},
+        trends_{health_.trends.value_or(msg::health_trends{})}, slow_storage_{
+                                                                    shares_slow_storage(member, members)} {}
 
   void run() {
     look_at_role();
     look_at_room();
-    look_at_speed();
+    look_at_disk();
+    look_at_loop();
     look_at_clock();
     look_at_actors();
     look_at_trends();
+    look_at_faults();
     look_at_links();
     look_at_errors();
   }
@@ -50,12 +50,32 @@ private:
     return fmt::format("holdfast actors {} {} --on {}", verb, actor, unique ? member_.name : member_.id);
   }
 
+  /// Releases that report no duties do not retry either.
+  [[nodiscard]] bool retries_itself() const {
+    return health_.able.duties.has_value() || health_.is_unresponsive(msg::part::consensus);
+  }
+
+  /// What the member cannot do without that actor, as a clause.
+  [[nodiscard]] std::string consequence(const std::string& actor) const {
+    const auto known = msg::part_named(actor);
+    const auto lost =
+        msg::all_duties.without(known ? msg::duties_of({*known}, member_.standby.paired) : msg::all_duties);
+    return lost.empty() ? "" : ", so this member cannot " + describe(lost);
+  }
+
+  void add_stuck(const std::string& actor, const std::string& how) {
+    const bool supervised = retries_itself() && actor != "node" && msg::part_named(actor);
+    add("actor-stuck", severity::error, fmt::format("actor {} {}{}", actor, how, consequence(actor)),
+        supervised ? "the supervisor restarts it automatically; check the disk and the load of its host"
+                   : "check the disk and the load of its host; restart its daemon if this persists");
+  }
+
   void look_at_role() {
-    const auto role = text(health_, "Role");
-    if (role == "learner" || flag(health_, "Joining"))
+    const auto& role = health_.consensus.role;
+    if (role == "learner" || health_.joining)
       add("member-joining", severity::note, "is still catching up and has no vote",
           "wait; its log shows the progress");
-    else if (role == "recovering" && flag(health_, "Copied"))
+    else if (role == "recovering" && health_.copied)
       add("member-recovering", severity::warning,
           "runs on an older copy of its data; it cannot vote until the cluster has verified its log",
           "start all other members; never restore a member, enroll it again");
@@ -70,11 +90,11 @@ private:
     constexpr std::uint64_t warned_at = 95;
     constexpr std::uint64_t hour = 3600;
     const std::string remedy = "free space on the file system of its base root";
-    const auto size = number(health_, "DiskSize");
-    const auto room = std::min(number(health_, "DiskFree"), size);
+    const auto size = health_.consensus.disk_size;
+    const auto room = std::min(health_.consensus.disk_free, size);
     const auto used = size == 0 ? 0 : (size - room) * percent / size;
-    const auto left_s = number(*trends_, "DiskFullInS");
-    if (flag(health_, "DiskFull"))
+    const auto left_s = trends_.disk_full_in_s;
+    if (health_.consensus.disk_full)
       add("disk-full", severity::error, "has no disk space for its log", remedy);
     else if (left_s != 0 && left_s < day_s)
       add("disk-full", severity::warning,
@@ -83,28 +103,34 @@ private:
     else if (used >= warned_at && room < plenty_of_room)
       add("disk-full", severity::warning, fmt::format("disk {} % full, {} MiB are left", used, room >> 20U),
           remedy);
-    if (const auto bytes = number(health_, "BackupBytes"); bytes >= large_backup)
+    if (const auto bytes = health_.backup_bytes; bytes >= large_backup)
       add("old-backups", severity::note,
           fmt::format("keeps {} MiB of its data from before its enrolment", bytes >> 20U),
           "the data is deleted after 30 days; if you do not need it, delete backup/ in its base root now");
   }
 
-  void look_at_speed() {
-    const std::string remedy = "move the log to a faster or less busy disk; a sync longer than the election "
-                               "timeout causes a failover";
-    const bool tells_lately =
-        whole(health_, "SyncP99Us") >= 0; // members of 0.1.0 tell the slowest sync alone
-    if (!flag(health_, "LogAnswers"))
+  void look_at_disk() {
+    if (slow_storage_)
+      return;
+    const std::string remedy = "move the log to a faster or less busy disk";
+    const auto lately = health_.consensus.sync_p99_us;
+    // A log writer does not respond during a sync, so its silence proves little once syncs are known to be slow.
+    const bool explained = lately.value_or(0) >= static_cast<std::uint64_t>(health_.log_response_us) / 2 &&
+                           lately.value_or(0) > slow_sync_us && !health_.able.is_faulty(msg::part::log_disk);
+    if (!health_.log_responds && !explained && state_of(health_, msg::part::log_writer) == "running")
       add("slow-disk", severity::error, "its log writer does not respond: the disk is hung or very slow",
-          "check the disk and the kernel log; the active role moves automatically");
-    else if (const auto lately = number(health_, "SyncP99Us"); lately > slow_sync_us)
-      add("slow-disk", severity::warning, fmt::format("syncs of its log take up to {} ms", lately / 1000),
+          "check the disk and the kernel log");
+    else if (lately && *lately > slow_sync_us)
+      add("slow-disk", severity::warning, fmt::format("syncs of its log take up to {} ms", *lately / 1000),
           remedy);
-    else if (const auto longest = number(health_, "LongestSyncUs");
-             !tells_lately && longest > stalling_sync_us)
+    else if (!lately && health_.log && health_.log->longest_sync_us > stalling_sync_us)
       add("slow-disk", severity::warning,
-          fmt::format("its slowest sync took {} ms since the start", longest / 1000), remedy);
-    if (const auto late = number(health_, "LoopLateUs"); late > late_loop_us)
+          fmt::format("its slowest sync took {} ms since the start", health_.log->longest_sync_us / 1000),
+          remedy);
+  }
+
+  void look_at_loop() {
+    if (const auto late = health_.consensus.loop_late_us; late > late_loop_us)
       add("loop-late", severity::warning, fmt::format("its event loop runs {} ms late", late / 1000),
           "check the load and the CPU limits of its host; `holdfast console actors` shows which actor is "
           "busy");
@@ -113,7 +139,7 @@ private:
   void look_at_clock() {
     // Half the time of the call is uncertain in this measurement.
     const auto off = std::max<std::int64_t>(0, std::abs(member_.skew_ms) - member_.answer_ms / 2);
-    const bool own_view = std::ranges::any_of(members_, &examined_member::second_hand);
+    const bool own_view = member_.own_view && members_.size() > 1;
     if (off > skew_warning_ms)
       add("clock-skew", off > skew_error_ms ? severity::error : severity::warning,
           fmt::format("its clock is {:.1f} s {} {}", static_cast<double>(off) / 1000,
@@ -123,66 +149,85 @@ private:
   }
 
   void look_at_actors() {
-    for_each_in(health_, "Actors", [&](const value& row) {
-      const auto name = text(row, "Name");
-      const auto state = text(row, "State");
-      const auto why = text(row, "LastError");
+    for (const auto& row : health_.actors) {
+      const auto& name = row.name;
+      const auto& state = row.state;
+      const auto& why = row.last_error;
       if (state == "failed")
-        add("actor-failed", severity::error, fmt::format("actor {} has failed: {}", name, why),
-            "fix the cause shown in its log, then run: " + control("revive", name));
+        add("actor-failed", severity::error,
+            fmt::format("actor {} has failed{}: {}", name, consequence(name), why),
+            (retries_itself()
+                 ? "the supervisor retries automatically; fix the cause shown in its log. To retry now: "
+                 : "fix the cause shown in its log, then run: ") +
+                control("revive", name));
       else if (state == "suspended")
-        add("actor-suspended", severity::warning, fmt::format("actor {} is suspended", name),
+        add("actor-suspended", severity::warning,
+            fmt::format("actor {} is suspended{}", name, consequence(name)),
             "it resumes automatically within a minute; to resume it now: " + control("resume", name));
       // An actor is killed together with others of its group, by a join, or by hand. The one that failed
       // first has another reason.
-      else if (number(row, "Restarts") > 0 && why.find("kill") == std::string::npos &&
-               !name.starts_with("peer:"))
+      else if (row.restarts > 0 && why.find("kill") == std::string::npos && !name.starts_with("peer:"))
         add("actor-restarted", severity::note,
-            fmt::format("actor {} was restarted ({} times: {})", name, number(row, "Restarts"), why),
+            fmt::format("actor {} was restarted ({} times: {})", name, row.restarts, why),
             "no action needed; report it if it recurs");
-    });
+    }
   }
 
   void look_at_trends() {
-    for_each_in(*trends_, "Actors", [&](const value& row) {
-      const auto name = text(row, "Name");
-      if (name == "log_writer" && !flag(health_, "LogAnswers"))
-        return; // the disk is the finding
-      if (const auto stuck = number(row, "StuckS"); stuck > 0)
-        add("actor-stuck", severity::error,
-            fmt::format("actor {} has handled none of its {} messages for {} s", name, number(row, "Mailbox"),
-                        stuck),
-            "check the disk and the load of its host; restart its daemon if this persists");
-      else if (flag(row, "Growing"))
+    for (const auto& row : trends_.actors) {
+      const auto& name = row.name;
+      if (name == "log_writer" && (!health_.log_responds || slow_storage_))
+        continue; // the disk is the finding
+      if (const auto stuck = row.stuck_s; stuck > 0)
+        add_stuck(name, fmt::format("has handled none of its {} messages for {} s", row.mailbox, stuck));
+      else if (row.growing)
         add("mailbox-growing", severity::warning,
-            fmt::format("actor {} is overloaded: {} messages are queued", name, number(row, "Mailbox")),
+            fmt::format("actor {} is overloaded: {} messages are queued", name, row.mailbox),
             "`holdfast console actors` shows what they are; take load off this member");
-      if (const auto restarts = number(row, "Restarts"); restarts >= too_many_restarts)
+      if (const auto restarts = row.restarts; restarts >= too_many_restarts)
         add("restart-loop", severity::warning,
             fmt::format("actor {} was restarted {} times in ten minutes", name, restarts),
             "`holdfast journal` shows why it exited");
-    });
-    if (const auto crashes = number(health_, "Crashes"); crashes >= too_many_restarts)
+    }
+    if (const auto crashes = health_.consensus.crashes; crashes >= too_many_restarts)
       add("restart-loop", severity::warning,
           fmt::format("its daemon exited {} times in ten minutes, so it is not eligible for the active role",
                       crashes),
           "`holdfast journal` shows why it exited");
   }
 
+  /// The supervisor's verdict, for when the trends are not current.
+  void look_at_faults() {
+    for (const auto& fault : health_.able.faults) {
+      const auto known = msg::part_named(fault.part);
+      if (!known || !msg::row_of(*known).is_actor || fault.rule != "R2" ||
+          state_of(health_, *known) != "running")
+        continue;
+      const bool in_trends = std::ranges::any_of(
+          trends_.actors, [&fault](const auto& row) { return row.name == fault.part && row.stuck_s > 0; });
+      if (!in_trends && *known != msg::part::log_writer)
+        add_stuck(fault.part, "is not processing messages");
+    }
+  }
+
   void look_at_errors() {
     // The other rules have findings of their own.
-    const auto illness = text(health_, "Illness");
-    const auto* vip = object_in(health_, "Vip");
-    if (illness == "R3" || illness == "R11" ||
-        (illness == "R7" && vip != nullptr && text(*vip, "Trouble").empty()))
+    const auto& illness = health_.consensus.illness;
+    if ((illness == "R3" && !has_actor_finding(health_, msg::part::node)) || illness == "R11" ||
+        (illness == "R7" && health_.vip.trouble.empty() && !has_actor_finding(health_, msg::part::vip)))
       add("member-unhealthy", severity::error,
-          "is unhealthy (rule " + illness + "): " + text(health_, "IllnessReason"),
+          "is unhealthy (rule " + illness + "): " + health_.consensus.illness_reason,
           "fix the cause; meanwhile the active role prefers a healthy member");
-    for_each_in(health_, "Errors", [this](const value& row) {
-      const auto event = text(row, "Event");
-      const auto reason = text(row, "Reason");
-      const auto advice = text(row, "Advice");
-      if (event == "health_check_failing")
+    for (const auto& row : health_.errors) {
+      const auto& event = row.event;
+      const auto& reason = row.reason;
+      const auto& advice = row.advice;
+      if (event.starts_with("file") && health_.files && !health_.files->root_trouble.empty())
+        continue; // the file root is the finding
+      if (event == "daemon_crashed")
+        add("daemon-crashed", severity::warning, "its daemon crashed: " + reason,
+            advice.empty() ? "`holdfast journal` shows the crash; report it" : advice);
+      else if (event == "health_check_failing")
         add("health-check-fails", severity::error, "fails its health check: " + reason,
             "repair the service that the check tests; the active role moves to a member that passes");
       else if (event == "api_unreachable")
@@ -196,26 +241,25 @@ private:
       else
         add("error-persists", severity::error, "reports " + event + (reason.empty() ? "" : ": " + reason),
             advice.empty() ? "look for " + event + " in its log and fix the cause" : advice);
-    });
+    }
   }
 
   void look_at_links() {
-    for_each_in(health_, "Links", [&](const value& row) {
-      const auto other = std::ranges::find(members_, text(row, "ConsensusID"), &examined_member::id);
+    for (const auto& row : health_.links) {
+      const auto other = std::ranges::find(members_, row.consensus_id, &examined_member::id);
       const bool away = other != members_.end() && !other->error.empty(); // which is a finding already
-      if (!flag(row, "Up") && !away)
-        add("link-down", severity::warning,
-            "has no link to member " + text(row, "ConsensusID") + ": " + text(row, "Trouble"),
+      if (!row.up && !away)
+        add("link-down", severity::warning, "has no link to member " + row.consensus_id + ": " + row.trouble,
             "check that the consensus addresses reach one another both ways");
-    });
+    }
   }
 
   const examined_member& member_;
-  const value& health_;
-  const value nothing_{rapidjson::kObjectType};
-  const value* trends_ = &nothing_;
+  const msg::member_health& health_;
   const std::vector<examined_member>& members_;
   std::vector<finding>& out_;
+  const msg::health_trends trends_;
+  const bool slow_storage_;
 };
 
 } // namespace

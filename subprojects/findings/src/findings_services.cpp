@@ -1,6 +1,5 @@
 // Findings about the services of holdfast-run.
 #include "findings/findings_parts.hpp"
-#include "findings/health_fields.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,8 +11,10 @@ namespace holdfast::findings {
 
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out) {
   std::set<std::string> all;
-  for (const auto& member : members)
-    for_each_in(member.health, "Services", [&all](const value& one) { all.insert(text(one, "Name")); });
+  for (const auto& member : members) {
+    for (const auto& one : member.health.consensus.services)
+      all.insert(one.name);
+  }
   for (const auto& member : members) {
     if (!member.error.empty())
       continue;
@@ -21,17 +22,16 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     std::vector<std::string> failures;
     std::vector<std::string> rejections;
     std::vector<std::string> waiting;
-    for_each_in(member.health, "Services", [&](const value& one) {
-      const auto name = text(one, "Name");
+    for (const auto& one : member.health.consensus.services) {
+      const auto& name = one.name;
       missing.erase(name);
-      if (flag(one, "Failing"))
-        failures.push_back(fmt::format("service {} fails: {}", name, text(one, "Error")));
-      else if (text(one, "State") == "waiting" && text(member.health, "Active") == member.id)
-        waiting.push_back(
-            fmt::format("is active, but service {} does not run: {}", name, text(one, "Error")));
-      if (!text(one, "ConfigError").empty())
-        rejections.push_back(fmt::format("configuration of service {}: {}", name, text(one, "ConfigError")));
-    });
+      if (one.failing)
+        failures.push_back(fmt::format("service {} fails: {}", name, one.error));
+      else if (one.state == "waiting" && member.health.consensus.active_id == member.id)
+        waiting.push_back(fmt::format("is active, but service {} does not run: {}", name, one.error));
+      if (!one.config_error.empty())
+        rejections.push_back(fmt::format("configuration of service {}: {}", name, one.config_error));
+    }
     const auto add = [&](rule_ref rule, severity how, const char* start, const auto& items,
                          const char* remedy) {
       if (!items.empty())
@@ -44,7 +44,9 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         "correct the configuration; until then the last good one stays in use");
     add("service-down", severity::error, "", waiting,
         "`holdfast kv get locks/NAME` shows who holds its lock");
-    if (!member.observer && json::member(member.health, "Kernel") != nullptr) // a full report, not a summary
+    // Only a full report lists the services.
+    if (!member.observer && !member.health.kernel.empty() &&
+        !member.health.is_unresponsive(msg::part::consensus))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
           "copy the service file to its host and run `systemctl enable --now holdfast-run@NAME` there");
   }

@@ -14,12 +14,12 @@ public:
       : member_{member}, pair_{member.standby}, out_{out} {}
 
   void run() {
-    if (text(pair_, "Role") == "active")
+    if (pair_.role == "active")
       look_at_copies();
     else
       look_at_follower();
     look_at_diverged();
-    if (const auto trouble = text(pair_, "Trouble"); !trouble.empty())
+    if (const auto& trouble = pair_.trouble; !trouble.empty())
       add("standby-trouble", severity::warning, trouble,
           "follow the advice in the finding; `holdfast system standby` shows each node's view of the pair");
   }
@@ -31,11 +31,11 @@ private:
 
   /// The files are on this node's host, and only the active node takes writes.
   void look_at_diverged() {
-    const auto files = number(pair_, "Diverged");
-    if (files <= 0)
+    const auto files = pair_.diverged;
+    if (files == 0)
       return;
-    const bool here = text(pair_, "Role") == "active";
-    const auto active = text(pair_, "ActiveUrl");
+    const bool here = pair_.role == "active";
+    const auto& active = pair_.active_url;
     std::string remedy = "list them on its host (holdfast ha diverged)";
     if (here || !active.empty())
       remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
@@ -50,39 +50,37 @@ private:
 
   void look_at_copies() {
     bool standbys = false;
-    for_each_in(pair_, "Streams", [&](const value& row) {
-      const auto purpose = text(row, "Purpose");
+    for (const auto& row : pair_.streams) {
+      const auto& purpose = row.purpose;
       if (purpose == "backup")
-        return;
+        continue;
       standbys = standbys || purpose == "standby";
       look_at_stream(row);
-    });
-    if (flag(pair_, "Alone"))
+    }
+    if (pair_.alone)
       add("standby-alone", severity::error, "no standby is in sync: new writes are stored only on this disk",
           standbys ? "check the findings about the standbys; they resynchronize automatically"
                    : "start the second node with --ha-enabled --ha-passive and this node's address");
   }
 
-  void look_at_stream(const value& row) {
-    const auto name = fmt::format("{} {} ({})", text(row, "Purpose"), text(row, "Id"), text(row, "Name"));
-    const auto state = text(row, "State");
+  void look_at_stream(const msg::stream_report& row) {
+    const auto name = fmt::format("{} {} ({})", row.purpose, row.id, row.name);
+    const auto& state = row.state;
     if (state == "Connecting")
       add("standby-away", severity::warning,
-          number(row, "SilentMs") == 0
-              ? fmt::format("{} has not connected since this node became active", name)
-              : fmt::format("{} has been disconnected for {} s", name, number(row, "SilentMs") / 1000),
+          row.silent_ms == 0 ? fmt::format("{} has not connected since this node became active", name)
+                             : fmt::format("{} has been disconnected for {} s", name, row.silent_ms / 1000),
           "check that its daemon is running and can reach this node's API; its log shows why it does not "
           "connect. If it is permanently lost: holdfast system ha remove " +
-              text(row, "Id"));
+              row.id);
     else if (state == "Syncing")
-      add("standby-behind", severity::note,
-          fmt::format("{} is still {} bytes behind", name, number(row, "LagBytes")),
+      add("standby-behind", severity::note, fmt::format("{} is still {} bytes behind", name, row.lag_bytes),
           "wait; if this persists, check the network between the nodes and the standby's disk");
   }
 
   void look_at_follower() {
-    const auto role = text(pair_, "Role");
-    const auto active = text(pair_, "ActiveUrl");
+    const auto& role = pair_.role;
+    const auto& active = pair_.active_url;
     if (role == "waiting")
       add("standby-behind", severity::warning,
           "has no copy of the active node's data yet, and cannot be promoted",
@@ -90,7 +88,7 @@ private:
     else if (role == "promoting" || role == "diverged")
       add("standby-trouble", severity::warning, "is changing role: " + role,
           "wait a few seconds; if this persists, check its log for the last standby_step");
-    else if (text(pair_, "State") == "Connecting")
+    else if (pair_.state == "Connecting")
       add("standby-no-active", severity::error,
           active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
           "bring the active node back. Only if it is permanently lost, run on this node: holdfast system "
@@ -98,7 +96,7 @@ private:
   }
 
   const examined_member& member_;
-  const value& pair_;
+  const msg::pair_report& pair_;
   std::vector<finding>& out_;
 };
 
@@ -106,12 +104,12 @@ private:
 
 bool paired(const std::vector<examined_member>& members) {
   return std::any_of(members.begin(), members.end(),
-                     [](const examined_member& one) { return flag(one.standby, "Paired"); });
+                     [](const examined_member& one) { return one.standby.paired; });
 }
 
 void examine_standby(const std::vector<examined_member>& members, std::vector<finding>& out) {
   for (const auto& member : members) {
-    if (member.error.empty() && flag(member.standby, "Paired"))
+    if (member.error.empty() && member.standby.paired)
       standby_examination{member, out}.run();
   }
 }

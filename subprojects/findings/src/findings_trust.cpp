@@ -11,6 +11,14 @@ namespace {
 constexpr std::uint64_t hour_s = day_s / 24;
 constexpr std::uint64_t usual_root_life_s = 90 * day_s; ///< of members that do not tell (up to 0.1.0)
 
+msg::certificate_dates dates_of(const examined_member& member) {
+  return member.health.certificates.value_or(msg::certificate_dates{});
+}
+
+std::uint64_t seconds_of(std::int64_t reported) {
+  return reported < 0 ? 0 : static_cast<std::uint64_t>(reported);
+}
+
 class trust_examination {
 public:
   trust_examination(const std::vector<examined_member>& members, std::uint64_t now_s,
@@ -20,7 +28,7 @@ public:
       if (!member.error.empty() || member.second_hand)
         continue;
       answering_.push_back(&member);
-      if (newest_ == nullptr || number(member.health, "NewestRoot") > number(newest_->health, "NewestRoot"))
+      if (newest_ == nullptr || dates_of(member).newest_root > dates_of(*newest_).newest_root)
         newest_ = &member;
     }
   }
@@ -45,9 +53,9 @@ private:
 
   /// A working rotation replaces the newest root long before any of this.
   void look_at_root() {
-    const auto made = number(newest_->health, "NewestRootMade");
-    const auto ends = number(newest_->health, "NewestRootEnds");
-    const auto rotation = number(newest_->health, "RootRotation");
+    const auto made = dates_of(*newest_).newest_root_made;
+    const auto ends = dates_of(*newest_).newest_root_ends;
+    const auto rotation = seconds_of(dates_of(*newest_).root_rotation);
     if (ends == 0)
       return;
     const auto life = made != 0 && ends > made ? ends - made : usual_root_life_s;
@@ -66,7 +74,7 @@ private:
   }
 
   void look_at_own_key(const examined_member& member) {
-    if (!flag(member.health, "KeyUnknown"))
+    if (!member.health.key_unknown)
       return;
     told_.insert(member.id); // so it is no other that uses its name
     add("member-distrusted", severity::error, member.id,
@@ -77,9 +85,9 @@ private:
 
   /// New roots are taken within seconds.
   void look_whether_behind(const examined_member& member) {
-    const auto own = number(member.health, "NewestRoot");
-    const auto newest = number(newest_->health, "NewestRoot");
-    const auto since = number(newest_->health, "NewestRootMade");
+    const auto own = dates_of(member).newest_root;
+    const auto newest = dates_of(*newest_).newest_root;
+    const auto since = dates_of(*newest_).newest_root_made;
     if (own != 0 && own < newest && now_s_ > since + hour_s)
       add("trust-late", severity::warning, member.id,
           fmt::format("has not adopted the cluster's newest root CA for {} hours: it has root {}, others "
@@ -89,15 +97,15 @@ private:
   }
 
   void look_at_certificates(const examined_member& member) {
-    const auto ends = number(member.health, "CertificateEnds");
-    const auto made = number(member.health, "CertificateMade");
+    const auto ends = dates_of(member).ends;
+    const auto made = dates_of(member).made;
     const auto life = made != 0 && ends > made ? ends - made : day_s;
     if (ends != 0 && ends < now_s_ + life / 4)
       add("certificate-ends", ends < now_s_ ? severity::error : severity::warning, member.id,
           ends < now_s_ ? "its node certificate has expired"
                         : "its node certificate expires soon and was not renewed",
           "renewal is automatic while the daemon runs: check its clock, then restart the daemon");
-    const auto api_ends = number(member.health, "ApiCertificateEnds");
+    const auto api_ends = seconds_of(member.health.api ? member.health.api->certificate_ends_s : 0);
     if (api_ends != 0 && api_ends < now_s_ + 30 * day_s)
       add("certificate-ends", api_ends < now_s_ ? severity::error : severity::warning, member.id,
           api_ends < now_s_
@@ -108,11 +116,11 @@ private:
 
   /// Several members may have refused the same one.
   void look_at_refused(const examined_member& by) {
-    for_each_in(by.health, "Refused", [&](const value& row) {
-      const auto used = text(row, "ConsensusID");
-      const auto why = text(row, "Why");
+    for (const auto& row : by.health.refused) {
+      const auto& used = row.consensus_id;
+      const auto& why = row.why;
       if (!told_.insert(used.empty() ? why : used).second)
-        return;
+        continue;
       if (used.empty())
         add("stranger-refused", severity::warning, "",
             "a node that is not a member presented a certificate of this cluster: " + why,
@@ -124,7 +132,7 @@ private:
             "if its host was reinstalled or restored, re-enroll it (holdfast system ha enroll URL USER "
             "PASSWORD). Otherwise a cluster key is compromised: holdfast system ha rotate --now, and ha "
             "remove --hostile for a compromised member");
-    });
+    }
   }
 
   std::vector<const examined_member*> answering_;

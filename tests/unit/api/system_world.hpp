@@ -110,11 +110,6 @@ public:
       cluster_calls.back() += " " + removal->who + (removal->force ? " by force" : "");
     co_return cluster_says;
   }
-  boost::asio::awaitable<runtime::asked<msg::member_health_ptr>> member_health() override {
-    runtime::asked<msg::member_health_ptr> response;
-    response.value = std::make_shared<msg::member_health>();
-    co_return response;
-  }
   msg::cluster_answer cluster_says; ///< what the cluster says to anything
   std::vector<std::string> cluster_calls;
   void offer_stream(msg::stream_offer offer) override {

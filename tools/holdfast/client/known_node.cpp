@@ -1,7 +1,7 @@
 #include "tools/holdfast/client/known_node.hpp"
 
 #include "net/http/http_client.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "util/base64.hpp"
 
 #include <algorithm>

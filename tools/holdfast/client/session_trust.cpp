@@ -1,9 +1,9 @@
 // Decides whose certificate a session believes. What the command line names comes first, then what is
 // remembered of the server and its members. A server that is seen for the first time is believed.
 #include "net/http/http_status.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/session.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/wall_clock.hpp"
 
 #include <utility>

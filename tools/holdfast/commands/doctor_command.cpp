@@ -1,8 +1,9 @@
 // system ha doctor: asks every member how it is and says what is wrong and what to do.
 #include "findings/findings.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
@@ -44,14 +45,15 @@ examined_member visit(context& c, const value& peer) {
     session member{std::move(there), c.make_transport()};
     (void)member.endpoint(); // logs in where no token was handed over: that is not part of what is timed
     const auto asked = msg::wall_ms();
-    out.health = member.get("system/consensus/health");
+    const auto health = member.get("system/consensus/health");
     const auto answered = msg::wall_ms();
-    if (!out.health.IsObject())
+    if (!health.IsObject())
       throw failure{"its response is not a health report"};
+    json::read_value(health, out.health);
     out.answer_ms = answered - asked;
-    out.skew_ms = whole(out.health, "TimeMs") - (asked + answered) / 2;
-    if (number(out.health, "Voters") <= 1) // a pair has no voters but the active node
-      out.standby = standby_of(member);
+    out.skew_ms = out.health.time_ms - (asked + answered) / 2;
+    if (out.health.consensus.voters <= 1) // a pair has no voters but the active node
+      json::read_value(standby_of(member), out.standby);
   } catch (const failure& error) {
     out.error = error.what();
   }

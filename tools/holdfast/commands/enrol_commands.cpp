@@ -3,10 +3,10 @@
 // Requirements: ENR-01, ENR-15.
 #include "net/http/http_status.hpp"
 #include "store/entry_kinds.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/ip_text.hpp"
 
 #include <algorithm>

@@ -4,10 +4,10 @@
 #include "tools/holdfast/client/file_download.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/client/folder_sync.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <chrono>
 #include <filesystem>

@@ -1,7 +1,7 @@
 // system ha: status and membership of the cluster (contract §8.2, §8.3).
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // ha join: with a join token, or with a saved introduction.
 #include "net/http/http_status.hpp"
 #include "nodefiles/join_token.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/json_fields.hpp"
 #include "util/values.hpp"
 

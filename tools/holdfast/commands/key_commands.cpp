@@ -1,8 +1,8 @@
 // holdfast kv.
 #include "store/key_records.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "tools/holdfast/services/member_client.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "util/base64.hpp"

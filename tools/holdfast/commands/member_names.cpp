@@ -1,7 +1,7 @@
 // Finds the member that a word of the command line names.
 #include "store/entry_kinds.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "tools/holdfast/commands/member_session.hpp"
 
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 
 #include <utility>
 

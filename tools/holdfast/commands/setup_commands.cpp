@@ -2,7 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "nodefiles/join_token.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "util/json_fields.hpp"
 
 #include <fmt/chrono.h>

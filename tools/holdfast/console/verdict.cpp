@@ -18,6 +18,20 @@ bool is_isolated_view(const member& reporter, const line& finding, const member*
   return rule == "no-quorum" || rule == "no-active" || (rule == "member-away" && isolated);
 }
 
+/// A member that answers knows its faults better than the others, who may only notice that its digests have stopped.
+bool is_superseded(const model& seen, const member& reporter, const line& finding) {
+  const auto* subject = seen.find(finding.text("Member"));
+  if (subject == nullptr || subject == &reporter || !seen.answers(*subject))
+    return false;
+  const auto sends_digests = [](const line& actor) {
+    return actor.text("") == "links" || actor.text("") == "consensus";
+  };
+  const auto& rule = finding.text("Rule");
+  return rule == "duties-lost" ||
+         (rule == "member-away" &&
+          std::ranges::any_of(or_empty(subject->node).list("Unresponsive"), sends_digests));
+}
+
 /// `active`: null unless the cluster takes writes.
 std::vector<line_ptr> standing_findings(const model& seen, const member* active) {
   std::map<std::string, line_ptr> once;
@@ -25,7 +39,7 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
     if (!seen.answers(one))
       continue;
     for (const auto& [key, told] : one.findings) {
-      if (is_isolated_view(one, *told, active))
+      if (is_isolated_view(one, *told, active) || is_superseded(seen, one, *told))
         continue;
       auto& known = once[key];
       if (!known || std::pair{-gravity(*told), told->whole("Since")} <
@@ -66,13 +80,40 @@ bool votes_now(const model& seen, const member& one, const member* active) {
         return link->flag("Up") && (seen.answers(one) || link->whole("SilentMs") < 1000);
     }
   }
-  return seen.answers(one) || witness_of(seen, one) != nullptr;
+  return seen.answers(one) || witness_of(seen, one) != nullptr || is_up_without_api(seen, one);
 }
 
 } // namespace
 
 bool is_up_without_console(const model& seen, const member& one) {
   return !seen.answers(one) && witness_of(seen, one) != nullptr;
+}
+
+const line* faults_of(const model& seen, const member& one) {
+  if (seen.answers(one))
+    return one.node.get();
+  for (const auto& other : seen.members()) {
+    for (const auto& link : other.links) {
+      if (seen.answers(other) && link->text("Peer") == one.id && link->flag("Up") &&
+          !link->list("Faults").empty())
+        return link.get();
+    }
+  }
+  return nullptr;
+}
+
+msg::duty_set lost_duties(const line& faults) {
+  msg::duty_set out;
+  for (const auto& name : faults.list("LostDuties")) {
+    if (const auto* found = std::ranges::find(msg::duty_names, name.text("")); found != msg::duty_names.end())
+      out.add(static_cast<msg::duty>(found - msg::duty_names.begin()));
+  }
+  return out;
+}
+
+bool is_up_without_api(const model& seen, const member& one) {
+  const auto* faults = seen.answers(one) ? nullptr : faults_of(seen, one);
+  return faults != nullptr && lost_duties(*faults).has(msg::duty::serve_requests);
 }
 
 int gravity(const line& finding) {
@@ -87,6 +128,9 @@ verdict judge(const model& seen) {
   std::int64_t term = 0;
   for (const auto& one : seen.members()) {
     out.answering += is_up_without_console(seen, one) ? 1 : 0;
+    out.without_api += is_up_without_api(seen, one) ? 1 : 0;
+    const auto* faults = faults_of(seen, one);
+    out.faulty += faults != nullptr && !faults->list("LostDuties").empty() ? 1 : 0;
     if (!seen.answers(one) || !one.node)
       continue;
     ++out.answering;

@@ -3,8 +3,8 @@
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"
 #include "store/key_records.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "tools/holdfast/services/periodic_thread.hpp"
 #include "util/values.hpp"
 

@@ -1,6 +1,6 @@
 #include "tools/holdfast/services/config_source.hpp"
 
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/services/dnsmasq_config.hpp"
 #include "util/base64.hpp"
 

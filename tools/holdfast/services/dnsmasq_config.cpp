@@ -1,6 +1,6 @@
 #include "tools/holdfast/services/dnsmasq_config.hpp"
 
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "util/values.hpp"
 
 #include <arpa/inet.h>

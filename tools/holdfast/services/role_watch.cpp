@@ -1,7 +1,7 @@
 #include "tools/holdfast/services/role_watch.hpp"
 
 #include "net/http/http_status.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/services/cluster_lock.hpp"
 
 namespace holdfast::cli {

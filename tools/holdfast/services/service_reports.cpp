@@ -1,7 +1,7 @@
 #include "tools/holdfast/services/service_reports.hpp"
 
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/doctor/health_fields.hpp"
 #include "util/json_fields.hpp"
 
 #include <fmt/format.h>

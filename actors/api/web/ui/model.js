@@ -44,7 +44,8 @@ export function awayMs(member) {
 // A member that is cut off from a working cluster reports that there is no quorum and that the others are unreachable.
 function credibleFindings(member) {
   const isolated = activeMember() && member !== activeMember() && member.findings.has('no-quorum ');
-  return [...member.findings].filter(([, one]) => !isolated || !['no-quorum', 'member-away'].includes(one.Rule));
+  const superseded = one => one.Rule === 'duties-lost' && model.members.some(other => other.id === one.Member && answers(other));
+  return [...member.findings].filter(([, one]) => !superseded(one) && (!isolated || !['no-quorum', 'member-away'].includes(one.Rule)));
 }
 
 // Those that stand, the worst first; what several members tell is one.

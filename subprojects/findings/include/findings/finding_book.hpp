@@ -18,13 +18,16 @@ struct told_finding {
   std::int64_t ended_ms = 0; ///< 0: it stands
 };
 
+enum class hold_times : std::uint8_t { applied, waived };
+
 class finding_book {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
   /// Takes all that holds now. Returns the findings that began or ended by that.
   std::vector<told_finding> note(std::vector<finding> holding, const std::vector<examined_member>& members,
-                                 time_point now, std::int64_t wall_ms);
+                                 time_point now, std::int64_t wall_ms,
+                                 hold_times holds = hold_times::applied);
 
   /// Grows with each change; never 0.
   [[nodiscard]] std::uint64_t place() const { return place_; }

@@ -5,6 +5,8 @@
 #pragma once
 
 #include "findings/rules.hpp"
+#include "store/member_health.hpp"
+#include "store/pair_report.hpp"
 
 #include <rapidjson/document.h>
 
@@ -16,16 +18,18 @@ namespace holdfast::findings {
 
 /// One member as it was found.
 struct examined_member {
-  std::string id;              ///< ConsensusID
-  std::string name;            ///< empty: not known
-  std::string address;         ///< API URL
-  std::string error;           ///< why there is no health; empty: there is
-  rapidjson::Document health;  ///< an object; members that are missing count as zero, false or empty
-  rapidjson::Document standby; ///< what it answers at system/standby; null: it knows no such thing
-  std::int64_t skew_ms = 0;    ///< its clock minus the clock that it is compared with
-  std::int64_t answer_ms = 0;  ///< how long the call took
+  std::string id{};      ///< ConsensusID
+  std::string name{};    ///< empty: not known
+  std::string address{}; ///< API URL
+  std::string error{};   ///< why there is no health; empty: there is
+  msg::member_health health{};
+  msg::pair_report standby{};
+  std::int64_t skew_ms = 0;   ///< its clock minus the clock that it is compared with
+  std::int64_t answer_ms = 0; ///< how long the call took
   bool observer = false;
-  bool second_hand = false; ///< it was not asked: `health` has what another member knows of it
+  bool second_hand = false; ///< `health` has only what another member knows of it
+  bool heard = false;       ///< it did not respond to the client, but another member receives its digests
+  bool own_view = false;    ///< it is the member that examines
 };
 
 enum class severity : std::uint8_t { note, warning, error };
@@ -43,7 +47,11 @@ struct finding {
 [[nodiscard]] std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s);
 
 /// The members as one of them sees them, itself first.
-[[nodiscard]] std::vector<examined_member> seen_from(rapidjson::Document health, rapidjson::Document standby);
+[[nodiscard]] std::vector<examined_member> seen_from(msg::member_health health, msg::pair_report standby);
+
+/// To follow "cannot": "serve requests or serve files".
+[[nodiscard]] std::string describe(msg::duty_set duties);
+[[nodiscard]] std::string describe(const msg::fault_report& fault);
 
 /// The name of a member, else its ConsensusID; empty for the whole cluster.
 [[nodiscard]] std::string name_of(const std::vector<examined_member>& members, const std::string& id);

@@ -2,10 +2,23 @@
 #pragma once
 
 #include "findings/findings.hpp"
-#include "findings/health_fields.hpp"
 
 namespace holdfast::findings {
 
+inline constexpr std::uint64_t day_s = 24 * 60 * 60;
+inline constexpr std::uint64_t slow_sync_us = 100'000;
+
+/// Adds what the members that responded know of those that did not.
+[[nodiscard]] std::vector<examined_member> with_digests(std::vector<examined_member> members);
+[[nodiscard]] std::string state_of(const msg::member_health& health, msg::part actor);
+/// Whether the actor is reported as failed, stuck or suspended, so that its silence needs no finding.
+[[nodiscard]] bool has_actor_finding(const msg::member_health& health, msg::part actor);
+/// Whether its log's disk is slow together with those of a majority, which is one finding for all of them.
+[[nodiscard]] bool shares_slow_storage(const examined_member& member,
+                                       const std::vector<examined_member>& members);
+
+/// Shared faults, and duties that a member cannot report as lost itself.
+void examine_duties(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// What a member that answered says of its own disk, clock, actors and links.
 void examine_member(const examined_member& member, const std::vector<examined_member>& members,
                     std::vector<finding>& out);

@@ -105,11 +105,14 @@ cell address_summary(const scene& now) {
   std::int64_t conflicts = 0;
   for (const auto& one : now.seen.members()) {
     const auto& vip = or_empty(one.vip);
+    if (is_up_without_api(now.seen, one) && faults_of(now.seen, one)->flag("Holding"))
+      holders.push_back("on " + one.name + ", whose API is down");
     if (!now.seen.answers(one) || vip.text("Vip.VirtAddr").empty())
       continue;
     if (vip.text("Vip.Mode") == "load-balanced")
       return {vip.text("Vip.VirtAddr") + ", at a load balancer"};
-    address = carried_by_members(vip) ? vip.text("Vip.VirtAddr") : address;
+    address =
+        carried_by_members(vip) || vip.text("Vip.Mode") == "unknown" ? vip.text("Vip.VirtAddr") : address;
     conflicts += vip.whole("Vip.Conflicts.Count");
     if (vip.flag("Vip.Holding"))
       holders.push_back(fmt::format("on {} of {}, lease {} ms", vip.text("Vip.VirtInterface"), one.name,

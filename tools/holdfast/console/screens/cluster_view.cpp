@@ -108,6 +108,8 @@ screen below_members(const scene& now, const row*, int room) {
                  chart_line(now, nullptr, "reads/s", "Reads", as_count)});
   if (const auto address = address_summary(now); !address.text.empty() && room >= with_charts)
     append(out, labelled(now, "address", address.text, address.look));
+  if (auto faults = fault_lines(now); room - std::ssize(out) > std::ssize(faults) + 2)
+    append(out, std::move(faults));
   if (auto services = service_lines(now);
       room - std::ssize(out) > std::ssize(services) + 2) // findings come first
     append(out, std::move(services));

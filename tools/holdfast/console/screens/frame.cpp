@@ -38,7 +38,7 @@ text_line head_line(const scene& now) {
     return out.add("   waiting for the first sample", tone::faint);
   if (!judged.stands.empty() && now.seen.complete())
     out.add("   WRITES UNAVAILABLE: " + judged.stands, tone::bad);
-  out.add(fmt::format("   {}/{} up", judged.answering, judged.members),
+  out.add(fmt::format("   {}/{} up", judged.answering + judged.without_api, judged.members),
           judged.answering == judged.members ? tone::good : tone::warning);
   if (judged.stands.empty() && judged.active == nullptr) {
     out.add("   standby of a pair: local status only");
@@ -214,6 +214,7 @@ screen draw_status(const model& seen, int width) {
     out.emplace_back();
     append(out, labelled(now, "address", address.text, address.look));
   }
+  append(out, fault_lines(now));
   append(out, service_lines(now));
   append(out, {{}, rule("Findings", width)});
   for (const auto& finding : now.judged.findings)

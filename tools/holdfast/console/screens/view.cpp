@@ -1,5 +1,7 @@
 #include "tools/holdfast/console/screens/view.hpp"
 
+#include "findings/findings.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -52,6 +54,12 @@ row member_row(const scene& now, const member& one) {
     out.cells.push_back(cell{"up; release 0.1.0 reports no details", 0, tone::faint});
     return out;
   }
+  if (is_up_without_api(now.seen, one)) {
+    const bool votes = !lost_duties(*faults_of(now.seen, one)).has(msg::duty::vote);
+    out.cells.push_back(cell{
+        votes ? "!! up and replicating, but its API is down" : "!! up, but its API is down", 0, tone::bad});
+    return out;
+  }
   const auto why = now.seen.silence(one);
   const auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
   out.cells.push_back(why.empty() ? cell{"no response yet", 0, tone::faint}
@@ -102,6 +110,27 @@ text_line chart_line(const scene& now, const member* of, std::string_view label,
   if (peak->second > 0)
     out.add(fmt::format("  peak {} at {}", form(peak->second), as_time(peak->first * slot_ms, "%H:%M")),
             tone::faint);
+  return out;
+}
+
+screen fault_lines(const scene& now) {
+  screen out;
+  for (const auto& one : now.seen.members()) {
+    const auto* faults = faults_of(now.seen, one);
+    if (faults == nullptr || faults->list("Faults").empty())
+      continue;
+    std::vector<std::string> causes;
+    for (const auto& fault : faults->list("Faults"))
+      causes.push_back(fmt::format("{} ({})", fault.text("Part"),
+                                   findings::describe(msg::fault_report{
+                                       fault.text("Part"), fault.text("Rule"), fault.text("Reason")})));
+    const auto lost = lost_duties(*faults);
+    append(out, labelled(now, "fault",
+                         fmt::format("{} {}; faulty: {}", one.name,
+                                     lost.empty() ? "keeps all duties" : "cannot " + findings::describe(lost),
+                                     fmt::join(causes, ", ")),
+                         lost.empty() ? tone::warning : tone::bad));
+  }
   return out;
 }
 

@@ -67,6 +67,8 @@ inline constexpr std::array<const view*, 8> views{&cluster_view,  &actors_view, 
 
 /// The virtual address in a sentence; empty: there is none.
 [[nodiscard]] cell address_summary(const scene& now);
+/// One line for each member with a faulty part: what it cannot do, and why.
+[[nodiscard]] screen fault_lines(const scene& now);
 /// One line for each service, with its members by state.
 [[nodiscard]] screen service_lines(const scene& now);
 /// With its remedy, and nothing cut off.

@@ -1,19 +1,10 @@
-// Reads the JSON of a member's health. A field that is missing or of another type counts as zero, false or
-// empty, so that an older or newer member is no error. Pure.
+// Reads single fields of a response. A field that is missing or of another type counts as zero, false or
+// empty; for whole(), as -1.
 #pragma once
 
-#include "util/json_value.hpp"
+#include "tools/holdfast/client/document.hpp"
 
-#include <rapidjson/document.h>
-
-#include <cstdint>
-#include <string>
-
-namespace holdfast::findings {
-
-using value = rapidjson::Value;
-
-inline constexpr std::uint64_t day_s = 24 * 60 * 60; ///< seconds
+namespace holdfast::cli {
 
 [[nodiscard]] inline auto number(const value& from, const char* name) {
   return json::number_at(from, name);
@@ -35,4 +26,4 @@ void for_each_in(const value& from, const char* name, const Each& each) {
     each(item);
 }
 
-} // namespace holdfast::findings
+} // namespace holdfast::cli

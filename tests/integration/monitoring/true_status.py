@@ -1,0 +1,107 @@
+"""`status` and `ha doctor` stay true while an actor is down. Suspension is the fault, because no supervisor repairs it.
+
+usage: true_status.py HOLDFASTD HOLDFAST [TEST...]
+
+Requirements: C-23.
+"""
+import contextlib
+import itertools
+import json
+import sys
+
+import _paths  # noqa: F401
+from cluster_harness import STEADY, Cluster
+from cluster_tools import Cli, expect, own_id, quietly, run_tests
+from console_tools import OF_THE_HOST
+from harness import Workplace, wait_for
+from timing import DEADLINE
+
+numbers = itertools.count()
+
+
+@contextlib.contextmanager
+def suspended(actor, nodes):
+    clients = [node.client() for node in nodes]
+    for client in clients:
+        client.call("POST", f"system/actors/{actor}/suspend")
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.client().call("POST", f"system/actors/{actor}/resume")
+
+
+def writes(node):
+    return node.client().request("POST", "/api/v3/profiles", {"Name": f"status-{next(numbers)}"})[0] == 201
+
+
+def wait_status(cli, node, code, *phrases):
+    """Waits for that exit code and all phrases, and returns the text without its line breaks and its journal."""
+    seen = []
+
+    def holds():
+        status, out, _ = cli.run(node, "status")
+        seen[:] = status, " ".join(out.partition(" Journal ")[0].split())
+        return status == code and all(phrase in seen[1] for phrase in phrases)
+
+    try:
+        wait_for(holds, DEADLINE, f"status {code} with {phrases}", step=0.2)
+    except AssertionError as error:
+        raise AssertionError(f"{error}: {seen}") from error
+    expect(("WRITES UNAVAILABLE" in seen[1]) == (code == 2) and "unreachable" not in seen[1], seen)
+    return seen[1]
+
+
+def doctor(cli, node):
+    """The findings about actors and reachability, by rule and ConsensusID."""
+    report = json.loads(cli.run(node, "system", "ha", "doctor", "-F", "json")[1])
+    ignored = OF_THE_HOST | {"default-password", "no-recovery-key"}
+    return {(one["Rule"], one["ConsensusID"]): one["What"] for one in report["Findings"] if one["Rule"] not in ignored}
+
+
+def passives(cluster):
+    active = cluster.active()
+    return [node for node in cluster.nodes if node is not active]
+
+
+def test_health_down_everywhere(cluster, cli):
+    with suspended("health", cluster.nodes):
+        wait_status(cli, passives(cluster)[0], 1, "3/3 up", "failure tolerance 1", "actor health is suspended")
+        expect(writes(cluster.active()), "a write failed")
+        found = doctor(cli, cluster.active())
+        expect(set(found) == {("actor-suspended", own_id(node)) for node in cluster.nodes}, found)
+
+
+def test_api_down(cluster, cli):
+    active, (down, _) = cluster.active(), passives(cluster)
+    lost = own_id(down)
+    with suspended("api", [down]):
+        wait_status(cli, active, 1, "3/3 up", "cannot serve requests, serve files or administer the cluster; faulty: api")
+        wait_for(lambda: set(doctor(cli, active)) == {("duties-lost", lost)}, DEADLINE, "doctor to name the lost duties")
+        expect(writes(active), "a write failed")
+    with suspended("api", cluster.nodes):
+        wait_status(cli, active, 2, "3/3 up")
+        expect(not writes(active), "a write succeeded")
+
+
+def test_cluster_down_everywhere(cluster, cli):
+    wait_for(lambda: all(quietly(lambda n=node: n.client().call("GET", "system/consensus/health").get("Faults", []) == [])
+                         for node in cluster.nodes), DEADLINE, "earlier faults to end")
+    active, others = cluster.active(), passives(cluster)
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(suspended("cluster", others))
+        wait_status(cli, others[0], 1, "3/3 up", "actor cluster is suspended")
+        # The others must be known as faulty first, or the role would move to one of them.
+        wait_status(cli, active, 1, "failure tolerance 0", "faulty: cluster")
+        stack.enter_context(suspended("cluster", [active]))
+        wait_status(cli, others[0], 1, "3/3 up", "all members have the same fault (cluster)")
+        expect(writes(active), "a write failed")
+        found = doctor(cli, others[0])
+        expect({rule for rule, _ in found} == {"actor-suspended", "shared-fault"}, found)
+        expect(active.client().call("GET", "system/vip")["ConsensusID"] == own_id(active), "system/vip")
+
+
+if __name__ == "__main__":
+    with Workplace(sys.argv[1]) as place:
+        run_tests((test_health_down_everywhere, test_api_down, test_cluster_down_everywhere), Cluster(place, extra=STEADY).form(),
+                  Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])
