@@ -1,9 +1,11 @@
 // Threads for all that files cost the disk and the processor: reading, writing, hashing. The event loop does none of it.
 // Two threads do bulk work; one is kept for what somebody waits for, so that a look-up never stands behind a copy. Two
 // more wait for the disk behind copies and at their end, so that the next bytes are written and hashed meanwhile.
+// One opens and probes the file root, so that a probe never waits behind other work.
 #pragma once
 
 #include "actors/runtime/tasks.hpp"
+#include "actors/transfer/root/mount_record.hpp"
 
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
@@ -21,7 +23,9 @@
 
 namespace holdfast::transfer {
 
-enum class work_lane : std::uint8_t { urgent, bulk, syncing };
+enum class work_lane : std::uint8_t { urgent, bulk, syncing, probe };
+
+struct root_state;
 
 /// Any thread. Destroying it waits for the work under way; work that has not begun is dropped, and whoever waits for it
 /// is destroyed with the loop.
@@ -44,15 +48,20 @@ public:
 
   /// Held by the life of the room that uses the disk; the next life waits until it is released. Loop thread only.
   std::weak_ptr<void> user;
+  std::shared_ptr<root_state> root; ///< null until file_service needs it
+  mount_record plugin_mounts;       ///< of the plugin root; used by the one piece of work that copies plugins
 
 private:
   [[nodiscard]] boost::asio::thread_pool& pool(work_lane lane) {
+    if (lane == work_lane::probe)
+      return probe_;
     return lane == work_lane::urgent ? urgent_ : lane == work_lane::bulk ? bulk_ : syncing_;
   }
 
   boost::asio::thread_pool urgent_{1};
   boost::asio::thread_pool bulk_{2};
   boost::asio::thread_pool syncing_{2}; ///< a sync of the log waits behind what these have given the disk
+  boost::asio::thread_pool probe_{1};
 };
 
 } // namespace holdfast::transfer

@@ -70,17 +70,42 @@ void transfer::close() {
   config_.watchers = nullptr;
 }
 
+void transfer::succeed(const transfer& before) {
+  const auto& old = before.facts_;
+  auto& status = facts_.status;
+  status.received = old.status.received;
+  status.pulled = old.status.pulled;
+  status.served = old.status.served;
+  status.bad = old.status.bad;
+  status.repaired = old.status.repaired;
+  // Until the disk has been read, nothing counts as held.
+  status.own.names = status.own.missing = old.status.own.names;
+  status.own.bytes = status.own.missing_bytes = old.status.own.bytes;
+  facts_.damaged = old.damaged;
+  facts_.heard = old.heard;
+  facts_.heard_at = old.heard_at;
+}
+
+void transfer::set_root_trouble(const std::string& reason, bool hung) {
+  facts_.status.root_trouble = reason;
+  facts_.status.own.root_failed = !reason.empty();
+  root_hung_ = hung;
+}
+
 msg::file_refusal transfer::not_ready() const {
-  const auto why =
-      facts_.status.trouble.empty() ? std::string("the files are being scanned") : facts_.status.trouble;
-  return {msg::outcome::unavailable, "The file service of this node is unavailable: " + why};
+  if (facts_.status.own.root_failed)
+    return {msg::outcome::unavailable, "This node cannot use its file root: " + facts_.status.root_trouble +
+                                           ". Try again, or use another member"};
+  return {msg::outcome::unavailable,
+          facts_.closed ? "The file service of this node is restarting; try again"
+                        : "The file service of this node is unavailable: the files are being scanned"};
 }
 
 awaitable<bool> transfer::has_disk() {
   const auto until = steady::now() + disk_patience;
-  while (!parts_ && facts_.status.trouble.empty() && !facts_.closed && steady::now() < until)
+  while (!parts_ && !facts_.closed && steady::now() < until)
     co_await opened_.changed(opened_.version(), until);
-  co_return parts_ && !facts_.closed;
+  co_return uses_disk();
 }
 
 void transfer::on_changes(const msg::changes_ptr& batch) {
@@ -143,6 +168,8 @@ void transfer::on_frame(const std::string& member, const msg::frame_ptr& frame) 
   if (!read)
     return;
   parts_->links.take(member, *read);
+  if (!uses_disk())
+    return;
   parts_->uploads.take(member, *read);
   parts_->pull.take(member, *read);
   if (const auto* begun = std::get_if<frames::offer>(&*read)) {
@@ -182,7 +209,7 @@ awaitable<msg::landing_result> transfer::receive(msg::upload_wish_ptr wish) {
 }
 
 awaitable<msg::upload_state> transfer::state_of(std::string upload) {
-  if (parts_ && !facts_.closed)
+  if (uses_disk())
     co_return co_await parts_->uploads.state_of(std::move(upload));
   msg::upload_state out;
   out.why = not_ready();
@@ -190,7 +217,7 @@ awaitable<msg::upload_state> transfer::state_of(std::string upload) {
 }
 
 awaitable<msg::source_result> transfer::open_upload(std::string upload) {
-  if (!parts_ || facts_.closed)
+  if (!uses_disk())
     co_return msg::source_result{not_ready(), nullptr, std::nullopt};
   if (parts_->pull.is_following(upload))
     co_return co_await parts_->pull.open_followed(std::move(upload));
@@ -198,18 +225,41 @@ awaitable<msg::source_result> transfer::open_upload(std::string upload) {
 }
 
 awaitable<msg::file_refusal> transfer::abandon(std::string upload) {
-  if (!parts_ || facts_.closed)
+  if (!uses_disk())
     co_return not_ready();
   co_return co_await parts_->uploads.abandon(std::move(upload));
 }
 
+/// The failed root is read only if no other member is likely to serve, because an open file prevents an unmount.
+awaitable<msg::source_result> transfer::open_without_root(msg::blob what, bool here) {
+  auto in_log = co_await parts_->reading.open(what);
+  if (in_log.from)
+    co_return in_log;
+  const auto others = parts_->links.others();
+  const auto is_complete = [](const msg::member_files& one) {
+    return one.heard && !one.state.root_failed && one.state.missing == 0;
+  };
+  if (!root_hung_ && (here || std::ranges::none_of(others, is_complete))) {
+    auto found = co_await readable_.open(config_, what.id);
+    if (found.from)
+      co_return found;
+  }
+  if (here || (others.empty() && !facts_.source))
+    co_return msg::source_result{not_ready(), nullptr, std::nullopt};
+  co_return parts_->pull.relay(what);
+}
+
 awaitable<msg::source_result> transfer::open(msg::blob what, bool here) {
+  if (facts_.status.own.root_failed)
+    co_return co_await open_without_root(what, here);
   const bool ready = co_await has_disk();
   if (!ready)
     co_return msg::source_result{not_ready(), nullptr, std::nullopt};
   auto found = co_await parts_->reading.open(what);
   if (!found.from && table_.is_held(what.id)) // somebody deleted it below .holdfast
     co_await parts_->care.doubt(what.id);
+  if (!found.from && facts_.unreadable.contains(what.id))
+    found.why = {msg::outcome::unavailable, "This node's copy cannot be read; check its disk and try again"};
   if (found.from || here)
     co_return found;
   if (facts_.setup->alone) {
@@ -225,14 +275,14 @@ awaitable<msg::source_result> transfer::open(msg::blob what, bool here) {
 }
 
 awaitable<msg::file_refusal> transfer::fetch(msg::blob what) {
-  if (!parts_ || facts_.closed)
+  if (!uses_disk())
     co_return not_ready();
   co_return co_await parts_->pull.bring(what);
 }
 
 awaitable<msg::unpacked_ptr> transfer::unpack(msg::unpack_wish_ptr wish) {
   auto out = std::make_shared<msg::unpacked>();
-  if (parts_ && !facts_.closed)
+  if (uses_disk())
     *out = co_await parts_->unpack.unpack(std::move(wish));
   else
     out->why = not_ready();
@@ -240,7 +290,7 @@ awaitable<msg::unpacked_ptr> transfer::unpack(msg::unpack_wish_ptr wish) {
 }
 
 awaitable<bool> transfer::drawn(std::uint64_t index) {
-  if (!parts_ || facts_.closed)
+  if (!uses_disk())
     co_return false;
   drawn_wanted_ = std::max(drawn_wanted_, index);
   poke();
@@ -264,7 +314,10 @@ awaitable<std::uint64_t> transfer::handled(std::uint64_t applied) {
 
 awaitable<msg::files_status_ptr> transfer::status() {
   auto out = std::make_shared<msg::files_status>(facts_.status);
-  table_.count(out->own);
+  if (facts_.view)
+    table_.count(out->own);
+  if (out->own.root_failed)
+    out->trouble = out->root_trouble;
   if (parts_) {
     out->others = parts_->links.others();
     out->receiving = parts_->uploads.copies();
@@ -273,7 +326,8 @@ awaitable<msg::files_status_ptr> transfer::status() {
 }
 
 awaitable<std::string> transfer::control(msg::file_operation verb, std::string path) {
-  if (!parts_ || facts_.closed || !facts_.view)
+  const bool needs_disk = verb != msg::file_operation::held;
+  if (!parts_ || facts_.closed || !facts_.view || (needs_disk && !uses_disk()))
     co_return not_ready().text;
   const auto& setup = *facts_.setup;
   if (verb == msg::file_operation::verify)
@@ -312,10 +366,15 @@ awaitable<std::string> transfer::verify(const std::string& path) {
   auto ids = co_await config_.worker->run(work_lane::urgent, std::move(find));
   std::erase_if(ids, [this](const msg::blob_id& id) { return !table_.is_held(id); });
   const auto all = ids.size();
-  const auto bad = co_await parts_->care.verify(std::move(ids));
+  const auto bad = co_await parts_->care.verify(ids);
   auto tree = co_await verify_tree(path);
+  if (facts_.closed)
+    co_return "the check was interrupted; see holdfast ha doctor, and try again";
   if (bad == 0)
     co_return tree;
+  if (std::ranges::any_of(ids, [this](const msg::blob_id& id) { return facts_.unreadable.contains(id); }))
+    co_return std::to_string(bad) + " of " + std::to_string(all) +
+        " files could not be read or were corrupt; check the disk of the file root";
   const std::string remedy = facts_.setup->alone && !facts_.source
                                  ? "there is no other copy: upload the files again that ha doctor names"
                                  : "this member fetches them again from the others";

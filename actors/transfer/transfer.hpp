@@ -5,6 +5,7 @@
 //   tree/    the names as ordinary files: tree_keeper
 //   links/   other members: transfer_links, puller, upload_book
 //   unpack/  archives: unpacker
+//   root/    failures of the file root; file_service uses it to replace this object
 //
 // Names come from a view of the store alone. Changes that are told only make it look sooner: twice a second the last
 // change of each naming prefix is compared with that of the view the table was made from. Until what was known to be
@@ -13,6 +14,8 @@
 #pragma once
 
 #include "actors/runtime/watched_value.hpp"
+#include "actors/transfer/root/readable_copies.hpp"
+#include "actors/transfer/root/root_opening.hpp"
 #include "actors/transfer/transfer_part.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -32,10 +35,17 @@ public:
   explicit transfer(transfer_config config);
   ~transfer();
 
-  /// Looks at everything soon; calls while it looks are taken together. The first one opens the disk on a file worker;
-  /// until that is done, uploads and downloads wait a moment, others are refused, and `handled` is 0.
+  /// Looks at everything soon; calls while it looks are taken together.
   void poke();
   void close();
+  /// Hands over the open root, once. Until then, uploads and downloads wait a moment and other requests are refused.
+  /// `user` is file_worker::user.
+  void attach(opened_root disk, std::shared_ptr<void> user);
+  /// Continues the counters of a closed one, and what it knew of the other members. Before anything else.
+  void succeed(const transfer& before);
+  /// With a reason, this object only reports it and relays downloads; attach an empty_root(). `hung`: even reads may block.
+  void set_root_trouble(const std::string& reason, bool hung);
+  [[nodiscard]] msg::file_refusal not_ready() const;
 
   // As msg::following_files_actor has them. Coroutines never throw.
   void on_changes(const msg::changes_ptr& batch);
@@ -56,12 +66,12 @@ public:
 
 private:
   struct parts;
-  struct opened_disk;
 
   // transfer_look.cpp
   boost::asio::awaitable<void> look_until_quiet();
   boost::asio::awaitable<void> look();
-  boost::asio::awaitable<void> open_disk();
+  void take_disk();
+  void find_lost();
   boost::asio::awaitable<void> find_start();
   boost::asio::awaitable<void> follow_names();
   void forget_log();
@@ -74,7 +84,8 @@ private:
   boost::asio::awaitable<void> care();
 
   void use_setup();
-  [[nodiscard]] msg::file_refusal not_ready() const;
+  [[nodiscard]] bool uses_disk() const { return parts_ && !facts_.closed && !facts_.status.own.root_failed; }
+  boost::asio::awaitable<msg::source_result> open_without_root(msg::blob what, bool here);
   /// Waits a moment for the disk, as after a start. False: there is none.
   boost::asio::awaitable<bool> has_disk();
   void look_at_doubted(const msg::blob_id& id);
@@ -105,10 +116,12 @@ private:
   std::uint64_t adoptions_ = 0;         ///< begun
   std::string adopted_;                 ///< path of the last one
   std::string adoption_trouble_;        ///< what it answered
-  runtime::watched_value<bool> opened_; ///< set whenever opening the disk ended, well or not
+  runtime::watched_value<bool> opened_; ///< set once there are parts
   std::optional<std::uint64_t> start_;  ///< what was known to be committed when the active was first heard of
-  std::chrono::steady_clock::time_point open_again_;
   std::chrono::steady_clock::time_point cared_;
+  bool root_hung_ = false;
+  readable_copies readable_;
+  std::unique_ptr<parts> attached_; ///< until no look is under way, because its table ignores this disk
   std::unique_ptr<parts> parts_; ///< null until the disk is open
 };
 

@@ -16,7 +16,7 @@ constexpr auto transfer_look_interval = std::chrono::milliseconds(500);
 transfer_impl::transfer_impl(caf::actor_config& cfg, runtime::card_ptr card, transfer_config config)
     : task_actor(cfg, card, config.executor) {
   config.executor = tasks()->executor();
-  work_ = std::make_shared<transfer>(std::move(config));
+  work_ = std::make_shared<file_service>(std::move(config));
 }
 
 transfer_impl::behavior_type transfer_impl::make_behavior() {
@@ -33,19 +33,19 @@ transfer_impl::behavior_type transfer_impl::make_behavior() {
         delayed_send(this, transfer_look_interval, caf::tick_atom::value);
       },
       [this](receive_atom, const upload_wish_ptr& wish) { return respond(work_, work_->receive(wish)); },
-      [this](upload_atom, const std::string& id) { return respond(work_, work_->state_of(id)); },
+      [this](upload_atom, const std::string& id) { return respond(current(), current()->state_of(id)); },
       [this](open_atom, const std::string& id) { return respond(work_, work_->open_upload(id)); },
-      [this](abandon_atom, const std::string& id) { return respond(work_, work_->abandon(id)); },
+      [this](abandon_atom, const std::string& id) { return respond(current(), current()->abandon(id)); },
       [this](open_atom, const blob& what, bool here) { return respond(work_, work_->open(what, here)); },
-      [this](unpack_atom, const unpack_wish_ptr& wish) { return respond(work_, work_->unpack(wish)); },
-      [this](drawn_atom, std::uint64_t index) { return respond(work_, work_->drawn(index)); },
-      [this](handled_atom, std::uint64_t applied) { return respond(work_, work_->handled(applied)); },
-      [this](status_atom) { return respond(work_, work_->status()); },
+      [this](unpack_atom, const unpack_wish_ptr& wish) { return respond(current(), current()->unpack(wish)); },
+      [this](drawn_atom, std::uint64_t index) { return respond(current(), current()->drawn(index)); },
+      [this](handled_atom, std::uint64_t applied) { return respond(current(), current()->handled(applied)); },
+      [this](status_atom) { return respond(current(), current()->status()); },
       [this](control_atom, file_operation verb, const std::string& path) {
-        return respond(work_, work_->control(verb, path));
+        return respond(current(), current()->control(verb, path));
       },
       [this](holder_atom, const content_holder_ptr& holder) { work_->on_holder(holder); },
-      [this](fetch_atom, const blob& what) { return respond(work_, work_->fetch(what)); },
+      [this](fetch_atom, const blob& what) { return respond(current(), current()->fetch(what)); },
   };
 }
 

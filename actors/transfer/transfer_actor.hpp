@@ -1,9 +1,9 @@
-// transfer: the content of files on this member, and its copies on others. The actor hands each message to transfer.hpp
+// transfer: the content of files on this member, and its copies on others. The actor hands each message to file_service
 // and decides nothing itself. Restarts alone; what was under way is found on the disk.
 #pragma once
 
 #include "actors/runtime/task_actor.hpp"
-#include "actors/transfer/transfer.hpp"
+#include "actors/transfer/file_service.hpp"
 
 #include <memory>
 #include <utility>
@@ -21,7 +21,9 @@ protected:
   void abandon() override { std::exchange(work_, nullptr)->close(); }
 
 private:
-  std::shared_ptr<transfer> work_;
+  [[nodiscard]] const std::shared_ptr<transfer>& current() const { return work_->current(); }
+
+  std::shared_ptr<file_service> work_;
 };
 
 /// Starts it on the event loop. Any thread.

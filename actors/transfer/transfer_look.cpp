@@ -1,11 +1,9 @@
 // How transfer follows the names of the store.
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "actors/transfer/blobs/blob_area.hpp"
 #include "actors/transfer/transfer_names.hpp"
 #include "actors/transfer/transfer_parts.hpp"
 #include "util/log_line.hpp"
-#include "util/wall_clock.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -21,7 +19,6 @@ using steady = runtime::clock;
 namespace {
 
 constexpr auto store_answer_limit = std::chrono::seconds(2);
-constexpr auto disk_retry = std::chrono::seconds(5);
 constexpr auto care_interval = std::chrono::seconds(1);
 /// Names noted, and small bodies written, before others get their turn.
 constexpr std::size_t names_a_turn = 500;
@@ -66,15 +63,18 @@ awaitable<void> transfer::look_until_quiet() {
 }
 
 awaitable<void> transfer::look() {
-  if (!facts_.view)
-    co_await follow_names(); // where nothing is named nothing is missing, however long the disk takes
-  if (!parts_)
-    co_await open_disk();
+  take_disk();
   if (!facts_.caught_up)
     co_await find_start();
   co_await follow_names();
   if (facts_.closed || !parts_ || !facts_.view)
     co_return;
+  if (facts_.status.own.root_failed) {
+    changed_.clear();
+    table_.count(facts_.status.own);
+    parts_->links.tell();
+    co_return;
+  }
   // Also what could not be written before, and what turned out rotten while the log still has it.
   auto small = in_the_log(*facts_.view, table_.missing(bodies_a_turn));
   co_await keep_small_bodies(facts_.view, std::move(small));
@@ -86,7 +86,7 @@ awaitable<void> transfer::look() {
   draw_soon();
   // While all is drawn, content is still taken back from the tree.
   if (facts_.setup->alone && facts_.caught_up && !drawing_)
-    facts_.status.lost = names_without_content(table_, *facts_.view);
+    find_lost();
   care_soon();
   parts_->links.tell();
   parts_->uploads.look();
@@ -94,40 +94,27 @@ awaitable<void> transfer::look() {
     parts_->pull.look();
 }
 
-awaitable<void> transfer::open_disk() {
-  if (steady::now() < open_again_ || !config_.worker->user.expired())
-    co_return; // an earlier life of this room still has work under way
-  const auto use = std::make_shared<int>();
-  config_.worker->user = use;
-  auto open = [root = config_.file_root, limit = config_.files_limit, pace = config_.pace,
-               worker = &*config_.worker] {
-    opened_disk out;
-    try {
-      out.disk = open_file_disk(root);
-      // Only work that runs on the worker calls this, so the worker is there.
-      auto aside = [worker](std::function<void()> work) {
-        worker->begin(work_lane::syncing, std::move(work));
-      };
-      out.blobs = open_blob_area(*out.disk, {limit, msg::wall_ms, pace, std::move(aside)});
-    } catch (const std::exception& failed) {
-      out.trouble = failed.what();
-    }
-    return out;
+void transfer::attach(opened_root disk, std::shared_ptr<void> user) {
+  attached_ = std::make_unique<parts>(*this, std::move(disk), std::move(user));
+  if (!looking_)
+    take_disk();
+  poke();
+}
+
+void transfer::take_disk() {
+  if (!attached_)
+    return;
+  parts_ = std::move(attached_);
+  anew_ = true;
+  opened_.set(true);
+}
+
+/// On a node without a cluster.
+void transfer::find_lost() {
+  const auto may_exist = [this](const msg::blob_id& id) {
+    return facts_.unreadable.contains(id) || parts_->pull.source_may_have(id);
   };
-  auto got = co_await config_.worker->run(work_lane::urgent, std::move(open));
-  if (facts_.closed)
-    co_return;
-  msg::log_line("files_not_served").track(got.trouble);
-  if (got.trouble.empty()) {
-    facts_.status.trouble.clear();
-    parts_ = std::make_unique<parts>(*this, std::move(got), use);
-    anew_ = true;
-    opened_.set(true);
-    co_return;
-  }
-  open_again_ = steady::now() + disk_retry;
-  facts_.status.trouble = got.trouble;
-  opened_.set(false);
+  facts_.status.lost = names_without_content(table_, *facts_.view, may_exist);
 }
 
 awaitable<void> transfer::find_start() {
@@ -222,7 +209,7 @@ awaitable<void> transfer::take_changes(msg::view_ptr view) {
 /// Bodies that came in the log become files here. What cannot be written is tried again at the next look.
 awaitable<void> transfer::keep_small_bodies(msg::view_ptr view, std::vector<msg::blob_id> ids) {
   std::erase_if(ids, [this](const msg::blob_id& id) { return table_.is_held(id); });
-  if (!parts_ || ids.empty())
+  if (!uses_disk() || ids.empty())
     co_return;
   for (std::size_t at = 0; at < ids.size() && !facts_.closed; at += bodies_a_turn) {
     std::vector<msg::blob_id> some(ids.begin() + static_cast<std::ptrdiff_t>(at),
@@ -240,6 +227,7 @@ awaitable<void> transfer::keep_small_bodies(msg::view_ptr view, std::vector<msg:
     const auto written = co_await config_.worker->run(work_lane::urgent, std::move(write));
     for (const auto& id : written) {
       table_.note_held(id);
+      facts_.note_good_copy(id);
       facts_.moved.push_back(id);
     }
     if (written.empty())

@@ -64,9 +64,12 @@ void add_shown_names(const file_table& table, const msg::blob_id& id, std::vecto
   }
 }
 
-std::vector<std::string> names_without_content(const file_table& table, const msg::object_view& view) {
+std::vector<std::string> names_without_content(const file_table& table, const msg::object_view& view,
+                                               const std::function<bool(const msg::blob_id&)>& may_exist) {
   std::vector<std::string> out;
   for (const auto& [what, first] : table.missing(most_looked_at)) {
+    if (may_exist && may_exist(what.id))
+      continue;
     if (what.size > msg::small_body || !view.get(msg::bodies_prefix, to_string(what.id)))
       add_shown_names(table, what.id, out);
   }

@@ -38,8 +38,10 @@ struct names_between {
 /// Adds the names of that content as people know them, such as "files/a", as long as there are fewer than 16.
 void add_shown_names(const file_table& table, const msg::blob_id& id, std::vector<std::string>& out);
 /// Names whose content is neither on this disk nor in the log. On a node that is alone it is lost.
-[[nodiscard]] std::vector<std::string> names_without_content(const file_table& table,
-                                                             const msg::object_view& view);
+/// Leaves out content for which `may_exist` holds.
+[[nodiscard]] std::vector<std::string>
+names_without_content(const file_table& table, const msg::object_view& view,
+                      const std::function<bool(const msg::blob_id&)>& may_exist = {});
 /// What the log has under that digest, for whoever hashes it himself. Nothing: it has none.
 [[nodiscard]] std::optional<std::string> unchecked_body_of(const msg::object_view& view,
                                                            const msg::blob_id& id);

@@ -44,6 +44,8 @@ void transfer_part::note(const msg::blob_id& id, bool held) {
     table_.note_held(id);
   else
     table_.note_absent(id);
+  if (held)
+    facts_.note_good_copy(id);
   facts_.moved.push_back(id);
   poke_();
 }

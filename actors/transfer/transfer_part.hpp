@@ -10,10 +10,12 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,9 +33,17 @@ struct transfer_facts {
   /// `shares_tree_with` (tree_keeper), all others (transfer, transfer_links, puller, upload_book).
   msg::files_status status;
   std::map<std::string, msg::files_state> heard; ///< by raft id, as each member said (transfer_links)
+  std::map<std::string, std::chrono::steady_clock::time_point> heard_at; ///< the same (transfer_links)
+  std::set<msg::blob_id> damaged;    ///< counted in `status.bad` and not replaced yet (blob_care)
+  std::set<msg::blob_id> unreadable; ///< here, but not held after an I/O error (blob_care)
   /// Content that came or went since the tree was drawn: its names are drawn anew (transfer_part::note).
   std::vector<msg::blob_id> moved;
   bool closed = false; ///< nothing more begins (transfer)
+
+  void note_good_copy(const msg::blob_id& id) {
+    status.repaired += damaged.erase(id);
+    unreadable.erase(id);
+  }
 };
 
 struct transfer_tools {

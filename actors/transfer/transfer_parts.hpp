@@ -11,14 +11,8 @@
 
 namespace holdfast::transfer {
 
-struct transfer::opened_disk {
-  std::unique_ptr<file_disk> disk;
-  std::unique_ptr<blob_store> blobs;
-  std::string trouble; ///< why there is neither
-};
-
 struct transfer::parts {
-  parts(transfer& room, opened_disk from, std::shared_ptr<void> use)
+  parts(transfer& room, opened_root from, std::shared_ptr<void> use)
       : user(std::move(use)), disk(std::move(from.disk)),
         blobs(std::move(from.blobs)), tools{.config = room.config_,
                                             .facts = room.facts_,

@@ -29,6 +29,7 @@ std::string held_by_json(const msg::member_files& member, bool own, std::uint64_
       .number("MissingBytes", member.state.missing_bytes)
       .number("FreeBytes", member.state.free_bytes)
       .flag("Full", member.state.full)
+      .flag("RootFailed", member.state.root_failed)
       .number("Rate", rate)
       .take();
 }
@@ -45,6 +46,7 @@ std::string files_status_json(const msg::files_status& status, const std::string
       .raw("Members", msg::json_list(members))
       .number("Uploads", status.uploads)
       .number("Bad", status.bad)
+      .number("Repaired", status.repaired)
       .number("Strangers", status.strangers)
       .number("Aside", status.aside)
       .text("AsideDirectory", status.aside_directory)
@@ -53,6 +55,7 @@ std::string files_status_json(const msg::files_status& status, const std::string
       .text("SharesTreeWith", status.shares_tree_with)
       .text("NamesClash", status.names_clash)
       .text("Trouble", status.trouble)
+      .text("RootTrouble", status.root_trouble)
       .take();
 }
 

@@ -4,6 +4,7 @@
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
+#include "actors/api/files/upload_relay.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
@@ -298,8 +299,13 @@ awaitable<void> receive_upload(request_context& ctx, received_upload what) {
   wish.expected = upload.said.expected;
   wish.resumable = upload.said.complete.has_value();
   const auto opened = co_await ctx.shared->files->receive(std::move(wish));
-  if (opened.why)
-    throw api_error(file_error(opened.why, upload.what.prefix, upload.what.path, head.method_name));
+  if (opened.why) {
+    auto relayed = co_await relay_upload(ctx, std::move(begin));
+    if (!relayed)
+      throw api_error(file_error(opened.why, upload.what.prefix, upload.what.path, head.method_name));
+    co_await ctx.exchange->respond(std::move(*relayed));
+    co_return;
+  }
   co_await announce_resumption(ctx, upload);
   co_await take_upload(ctx, std::move(upload), opened.to, std::move(begin), http_status::created);
 }

@@ -3,6 +3,7 @@
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
+#include "actors/api/files/upload_relay.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/protocol/outcome_status.hpp"
@@ -130,6 +131,9 @@ awaitable<http_response> post_commit(request_context& ctx) {
 
 /// The draft asks by HEAD, which the router answers as a GET without its body.
 awaitable<http_response> get_upload(request_context& ctx) {
+  auto relayed = co_await relay_upload(ctx);
+  if (relayed)
+    co_return std::move(*relayed);
   auto state = co_await find_upload(ctx, std::string(ctx.param("id")));
   if (state.whole) { // all bytes have arrived, but the upload is complete only once it is committed
     const auto view = co_await ctx.view(msg::consistency::local);
@@ -147,6 +151,9 @@ awaitable<http_response> get_upload(request_context& ctx) {
 
 /// For a client that shows its progress. get_upload() would end the request that sends the bytes.
 awaitable<http_response> get_copies(request_context& ctx) {
+  auto relayed = co_await relay_upload(ctx);
+  if (relayed)
+    co_return std::move(*relayed);
   const std::string id(ctx.param("id"));
   require_files(ctx, "uploads", id);
   const auto status = co_await ctx.shared->files->status();
@@ -160,6 +167,9 @@ awaitable<http_response> get_copies(request_context& ctx) {
 }
 
 awaitable<http_response> delete_upload(request_context& ctx) {
+  auto relayed = co_await relay_upload(ctx);
+  if (relayed)
+    co_return std::move(*relayed);
   const std::string id(ctx.param("id"));
   co_await find_upload(ctx, id);
   const auto why = co_await ctx.shared->files->abandon(id);
@@ -173,7 +183,11 @@ awaitable<void> patch_upload(request_context& ctx) {
   const auto type = ctx.head().header("content-type");
   if (type != wanted)
     throw api_error(invalid_content_type(ctx.head().method_name, type));
-  co_await resume_upload(ctx, std::string(ctx.param("id")));
+  auto relayed = co_await relay_upload(ctx);
+  if (relayed)
+    co_await ctx.exchange->respond(std::move(*relayed));
+  else
+    co_await resume_upload(ctx, std::string(ctx.param("id")));
 }
 
 } // namespace

@@ -17,7 +17,7 @@ constexpr std::string_view area_format = "holdfast files 1\n";
 
 void require_done(const wal::status& done) {
   if (!done)
-    throw std::runtime_error("the file root cannot be used: " + done.failure().what);
+    throw std::runtime_error(done.failure().what);
 }
 
 void check_format(file_disk& disk) {
@@ -53,8 +53,8 @@ void make_folders(file_disk& disk) {
 
 class blob_area final : public blob_store {
 public:
-  blob_area(file_disk& disk, blob_area_options options)
-      : blobs_(std::make_shared<blob_files>(disk, std::move(options))), young_(blobs_),
+  blob_area(file_disk& disk, const blob_area_options& options)
+      : blobs_(std::make_shared<blob_files>(disk, options)), young_(blobs_),
         parts_(std::make_shared<part_files>(blobs_)) {
     make_folders(disk);
     check_format(disk);
@@ -64,6 +64,8 @@ public:
       blobs_->discard(area_path("tmp/" + one.name));
     require_done(blobs_->load());
     require_done(young_.mend());
+    if (options.after_failure)
+      young_.distrust_cache();
     // A former process may have renamed what is not durable yet, and its small bodies are whole now.
     require_done(young_.settle());
     require_done(parts_->load());
@@ -190,7 +192,7 @@ std::uint64_t inode_floor_of(const disk_room& room) {
 }
 
 std::unique_ptr<blob_store> open_blob_area(file_disk& disk, blob_area_options options) {
-  return std::make_unique<blob_area>(disk, std::move(options));
+  return std::make_unique<blob_area>(disk, options);
 }
 
 } // namespace holdfast::transfer

@@ -32,6 +32,8 @@ struct blob_area_options {
   std::shared_ptr<runtime::bulk_pace> pace = nullptr;
   /// Waits for the disk behind the bodies that are being received. Null: their writers do.
   run_aside aside = nullptr;
+  /// A sync may have failed since this disk was last open, so cached small bodies may never have reached it.
+  bool after_failure = false;
 };
 
 /// Free space below which nothing more is taken in: 5 % of the disk, at least 64 MiB, at most 4 GiB.

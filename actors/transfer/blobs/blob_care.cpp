@@ -204,7 +204,14 @@ awaitable<void> blob_care::doubt(msg::blob_id id) {
   const auto health = co_await worker_.run(work_lane::bulk, std::move(check));
   if (facts_.closed || health == blob_health::good || !table_.is_held(id))
     co_return;
+  if (health == blob_health::unreadable) {
+    msg::log_line("files_content_unreadable").with("sha256", to_string(id)).warn();
+    facts_.unreadable.insert(id);
+    note(id, false);
+    co_return;
+  }
   ++facts_.status.bad;
+  facts_.damaged.insert(id);
   msg::log_line("files_content_bad")
       .with("sha256", to_string(id))
       .with("names", table_.names_of(id).size())

@@ -123,7 +123,7 @@ blob_health blob_files::check(const msg::blob_id& id) {
     if (found.failure().kind != wal::error_kind::not_found) {
       // A disk that cannot be read now may be read later: the file stays where it is, and is replaced by the next copy.
       suspect(id);
-      return blob_health::bad;
+      return blob_health::unreadable;
     }
     const auto moved = path_of(id); // a small body was settled meanwhile
     if (moved == path) {

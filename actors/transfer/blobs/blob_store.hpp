@@ -56,6 +56,7 @@ enum class blob_health : std::uint8_t {
   good,
   bad, ///< set aside; the content is wanted again
   gone,
+  unreadable, ///< an I/O error, so nothing is known of the content; it stays until another copy replaces it
 };
 
 /// Small bodies out of the log that settle() has not synced yet.

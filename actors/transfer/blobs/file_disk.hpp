@@ -10,6 +10,8 @@
 // beside each other.
 #pragma once
 
+#include "util/unique_fd.hpp"
+
 #include <wal/file_system.hpp>
 
 #include <cstdint>
@@ -79,5 +81,7 @@ public:
 
 /// The real one below `root`, which must exist. Throws std::runtime_error when it cannot be opened.
 [[nodiscard]] std::unique_ptr<file_disk> open_file_disk(const std::string& root);
+/// The same for `fd`, the open directory at `root`.
+[[nodiscard]] std::unique_ptr<file_disk> open_file_disk(net::unique_fd fd, const std::string& root);
 
 } // namespace holdfast::transfer

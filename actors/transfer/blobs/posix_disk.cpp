@@ -340,6 +340,10 @@ std::unique_ptr<file_disk> open_file_disk(const std::string& root) {
   if (!fd.valid())
     throw std::runtime_error("cannot open the file root " + root + ": " +
                              std::generic_category().message(errno));
+  return open_file_disk(std::move(fd), root);
+}
+
+std::unique_ptr<file_disk> open_file_disk(net::unique_fd fd, const std::string& root) {
   const net::unique_fd probe(open_beneath(fd.get(), {}, O_PATH | O_DIRECTORY));
   if (!probe.valid())
     throw std::runtime_error("the kernel cannot open files safely below " + root + ": " +

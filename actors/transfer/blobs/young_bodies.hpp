@@ -18,6 +18,8 @@ public:
   /// What a former life left: whole bodies are kept, others go, and so do the names that other programs see them under.
   /// Once, before anything else.
   wal::status mend();
+  /// The next settle() writes all bodies again. Only before the first one.
+  void distrust_cache() { unwritten_ = true; }
 
   // As blob_store has them.
   wal::status write(const msg::blob_id& id, std::string_view bytes);

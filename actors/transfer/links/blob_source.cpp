@@ -159,7 +159,7 @@ void sources::begin_check(open_blob& of) {
     }
     if (facts_.closed)
       co_return;
-    if (lane != work_lane::bulk && health == blob_health::bad)
+    if (lane != work_lane::bulk && (health == blob_health::bad || health == blob_health::unreadable))
       co_await care_.doubt(id);
     to->health.set(health);
   };

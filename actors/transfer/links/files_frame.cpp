@@ -73,7 +73,7 @@ private:
 template <class Frame, class Field>
 void each_field(Frame& frame, Field field) {
   using kind = std::remove_const_t<Frame>;
-  if constexpr (std::is_same_v<kind, frames::state>) {
+  if constexpr (std::is_same_v<kind, frames::state> || std::is_same_v<kind, frames::root_failed>) {
     auto& what = frame.what;
     field(what.free_bytes), field(what.names), field(what.bytes), field(what.missing);
     field(what.missing_bytes), field(what.settled), field(what.full);

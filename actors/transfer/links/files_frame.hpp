@@ -98,11 +98,18 @@ struct damaged {
   bool operator==(const damaged&) const = default;
 };
 
+/// 13: replaces `state` while the sender cannot use its file root. Releases before 0.4.0 ignore it, so they take the sender for
+/// a member that does not report, which they never count as complete. `what.root_failed` is not transmitted.
+struct root_failed {
+  msg::files_state what;
+  bool operator==(const root_failed&) const = default;
+};
+
 } // namespace frames
 
 using files_frame = std::variant<frames::state, frames::offer, frames::whole, frames::held, frames::who,
                                  frames::drop, frames::doubt, frames::unpack, frames::probe, frames::echo,
-                                 frames::progress, frames::damaged>;
+                                 frames::progress, frames::damaged, frames::root_failed>;
 
 /// The caller keeps lists within most_frame_blobs.
 [[nodiscard]] std::string encode_frame(const files_frame& frame);

@@ -186,6 +186,12 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
     co_return nullptr;
   }
   const auto status = answer.stream->head().status;
+  if (const auto id = is_source ? msg::parse_blob_id(what.target) : std::nullopt) {
+    if (status == http_status::not_found)
+      source_lacks_.insert(*id);
+    else
+      source_lacks_.erase(*id);
+  }
   if (status != (what.from > 0 ? partial_content : http_status::ok)) {
     facts_.status.trouble =
         "member " + name + " returned " + std::to_string(status) + " when it was asked for content";

@@ -45,10 +45,12 @@ void puller::plan_all(instant now) {
   const auto all = wishes(now);
   if (all.empty())
     facts_.status.trouble.clear();
+  std::erase_if(source_lacks_,
+                [this](const msg::blob_id& id) { return table_.is_held(id) || !table_.is_named(id); });
   stop_unwanted(all);
   plan_.want(all);
   for (const auto& member : facts_.setup->members) {
-    if (!member.linked)
+    if (!member.linked || links_.has_failed_root(member.raft_id))
       plan_.forget_member(member.raft_id);
   }
   for (const auto& id : plan_.without_holder(most_wishes)) {
@@ -117,14 +119,17 @@ void puller::ask_for_holders(instant now) {
 void puller::count_lost() {
   auto& lost = facts_.status.lost;
   lost.clear();
-  if (!std::ranges::all_of(links_.others(), &msg::member_files::heard))
+  const auto can_respond = [](const msg::member_files& one) { return one.heard && !one.state.root_failed; };
+  if (!std::ranges::all_of(links_.others(), can_respond))
     all_heard_since_ = asked_;
   table_.keep_lost([this](const msg::blob_id& id) { return without_holder_.contains(id); });
   if (!std::ranges::all_of(facts_.setup->members, &msg::file_member::linked))
     return; // a member that is away may have it
+  if (asked_ - all_heard_since_ < 3 * holder_interval)
+    return; // so may one that cannot look, or has not been asked since it can
   const bool all_asked = !facts_.source && asked_ - all_heard_since_ >= lost_after;
   for (const auto& [id, since] : without_holder_) {
-    if (asked_ - since < lost_after && !plan_.is_lost(id))
+    if ((asked_ - since < lost_after && !plan_.is_lost(id)) || facts_.unreadable.contains(id))
       continue;
     add_shown_names(table_, id, lost);
     if (all_asked)

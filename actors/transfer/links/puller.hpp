@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -41,6 +42,12 @@ public:
   boost::asio::awaitable<void> leave(std::string upload);
   /// A reader waits for this content: a source that gives it out while it is copied here.
   boost::asio::awaitable<msg::source_result> read_through(msg::blob what);
+  /// A source that reads the content from other members and stores nothing here.
+  [[nodiscard]] msg::source_result relay(const msg::blob& what);
+  /// Whether the other node of the pair has the content, or has not said that it lacks it.
+  [[nodiscard]] bool source_may_have(const msg::blob_id& id) const {
+    return facts_.source && !source_lacks_.contains(id);
+  }
   /// Content that has no name yet: 0 once it is synced here and kept for a while (blob_store::pinned_ms).
   boost::asio::awaitable<msg::file_refusal> bring(msg::blob what);
   void close();
@@ -117,6 +124,7 @@ private:
                                                       std::shared_ptr<far_reader> far,
                                                       std::shared_ptr<blob_reader> from, std::uint64_t at,
                                                       std::size_t most);
+  [[nodiscard]] std::vector<std::string> possible_holders(const msg::blob_id& id) const;
   boost::asio::awaitable<msg::file_piece> read_far(std::shared_ptr<far_reader> far, std::uint64_t at,
                                                    std::size_t most);
 
@@ -147,6 +155,7 @@ private:
   std::unordered_map<msg::blob_id, awaited> awaited_;
   std::unordered_map<msg::blob_id, std::weak_ptr<arrival>> arrivals_;
   std::unordered_map<msg::blob_id, instant> without_holder_; ///< since when nobody said that he has it
+  std::set<msg::blob_id> source_lacks_;                      ///< by its last response
   runtime::watched_value<bool> news_;                        ///< some copy began or ended
   instant planned_;
   bool plan_anew_ = false; ///< somebody waits for something new

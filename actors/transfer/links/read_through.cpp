@@ -76,6 +76,29 @@ awaitable<msg::file_refusal> puller::bring(msg::blob what) {
                               "The content " + to_string(what.id) + " did not arrive in time"};
 }
 
+msg::source_result puller::relay(const msg::blob& what) {
+  renew_client();
+  msg::source_result out;
+  out.size = what.size;
+  out.from = std::make_shared<copied_source>(*this, std::make_shared<arrival>(), what, nullptr);
+  return out;
+}
+
+/// The likeliest first. A member that lacks the content says so at once, and one with a failed root may still read it.
+std::vector<std::string> puller::possible_holders(const msg::blob_id& id) const {
+  auto out = links_.holders_of(id);
+  if (facts_.source)
+    out.push_back(facts_.source->node);
+  for (const bool failed : {false, true}) {
+    for (const auto& member : facts_.setup->members) {
+      if (member.linked && member.raft_id != facts_.setup->self &&
+          links_.has_failed_root(member.raft_id) == failed && std::ranges::count(out, member.raft_id) == 0)
+        out.push_back(member.raft_id);
+    }
+  }
+  return out;
+}
+
 awaitable<msg::source_result> puller::read_through(msg::blob what) {
   msg::source_result out;
   const auto until = steady::now() + reader_patience;
@@ -100,11 +123,8 @@ awaitable<msg::source_result> puller::read_through(msg::blob what) {
         co_return out;
       }
     }
-    if (!here && facts_.status.own.full && (facts_.source || !links_.holders_of(what.id).empty())) {
-      out.size = what.size; // no space for a copy, so it is relayed
-      out.from = std::make_shared<copied_source>(*this, std::make_shared<arrival>(), what, nullptr);
-      co_return out;
-    }
+    if (!here && facts_.status.own.full && (facts_.source || !links_.holders_of(what.id).empty()))
+      co_return relay(what); // no space for a copy
     if (!here && table_.is_lost(what.id))
       break;
     co_await news_.changed(news_.version(), std::min(until, steady::now() + arrival_interval));
@@ -156,9 +176,7 @@ awaitable<msg::file_piece> puller::read_far(std::shared_ptr<far_reader> far, std
     co_return out;
   const bool first = !far->stream || far->at != at;
   if (first) {
-    auto holders = links_.holders_of(far->what.id);
-    if (facts_.source)
-      holders.push_back(facts_.source->node);
+    const auto holders = possible_holders(far->what.id);
     far->stream.reset();
     for (std::size_t i = 0; i < holders.size() && !far->stream; ++i) {
       question asked{holders[i], to_string(far->what.id), at, far->cancel};

@@ -47,16 +47,11 @@ void transfer_links::send(const files_frame& frame, const std::string& member) {
 void transfer_links::take(const std::string& member, const files_frame& frame) {
   const auto now = steady::now();
   if (const auto* said = std::get_if<frames::state>(&frame)) {
-    const auto before = std::exchange(facts_.heard[member], said->what);
-    const auto& members = facts_.setup->members;
-    if (const auto who = std::ranges::find(members, member, &msg::file_member::raft_id);
-        who != members.end()) {
-      if (said->what.full && !before.full)
-        tell_full(config_.watchers, who->consensus_id, said->what);
-      if (said->what.missing == 0 && before.missing > 0)
-        tell_complete(config_.watchers, who->consensus_id, said->what);
-    }
-    heard_at_[member] = now;
+    take_state(member, said->what);
+  } else if (const auto* failed = std::get_if<frames::root_failed>(&frame)) {
+    auto state = failed->what;
+    state.root_failed = true;
+    take_state(member, state);
   } else if (const auto* bad = std::get_if<frames::damaged>(&frame)) {
     const auto& members = facts_.setup->members;
     if (const auto who = std::ranges::find(members, member, &msg::file_member::raft_id); who != members.end())
@@ -75,6 +70,29 @@ void transfer_links::take(const std::string& member, const files_frame& frame) {
   } else if (const auto* probe = std::get_if<frames::probe>(&frame)) {
     send(frames::echo{probe->stamp_us}, member);
   }
+}
+
+void transfer_links::take_state(const std::string& member, const msg::files_state& state) {
+  const auto before = std::exchange(facts_.heard[member], state);
+  facts_.heard_at[member] = steady::now();
+  if (state.root_failed && !before.root_failed) { // its disk may return empty
+    for (auto& [id, holders] : held_by_)
+      holders.erase(member);
+    ++doubts_;
+  }
+  const auto& members = facts_.setup->members;
+  const auto who = std::ranges::find(members, member, &msg::file_member::raft_id);
+  if (who == members.end() || state.root_failed)
+    return;
+  if (state.full && !before.full)
+    tell_full(config_.watchers, who->consensus_id, state);
+  if (state.missing == 0 && before.missing > 0)
+    tell_complete(config_.watchers, who->consensus_id, state);
+}
+
+bool transfer_links::has_failed_root(const std::string& member) const {
+  const auto said = facts_.heard.find(member);
+  return said != facts_.heard.end() && said->second.root_failed;
 }
 
 void transfer_links::promise(const std::string& member, const msg::blob_id& id) {
@@ -127,21 +145,25 @@ awaitable<void> transfer_links::forget_deleted(std::vector<msg::blob_id> ids) {
 void transfer_links::tell() {
   const auto now = steady::now();
   forget_old(now);
-  if (now - told_ < state_interval || facts_.setup->alone)
+  if (now - told_ < state_interval)
     return;
   told_ = now;
-  send(frames::state{facts_.status.own});
+  if (facts_.status.own.root_failed)
+    send(frames::root_failed{facts_.status.own});
+  else
+    send(frames::state{facts_.status.own});
   tell_consensus(now);
 }
 
 void transfer_links::tell_consensus(instant now) {
   msg::files_fitness fitness;
-  fitness.lacks = facts_.status.own.missing > 0;
-  fitness.full = facts_.status.own.full;
+  fitness.root_trouble = facts_.status.root_trouble;
+  fitness.lacks = !facts_.setup->alone && facts_.status.own.missing > 0;
+  fitness.full = !facts_.setup->alone && facts_.status.own.full;
   for (const auto& member : facts_.setup->members) {
-    const auto at = heard_at_.find(member.raft_id);
-    if (!member.votes || at == heard_at_.end() || now - at->second > fit_within ||
-        facts_.heard[member.raft_id].missing > 0)
+    const auto at = facts_.heard_at.find(member.raft_id);
+    if (!member.votes || at == facts_.heard_at.end() || now - at->second > fit_within ||
+        facts_.heard[member.raft_id].missing > 0 || has_failed_root(member.raft_id))
       continue;
     const auto id = raft::parse_node_id(member.raft_id);
     if (!id)
@@ -303,6 +325,10 @@ msg::file_refusal transfer_links::why_not() const {
   if (!is_majority(linked, setup))
     return {msg::outcome::unavailable, setup.joint ? "The members are changing; try again in a moment"
                                                    : "This member cannot reach a majority of the cluster"};
+  std::erase_if(linked, [this](const std::string& member) { return has_failed_root(member); });
+  if (!is_majority(linked, setup))
+    return {msg::outcome::unavailable, "No majority of the members can store files, because file roots have "
+                                       "failed; see holdfast ha doctor"};
   return {};
 }
 
@@ -313,8 +339,8 @@ std::vector<msg::member_files> transfer_links::others() const {
       continue;
     msg::member_files row;
     row.consensus_id = member.consensus_id;
-    const auto at = heard_at_.find(member.raft_id);
-    row.heard = at != heard_at_.end() && steady::now() - at->second <= heard_within;
+    const auto at = facts_.heard_at.find(member.raft_id);
+    row.heard = at != facts_.heard_at.end() && steady::now() - at->second <= heard_within;
     if (const auto said = facts_.heard.find(member.raft_id); said != facts_.heard.end())
       row.state = said->second;
     out.push_back(std::move(row));

@@ -39,12 +39,15 @@ public:
   [[nodiscard]] std::vector<std::string> holders_of(const msg::blob_id& id) const;
   /// Its copy was wrong: it is believed again once it says anew that it holds it.
   void forget_holder(const msg::blob_id& id, const std::string& member);
+  /// By that member's last report.
+  [[nodiscard]] bool has_failed_root(const std::string& member) const;
   /// What the other members said last.
   [[nodiscard]] std::vector<msg::member_files> others() const;
 
 private:
   using instant = std::chrono::steady_clock::time_point;
 
+  void take_state(const std::string& member, const msg::files_state& state);
   void answer(const std::string& member, const frames::who& question);
   boost::asio::awaitable<void> forget_deleted(std::vector<msg::blob_id> ids);
   void tell_consensus(instant now);
@@ -71,7 +74,6 @@ private:
       held_by_;                       ///< as members said, within their pins
   std::uint64_t doubts_ = 0;          ///< grows when somebody is believed no more
   runtime::watched_value<bool> news_; ///< set whenever held_by_ grows
-  std::map<std::string, instant> heard_at_;
   msg::files_fitness fitness_;
   instant told_;
   instant judged_;

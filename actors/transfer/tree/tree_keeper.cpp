@@ -105,7 +105,11 @@ void correct_modes(file_disk& disk, const tree_reading& both, bool folders, comp
 }
 
 /// Empty, or what was wrong with the first plugin that could not be copied. Blocking.
-std::string copy_plugins_to(const std::string& root, blob_store& blobs, const msg::object_view& view) {
+std::string copy_plugins_to(const std::string& root, mount_record& mounts, blob_store& blobs,
+                            const msg::object_view& view) {
+  if (const auto mount = mounts.missing_mount(root); !mount.empty())
+    return "the plugin root cannot be used: " + mount + " is not mounted";
+  mounts.record(root);
   std::map<std::string, msg::blob> wanted;
   view.scan(msg::providers_prefix, "", [&](std::string_view key, const msg::object_ref& object) {
     if (const auto record = msg::parse_file_record(object->json))
@@ -322,11 +326,10 @@ awaitable<std::string> tree_keeper::verify(std::string path) {
 }
 
 awaitable<void> tree_keeper::copy_plugins(msg::view_ptr view) {
-  if (config_.plugin_root.empty())
+  if (config_.plugin_root.empty() || facts_.closed)
     co_return;
-  auto work = [&blobs = blobs_, root = config_.plugin_root, view = std::move(view)] {
-    return copy_plugins_to(root, blobs, *view);
-  };
+  auto work = [&blobs = blobs_, &mounts = worker_.plugin_mounts, root = config_.plugin_root,
+               view = std::move(view)] { return copy_plugins_to(root, mounts, blobs, *view); };
   tell(co_await worker_.run(work_lane::bulk, std::move(work)));
 }
 
@@ -399,7 +402,7 @@ bool tree_keeper::draws_here() const {
 
 /// To the log, once as long as it stays the same. What failed is tried again by drawing everything.
 void tree_keeper::tell(const std::string& trouble) {
-  if (trouble.empty() || std::exchange(undrawn_, true))
+  if (trouble.empty() || facts_.closed || std::exchange(undrawn_, true))
     return;
   draw_retry_ = std::clamp(2 * draw_retry_, std::chrono::seconds(1), longest_draw_retry);
   draw_again_ = runtime::clock::now() + draw_retry_;

@@ -21,6 +21,7 @@ std::vector<files_frame> one_of_each() {
   state.settled = 17;
   state.full = true;
   return {frames::state{state},
+          frames::root_failed{state},
           frames::offer{"upload", "rocketskates", "_files", "a/b.img", 5'000'000'000, frame_id(1), true, "b"},
           frames::offer{"upload", "", "_isos", "c", std::nullopt, std::nullopt, false, ""},
           frames::whole{"upload", {frame_id(2), 42}},

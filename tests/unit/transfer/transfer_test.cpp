@@ -1,6 +1,6 @@
 // The room of files on a node that is alone, with a store that the test writes, and how it finds what changed there.
 // Requirements: PRE-06, STA-08.
-#include "actors/transfer/transfer.hpp"
+#include "actors/transfer/file_service.hpp"
 #include "actors/transfer/transfer_names.hpp"
 
 #include "../runtime/loop_fixture.hpp"
@@ -75,15 +75,19 @@ public:
     config.file_root = root;
     config.plugin_root = root / "plugins";
     config.worker = std::make_shared<file_worker>();
-    room = std::make_shared<holdfast::transfer::transfer>(std::move(config));
+    service = std::make_shared<file_service>(std::move(config));
+    room = service->current();
     auto setup = std::make_shared<msg::files_setup>();
     setup->self = setup->active_raft = "a";
-    boost::asio::post(loop.io, [this, setup] { room->on_setup(setup); });
+    boost::asio::post(loop.io, [this, setup] { service->on_setup(setup); });
   }
   ~lone_room() {
-    boost::asio::post(loop.io, [this] { room->close(); });
+    boost::asio::post(loop.io, [this] { service->close(); });
     const std::weak_ptr<holdfast::transfer::transfer> watched = room;
-    boost::asio::post(loop.io, [this] { room.reset(); });
+    boost::asio::post(loop.io, [this] {
+      room.reset();
+      service.reset();
+    });
     runtime::loop_fixture::eventually([&] { return watched.expired(); });
     caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     std::filesystem::remove_all(root);
@@ -109,6 +113,7 @@ public:
       std::filesystem::temp_directory_path() / ("holdfast-room-" + std::to_string(::getpid()));
   std::shared_ptr<written_store> store = std::make_shared<written_store>();
   msg::replay_actor actor = start_store(loop.host.system(), store);
+  std::shared_ptr<file_service> service;
   std::shared_ptr<holdfast::transfer::transfer> room;
 };
 
@@ -151,6 +156,7 @@ TEST_CASE("content is lost to a node that is alone when neither its disk nor the
   table.read(view);
   table.note_held(blob_of("1").id);
   CHECK(names_without_content(table, view) == std::vector<std::string>{"files/gone"});
+  CHECK(names_without_content(table, view, [](const msg::blob_id&) { return true; }).empty());
 }
 
 TEST_CASE("a body in the log that is not what its name says is none") {

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 #include <vector>
 
 namespace holdfast::cli {
@@ -32,7 +33,15 @@ struct no_room : failure {
   using failure::failure;
 };
 
+/// The server's file root has failed.
+struct no_file_root : failure {
+  using failure::failure;
+};
+
 [[noreturn]] void throw_refusal(const reply& answer) {
+  if (http_status::is_server_error(answer.status) &&
+      error_text(answer).find("cannot use its file root") != std::string::npos)
+    throw no_file_root{error_text(answer)};
   if (answer.status == http_status::insufficient_storage)
     throw no_room{error_text(answer)};
   throw failure{error_text(answer)};
@@ -132,29 +141,38 @@ public:
                                                      std::filesystem::path{what.path}.filename().string(),
                                                      from_.size()} {}
 
-  /// A member whose disk is full refuses what others may take.
+  /// A member whose disk is full or has failed refuses what others may take.
   document run() {
-    std::optional<std::vector<std::string>> others;
-    for (;;) {
+    for (bool repeated = false;;) {
       try {
         return send();
       } catch (const no_room& full) {
-        if (!from_.size() || what_.explode) // it cannot be read again, or each member must unpack it
+        // It cannot be read again, or each member must unpack it.
+        if (!from_.size() || what_.explode || !turn_to_next(std::string("has no disk space: ") + full.what()))
           throw;
-        if (!others)
-          others = to_.other_members();
-        if (others->empty())
+      } catch (const no_file_root& failed) {
+        // The same member is asked once more: if its root failed during the upload, it relays the next one.
+        if (!from_.size() ||
+            (std::exchange(repeated, true) && !turn_to_next(std::string("refused: ") + failed.what())))
           throw;
-        to_.config().person.tell(to_.endpoint() + " has no disk space: " + full.what() + "; trying " +
-                                 others->front());
-        to_.turn_to(others->front());
-        others->erase(others->begin());
-        from_.go_to(0);
       }
+      from_.go_to(0);
     }
   }
 
 private:
+  /// False: every member was tried.
+  bool turn_to_next(const std::string& why) {
+    if (!others_)
+      others_ = to_.other_members();
+    if (others_->empty())
+      return false;
+    to_.config().person.tell(to_.endpoint() + " " + why + "; trying " + others_->front());
+    to_.turn_to(others_->front());
+    others_->erase(others_->begin());
+    return true;
+  }
+
   document send() {
     if (what_.resumable && from_.size().value_or(0) > what_.whole_bytes && to_.finds_holdfast()) {
       if (const auto upload = begin(); !upload.empty())
@@ -323,6 +341,7 @@ private:
   outgoing_file from_;
   progress_bar bar_;
   std::chrono::steady_clock::time_point count_due_;
+  std::optional<std::vector<std::string>> others_; ///< members not tried yet
 };
 
 } // namespace

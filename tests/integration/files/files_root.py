@@ -1,0 +1,223 @@
+#!/usr/bin/env python3
+"""A file root that fails after the start and later returns. Needs root.
+
+    files_root.py DAEMON HOLDFAST [TEST...]
+"""
+import contextlib
+import fcntl
+import os
+import signal
+import struct
+import subprocess
+import sys
+
+import _paths  # noqa: F401
+from cluster_harness import STEADY, Cluster
+from cluster_tools import expect, own_id, quietly
+from console_tools import journal_of, life_of
+from harness import need_program, skip, wait_for
+from host_tools import findings, isolate_mounts, mounted
+from input_tools import equal
+from pair_tools import pair, run_apart, wait_whole
+from recovery_tools import Operator, content, download, is_active, upload
+from timing import sized
+
+EXT4_IOC_SHUTDOWN = 0x8004587D
+FLUSH_JOURNAL_ONLY = 1
+OCTETS = {"Content-Type": "application/octet-stream"}
+
+
+def root_of(node):
+    return node.root / "tftpboot"
+
+
+def succeeds(*command):
+    return subprocess.run(command, capture_output=True).returncode == 0
+
+
+def new_image(path):
+    with path.open("wb") as image:
+        image.truncate(256 << 20)
+    subprocess.run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=1,lazy_journal_init=1", path], check=True)
+    return path
+
+
+def mount_image(image, folder):
+    folder.mkdir(parents=True, exist_ok=True)
+    if not succeeds("mount", "-o", "loop", image, folder):
+        skip("cannot mount a loop device")
+
+
+def unmount(folder):
+    """Not lazily, so this shows that the daemon has closed its descriptors."""
+    wait_for(lambda: succeeds("umount", folder), 5, f"{folder} to be unmounted")
+
+
+def shut_down(folder):
+    """All I/O fails from now on, as after a lost device."""
+    expect(os.path.ismount(folder), f"{folder} is not the test's image")
+    descriptor = os.open(folder, os.O_RDONLY)
+    fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", FLUSH_JOURNAL_ONLY))
+    os.close(descriptor)
+
+
+def files_status(node):
+    return quietly(lambda: node.client().call("GET", "system/consensus/files")) or {}
+
+
+def wait_trouble(node, saying, seconds=3):
+    wait_for(lambda: saying in files_status(node).get("RootTrouble", ""), seconds, f"the root failure '{saying}'")
+
+
+def wait_recovered(node, files):
+    def placed():
+        with contextlib.suppress(OSError):
+            return all((root_of(node) / path).read_bytes() == data for path, data in files.items())
+    wait_for(lambda: files_status(node).get("RootTrouble") == "" and placed(), 10, "the root to be complete again")
+
+
+def expect_no_damage(nodes):
+    for node in nodes:
+        status = node.client().call("GET", "system/consensus/files")
+        equal((status["Lost"], status["Bad"], status["Repaired"]), ([], 0, 0))
+
+
+def store(node, files, path, size):
+    files[path] = content(len(files), size)
+    upload(node, path, files[path])
+
+
+def upload_across(node, path, data, fault):
+    """Returns the status of an upload during which `fault` is called."""
+    def body():
+        yield data[:-1000]
+        wait_for(lambda: files_status(node).get("Uploads"), 5, "the upload to begin")
+        fault()
+        yield data[-1000:]
+    status, _, text = node.client().request("POST", f"/api/v3/{path}", body(), OCTETS)
+    return status, text.decode()
+
+
+def test_failed_disk(place, holdfast):
+    """The active member's disk dies, is unmounted and returns. Then it dies during an upload and is replaced."""
+    operator, cluster, files = Operator(place, holdfast), Cluster(place, extra=STEADY), {}
+    victim, root = cluster.nodes[0], root_of(cluster.nodes[0])
+    image = new_image(place.path / "disk.img")
+    mount_image(image, root)
+    try:
+        cluster.form()
+        expect(cluster.active() is victim, "the founder is not active")
+        store(victim, files, "files/before", 200_000)
+        operator.ok(victim, "files", "wait", "--all", "100s")
+
+        shut_down(root)
+        wait_trouble(victim, "Input/output error")
+        wait_for(lambda: any(is_active(node) for node in cluster.nodes[1:]), 5, "the role to move")
+        active = cluster.active()
+        equal(download(victim, "files/before"), files["files/before"])
+        store(victim, files, "files/small", 100)
+        store(victim, files, "files/relayed", 300_000)
+        files["isos/resumable.iso"] = content(99, 9 << 20)
+        (place.path / "resumable.iso").write_bytes(files["isos/resumable.iso"])
+        operator.ok(victim, "isos", "upload", place.path / "resumable.iso")
+        equal(download(victim, "isos/resumable.iso"), files["isos/resumable.iso"])
+        equal([row["Id"] for row in files_status(active)["Members"] if row["RootFailed"]], [own_id(victim)])
+        operator.fails(active, "files", "wait", "--all", "1s", saying="")
+        expect(not {"file-lost", "file-damaged"} & {rule for rule, _ in findings(operator, active)}, "a false finding")
+
+        unmount(root)
+        wait_trouble(victim, "is not mounted")
+        victim.client().call("POST", "system/actors/transfer/kill")
+        wait_for(lambda: life_of(victim, "transfer") == ("running", 1), 5, "transfer to restart")
+        wait_trouble(victim, "is not mounted")
+        equal(download(victim, "files/relayed"), files["files/relayed"])
+        expect_no_damage(cluster.nodes)
+        equal(os.listdir(root), [])
+
+        mount_image(image, root)
+        wait_recovered(victim, files)
+        operator.ok(active, "files", "wait", "--all", "100s")
+        equal([victim.log_text().count(f"event={event}") for event in ("files_not_served", "files_served_again")], [1, 1])
+        wait_for(lambda: sum("The file root" in str(line) for line in journal_of(victim)) == 2, 5, "two journal entries")
+
+        status, text = upload_across(victim, "files/interrupted", content(98, 600_000), lambda: shut_down(root))
+        expect(status == 503 and "cannot use its file root" in text, f"{status}: {text}")
+        store(victim, files, "files/interrupted", 600_000)
+        unmount(root)
+        equal(os.listdir(root), [])
+        mount_image(new_image(place.path / "new.img"), root)
+        wait_recovered(victim, files)
+        expect_no_damage(cluster.nodes)
+    finally:
+        succeeds("umount", "--lazy", root)
+
+
+def test_standalone(place, _):
+    """A read-only root still serves downloads. A root that was moved away is not lost, and is not created again."""
+    node, files = place.node(), {}
+    with mounted(node.root / "tftpboot") as root:
+        node.start()
+        store(node, files, "files/kept", 200_000)
+        wait_for(lambda: succeeds("mount", "-o", "remount,ro", root), 5, "the remount")
+        wait_trouble(node, "Read-only file system")
+        equal(download(node, "files/kept"), files["files/kept"])
+        equal(node.client().request("POST", "/api/v3/files/refused", bytes(100_000), OCTETS)[0], 503)
+        store(node, files, "files/small", 100)
+        subprocess.run(["mount", "-o", "remount,rw", root], check=True)
+        wait_recovered(node, files)
+        node.kill()
+
+    node, files = place.node("moved").start(), {}
+    store(node, files, "files/kept", 200_000)
+    away = root_of(node).rename(place.path / "away")
+    wait_trouble(node, "No such file or directory")
+    equal(node.client().request("GET", "/api/v3/files/kept")[0], 503)
+    expect_no_damage([node])
+    expect(not root_of(node).exists(), "the root was created again")
+    away.rename(root_of(node))
+    wait_recovered(node, files)
+    equal(download(node, "files/kept"), files["files/kept"])
+
+
+def test_pair(place, _):
+    """The active node relays from its standby. With an empty root, nothing is lost while the standby may have it."""
+    (active, standby), files = pair(place), {}
+    store(active, files, "files/kept", 200_000)
+    wait_whole(active, standby)
+    root_of(active).rename(place.path / "away")
+    wait_trouble(active, "No such file or directory")
+    equal(download(active, "files/kept"), files["files/kept"])
+    standby.process.send_signal(signal.SIGSTOP)
+    root_of(active).mkdir()
+    wait_for(lambda: (root_of(active) / ".holdfast/scrub").exists(), 10, "the empty root to be in use")
+    expect_no_damage([active])
+    standby.process.send_signal(signal.SIGCONT)
+    wait_recovered(active, files)
+
+
+def test_hung_disk(place, _):
+    """An upload that waits for a frozen file system gets an error, and the member relays until it thaws."""
+    cluster, files = Cluster(place, extra=STEADY), {}
+    victim, root = cluster.nodes[0], root_of(cluster.nodes[0])
+    mount_image(new_image(place.path / "disk.img"), root)
+    try:
+        cluster.form()
+        store(victim, files, "files/before", 200_000)
+        status, text = upload_across(victim, "files/stuck", content(98, 600_000), lambda: succeeds("fsfreeze", "-f", root))
+        expect(status == 503 and "does not respond" in text, f"{status}: {text}")
+        equal(download(victim, "files/before"), files["files/before"])
+        store(victim, files, "files/stuck", 600_000)
+        wait_for(lambda: any(is_active(node) for node in cluster.nodes[1:]), 5, "the role to move")
+        succeeds("fsfreeze", "-u", root)
+        wait_recovered(victim, files)
+        expect_no_damage(cluster.nodes)
+    finally:
+        succeeds("fsfreeze", "-u", root)
+        succeeds("umount", "--lazy", root)
+
+
+if __name__ == "__main__":
+    isolate_mounts()
+    need_program("mkfs.ext4")
+    TESTS = (test_failed_disk, test_standalone, test_pair, *sized((), (test_hung_disk,)))
+    run_apart(TESTS, *sys.argv[1:3], chosen=sys.argv[3:])
