@@ -73,6 +73,8 @@ hunt() {
   link raft_sim "$objects"/sim-*.o
   timeout 300 "$work/raft_sim" --regressions "$work/copy/sim/seeds/regressions.txt" >"$work/log" 2>&1 ||
     { echo "fixed seed: $(found)"; return; }
+  timeout 300 "$work/raft_sim" --disks slow --seeds 3000000..3000100 >"$work/log" 2>&1 ||
+    { echo "slow disks: $(found)"; return; }
   timeout 900 "$work/raft_sim" --seeds "100001..$((100000 + seeds))" --jobs "${JOBS:-2}" >"$work/log" 2>&1 ||
     { echo "swarm: $(found)"; return; }
 }

@@ -7,6 +7,7 @@
 //   raft_sim --regressions FILE                 seeds that once failed; every coverage mark must be hit
 //   --jobs N                                    runs side by side (default 1)
 //   --timing PRESET                             lan, default or wan; without it, the library's own limits
+//   --disks slow|slow-with-faults               syncs of 0.3 to 4 s, alone (slow_disks.hpp) or in the safety phase
 //
 // Exit code 0: no invariant was violated. 1: one was; standard error then names the seed, the step, the last
 // events and the command that replays it. 2: wrong arguments.
@@ -40,6 +41,8 @@ struct arguments {
   std::string seed_base = "holdfast";
   std::string program;
   const holdfast::raft::timing* preset = nullptr;
+  run_kind kind = run_kind::faults;
+  std::string disks; ///< the option that chose `kind`, for the command that replays a run
   unsigned jobs = 1;
   bool trace = false;
   bool compare = false;
@@ -47,7 +50,8 @@ struct arguments {
 };
 
 constexpr auto usage_line = "usage: raft_sim (--seed N | --seeds A..B | --for SECONDSs | --regressions FILE)"
-                            " [--seed-base TEXT] [--timing PRESET] [--jobs N] [--compare] [--trace]\n";
+                            " [--seed-base TEXT] [--timing PRESET] [--disks slow|slow-with-faults]"
+                            " [--jobs N] [--compare] [--trace]\n";
 
 [[noreturn]] void usage(const std::string& wrong) {
   std::cerr << "raft_sim: " << wrong << "\n" << usage_line;
@@ -113,6 +117,12 @@ arguments parse(int argc, char** argv) {
       result.preset = holdfast::raft::find_timing(value());
       if (result.preset == nullptr)
         usage("--timing takes lan, default or wan");
+    } else if (name == "--disks") {
+      const auto how = value();
+      if (how != "slow" && how != "slow-with-faults")
+        usage("--disks takes slow or slow-with-faults");
+      result.kind = how == "slow" ? run_kind::slow_disks : run_kind::faults_on_slow_disks;
+      result.disks = " --disks " + how;
     } else if (name == "--jobs") {
       result.jobs = static_cast<unsigned>(number(value()));
     } else if (name == "--trace") {
@@ -171,7 +181,7 @@ private:
 
   void work() {
     while (const auto seed = next_seed()) {
-      auto result = run_seed(*seed, args_.trace, args_.preset);
+      auto result = run_seed(*seed, args_.trace, args_.preset, args_.kind);
       if (!result.failed && args_.compare)
         compare(result);
       const std::lock_guard hold{mutex_};
@@ -180,7 +190,7 @@ private:
   }
 
   void compare(run_result& first) const {
-    const auto second = run_seed(first.seed, false, args_.preset);
+    const auto second = run_seed(first.seed, false, args_.preset, args_.kind);
     if (second.trace_hash != first.trace_hash || second.events != first.events) {
       first.failed = true;
       first.failure = "determinism: two runs of the same seed differ";
@@ -205,7 +215,7 @@ private:
               << "\noptions: " << result.options << "\nlast events:\n"
               << result.tail << "FAILED " << result.failure << "\nreplay: " << args_.program << " --seed "
               << result.seed << (args_.preset ? " --timing " + std::string(args_.preset->name) : "")
-              << " --trace" << (args_.compare ? " --compare" : "") << '\n';
+              << args_.disks << " --trace" << (args_.compare ? " --compare" : "") << '\n';
   }
 
   void report(double cpu) const {

@@ -41,6 +41,8 @@ struct node {
   bool used = false; ///< the slot belongs to a server (it may be down)
   node_clock clock;
   disk store;
+  microseconds extra_sync_low{0}; ///< a slow disk adds between these two to each sync
+  microseconds extra_sync_high{0};
   config last_config; ///< in effect when it last took a step
   index_t last_config_index;
   std::optional<log_image> before_rot; ///< what its disk held before it rotted, until the node has healed

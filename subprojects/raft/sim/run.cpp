@@ -2,6 +2,7 @@
 
 #include "sim/clients.hpp"
 #include "sim/nemesis.hpp"
+#include "sim/slow_disks.hpp"
 #include "sim/world.hpp"
 
 #include <algorithm>
@@ -30,6 +31,15 @@ public:
 
   const world& in() const { return world_; }
   const clients& by() const { return clients_; }
+
+  void slow_disks_alone() { run_with_slow_disks(world_, clients_); }
+
+  void safety_phase_on_slow_disks() {
+    slow_down_disks(world_);
+    safety_phase();
+    for (auto& one : world_.nodes)
+      one.extra_sync_low = one.extra_sync_high = 0us;
+  }
 
   void safety_phase() {
     clients_.begin();
@@ -163,16 +173,22 @@ private:
 
 } // namespace
 
-run_result run_seed(std::uint64_t seed, bool trace, const timing* preset) {
-  const auto drawn = draw_options(seed, preset);
+run_result run_seed(std::uint64_t seed, bool trace, const timing* preset, run_kind kind) {
+  auto drawn = kind == run_kind::slow_disks ? slow_disk_options(seed, preset) : draw_options(seed, preset);
+  if (kind == run_kind::faults_on_slow_disks)
+    drawn.safety_phase *= 3;
   run_result result;
   result.seed = seed;
   result.options = drawn.text();
   run simulated{seed, drawn, trace};
   current = {seed, &simulated.in()};
   try {
-    simulated.safety_phase();
-    simulated.liveness_phase();
+    if (kind == run_kind::slow_disks) {
+      simulated.slow_disks_alone();
+    } else {
+      kind == run_kind::faults ? simulated.safety_phase() : simulated.safety_phase_on_slow_disks();
+      simulated.liveness_phase();
+    }
   } catch (const violation& seen) {
     result.failed = true;
     result.failure = seen.what();
@@ -193,7 +209,7 @@ void print_current_run() {
     return;
   std::fprintf(stderr,
                "%sFAILED seed %llu at step %llu: an assertion of the program failed\nreplay: raft_sim --seed "
-               "%llu --trace, with the same --timing\n",
+               "%llu --trace, with the same --timing and --disks\n",
                current.in->trace.tail().c_str(), static_cast<unsigned long long>(current.seed),
                static_cast<unsigned long long>(current.in->trace.step()),
                static_cast<unsigned long long>(current.seed));

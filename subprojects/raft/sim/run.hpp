@@ -24,9 +24,16 @@ struct run_result {
   mark_table marks;
 };
 
-/// Runs the safety phase and then the liveness phase. `trace`: print every event to standard output.
+enum class run_kind : std::uint8_t {
+  faults,              ///< the safety phase and then the liveness phase
+  faults_on_slow_disks, ///< the same with slow disks during a longer safety phase
+  slow_disks,          ///< see slow_disks.hpp
+};
+
+/// `trace`: print every event to standard output.
 /// Never throws: a violated invariant is part of the result.
-run_result run_seed(std::uint64_t seed, bool trace, const timing* preset = nullptr);
+run_result run_seed(std::uint64_t seed, bool trace, const timing* preset = nullptr,
+                    run_kind kind = run_kind::faults);
 
 /// Prints what is known of the run that this thread is in; for a handler of SIGABRT, when the core itself
 /// asserted.

@@ -96,7 +96,9 @@ void world::submit(std::size_t slot, disk_write what) {
 void world::begin_sync(std::size_t slot) {
   auto& on = nodes[slot];
   on.store.begin_sync();
-  const auto done = now_ + random_.between(options_.disk.sync_low, options_.disk.sync_high);
+  auto done = now_ + random_.between(options_.disk.sync_low, options_.disk.sync_high);
+  if (on.extra_sync_high > 0us)
+    done += later_.between(on.extra_sync_low, on.extra_sync_high);
   queue_.push(std::max(done, on.stalled_until), {slot, on.life, disk_synced{}});
 }
 

@@ -90,6 +90,8 @@ void core::settle() {
     push_reads();
     spread_commit();
   }
+  if (leading())
+    measure_peers();
   finish_recovery();
   hand_out_entries();
   trim_memory();
@@ -293,7 +295,8 @@ core_status core::status() const {
   s.log_first = log_.first_index();
   s.recovering = state_.recovering;
   s.removed = removed_;
-  s.disk_stalled = !disk_usable();
+  s.disk_stalled = disk_full_ || (stalled_ && !leading());
+  s.disk_wait = disk_wait();
   s.transferring = leading() && leading()->transfer.has_value();
   return s;
 }
@@ -311,6 +314,7 @@ std::vector<peer_status> core::peers() const {
     row.last_heard = p.last_heard;
     row.behind = log_.last_index().value - std::min(p.match.value, log_.last_index().value);
     row.recovering = p.recovering;
+    row.latency = p.latency.recent(now_, limits_.slow_disk_memory);
     if (p.snapshot)
       row.snapshot_stored = p.snapshot->stored;
     rows.push_back(row);

@@ -109,12 +109,14 @@ void core::start_pre_vote(const char* reason) {
   pre_candidate_role next;
   if (const auto* f = std::get_if<follower_role>(&role_)) {
     next.hurry_until = f->hurry_until;
-  } else if (const auto* p = std::get_if<pre_candidate_role>(&role_)) {
+  } else if (auto* p = std::get_if<pre_candidate_role>(&role_)) {
     next.hurry_until = p->hurry_until;
     next.campaigns = p->campaigns;
-  } else if (const auto* c = std::get_if<candidate_role>(&role_)) {
+    next.candidacy = std::move(p->candidacy);
+  } else if (auto* c = std::get_if<candidate_role>(&role_)) {
     next.hurry_until = c->hurry_until;
     next.campaigns = c->campaigns;
+    next.candidacy = std::move(*c);
   }
   fail_forwarded("the leader is lost");
   const instant hurry_until = next.hurry_until;
@@ -195,6 +197,13 @@ bool core::taken_back(const vote_request& b) const {
   return b.forced && handover_.term == b.handover_term && handover_.epoch > b.handover_epoch;
 }
 
+/// Whether this node's vote is waiting for a slow disk. The election is then still open. A pre-vote granted now would
+/// leave together with the vote, and start a campaign that deposes the winner.
+bool core::vote_is_slow() const {
+  const bool durable = durable_state_.term == state_.term && durable_state_.vote == state_.vote;
+  return !state_.vote.is_nil() && !durable && disk_wait() > limits_.slow_write_limit();
+}
+
 bool core::grants(const message& m, const vote_request& b) const {
   if (state_.recovering || now_ < embargo_until_ || taken_back(b))
     return false;
@@ -203,7 +212,7 @@ bool core::grants(const message& m, const vote_request& b) const {
   if (!log_is_current)
     return false;
   if (b.pre)
-    return b.asked_term > state_.term && !sticky();
+    return b.asked_term > state_.term && !sticky() && !vote_is_slow();
   return b.asked_term == state_.term && leader().is_nil() && (state_.vote.is_nil() || state_.vote == m.from);
 }
 
@@ -272,12 +281,20 @@ void core::on(const message& m, const vote_response& b) {
     }
     return;
   }
-  auto* c = std::get_if<candidate_role>(&role_);
+  // A pre-vote changes neither term, vote nor log, so the campaign before it is as valid as if it had not timed out.
+  auto* again = std::get_if<pre_candidate_role>(&role_);
+  auto* c = again && again->candidacy ? &*again->candidacy : std::get_if<candidate_role>(&role_);
   if (!c || b.asked_term != state_.term)
     return;
   record_vote(c->votes, m.from, b.granted);
   if (b.granted)
     add_claims(*c, b.lease_term, b.lease_remaining, b.older_lease_remaining);
+  if (again) {
+    if (!may_campaign() || result_of(members(), c->votes) != vote_result::won)
+      return;
+    candidate_role resumed = std::move(*c);
+    role_ = std::move(resumed);
+  }
   count_votes();
 }
 

@@ -1,4 +1,5 @@
 #include <raft/core.hpp>
+#include <raft/quorum.hpp>
 
 #include <algorithm>
 #include <cassert>
@@ -89,18 +90,39 @@ void core::handle(const ev::persisted& e) {
     advance_commit();
 }
 
-/// A stalled disk is as good as a dead one for a leader, and a node that cannot write must not become one.
-/// What counts is the age of the oldest unfinished write. The only voter waits on: nobody could take over, and
-/// each new term would fail the writes under way and cost that disk further syncs.
+duration core::disk_wait() const {
+  return persists_.empty() ? duration{0} : now_ - persists_.front().issued;
+}
+
+/// The silence of a peer says nothing about its disk, so it is not measured.
+void core::measure_peers() {
+  for (progress& p : leading()->peers) {
+    if (recently_heard(p))
+      p.latency.observe(p.match, log_.last_index(), now_, limits_.slow_disk_memory);
+    else
+      p.latency.cancel();
+  }
+}
+
+/// Whether a quorum without this leader has recently stored every entry within `limit`.
+bool core::others_store_within(duration limit) const {
+  return has_quorum(members(), [&](node_id id) {
+    const progress* p = leading()->find(id);
+    return p && !p->recovering && recently_heard(*p) &&
+           p->latency.recent(now_, limits_.slow_disk_memory) <= limit;
+  });
+}
+
+/// A node whose disk stalls does not campaign. A leader resigns only if the others can do better without it. Otherwise
+/// an election would fail the writes under way, cost several slow syncs, and end with a leader that is as slow.
+/// Staying is safe because the leader counts only its durable entries toward a commit.
 void core::check_disk() {
-  const auto age = persists_.empty() ? duration{} : now_ - persists_.front().issued;
-  const bool irreplaceable = leading() && members().sole_voter(self_);
-  if (irreplaceable && age >= limits_.disk_stall_limit)
-    persists_.front().issued = now_;
-  const bool stalled = !irreplaceable && age > limits_.disk_stall_limit;
-  const bool began = stalled && !stalled_;
-  stalled_ = stalled;
-  if (began && leading())
+  const duration age = disk_wait();
+  stalled_ = age > limits_.disk_stall_limit;
+  if (!stalled_ || !leading())
+    return;
+  const bool hangs = age > limits_.disk_hang_limit;
+  if (others_store_within(hangs ? limits_.disk_hang_limit / 2 : limits_.slow_write_limit()))
     resign_for_disk("the disk stalls");
 }
 

@@ -1,6 +1,8 @@
 #include <raft/progress.hpp>
 
+#include <algorithm>
 #include <cassert>
+#include <utility>
 
 namespace holdfast::raft {
 
@@ -45,6 +47,31 @@ void inflight_window::answered(index_t match) {
     head_ = (head_ + 1) % ring_.size();
     --count_;
   }
+}
+
+void latency_meter::observe(index_t match, index_t last, instant now, duration memory) {
+  if (awaited_ != index_t{} && match >= awaited_) {
+    awaited_ = {};
+    const sample fresh{now - since_, now};
+    if (now - period_began_ >= memory) {
+      period_began_ = now;
+      previous_ = std::exchange(current_, fresh);
+    } else if (fresh.took >= current_.took) {
+      current_ = fresh;
+    }
+  }
+  if (awaited_ == index_t{} && match < last) {
+    awaited_ = last;
+    since_ = now;
+  }
+}
+
+duration latency_meter::recent(instant now, duration memory) const {
+  duration most = awaited_ == index_t{} ? duration{0} : now - since_;
+  for (const sample& one : {previous_, current_})
+    if (now - one.ended < memory)
+      most = std::max(most, one.took);
+  return most;
 }
 
 const char* to_string(progress_state s) {

@@ -51,6 +51,7 @@ struct peer_status {
   std::uint64_t behind = 0; ///< entries missing to the leader's last one
   bool recovering = false;
   byte_count snapshot_stored; ///< while in snapshot state
+  duration latency{0};        ///< the longest that it recently took, or is taking, to store an entry
 };
 
 /// Everything a status page wants; cheap, no allocation.
@@ -67,8 +68,9 @@ struct core_status {
   index_t log_first;
   bool recovering = false;
   bool removed = false;
-  bool disk_stalled = false;
+  bool disk_stalled = false; ///< never on a leader, which either resigns or goes on with a slow disk
   bool transferring = false;
+  duration disk_wait{0}; ///< the age of the oldest unfinished persist
 };
 
 /// Messages that were dropped before anything was done with them.
@@ -168,6 +170,9 @@ private:
   void persist_entry(const entry& e);
   persist_request& open_persist();
   void check_disk();
+  void measure_peers();
+  [[nodiscard]] duration disk_wait() const;
+  [[nodiscard]] bool others_store_within(duration limit) const;
   [[nodiscard]] bool disk_usable() const { return !stalled_ && !disk_full_; }
   [[nodiscard]] message envelope(node_id to, message_body body) const;
   void send(node_id to, message_body body);
@@ -192,6 +197,7 @@ private:
   [[nodiscard]] bool grants(const message& m, const vote_request& b) const;
   void answer_vote(const message& m, const vote_request& b, bool granted);
   void count_votes();
+  [[nodiscard]] bool vote_is_slow() const;
   void yield_to(node_id candidate);
   void own_vote_is_durable();
   void become_leader();

@@ -56,6 +56,13 @@ struct limits {
   /// The part of [min, max) from which the first election timeout after the loss of a leader is drawn. A leader resigns
   /// after `min` without contact, so waiting longer only separates candidates, which pre-votes do too.
   std::uint32_t first_timeout_spread_permille = 1000;
+  /// A leader whose disk has stalled for this long resigns even if the other disks are slow, as long as they work.
+  duration disk_hang_limit = std::chrono::seconds{30};
+  /// How long a member counts as slow after a slow write, so that one quick write among slow ones changes nothing.
+  duration slow_disk_memory = std::chrono::seconds{10};
+
+  /// A write that takes longer is slow. It is half the stall limit because a write may wait for the sync before its own.
+  [[nodiscard]] constexpr duration slow_write_limit() const { return disk_stall_limit / 2; }
 
   /// Empty when all inequalities hold, otherwise which one does not. The core refuses to start on a
   /// violation.

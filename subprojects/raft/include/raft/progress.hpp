@@ -44,6 +44,28 @@ struct snapshot_progress {
   instant last_activity;
 };
 
+/// Times one entry after another from its append on the leader to the peer's acknowledgement.
+class latency_meter {
+public:
+  /// Call whenever `match` or `last`, the end of the leader's log, may have changed.
+  void observe(index_t match, index_t last, instant now, duration memory);
+  /// Drops the running measurement.
+  void cancel() { awaited_ = {}; }
+  /// The longest of the running measurement and of the kept ones that ended within `memory`.
+  [[nodiscard]] duration recent(instant now, duration memory) const;
+
+private:
+  struct sample {
+    duration took{0};
+    instant ended;
+  };
+  index_t awaited_; ///< 0: no measurement is running
+  instant since_;
+  instant period_began_; ///< a period lasts `memory`
+  sample current_;       ///< the longest of this period
+  sample previous_;      ///< and of the one before
+};
+
 struct progress {
   node_id id;
   progress_state state = progress_state::probe;
@@ -66,6 +88,7 @@ struct progress {
   std::uint64_t answered_round = 0;
   inflight_window inflight;
   std::optional<snapshot_progress> snapshot;
+  latency_meter latency;
 
   void become_probe();
   void become_replicate();

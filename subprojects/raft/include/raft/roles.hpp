@@ -23,13 +23,6 @@ struct vote_record {
   bool granted = false;
 };
 
-struct pre_candidate_role {
-  std::vector<vote_record> votes;
-  instant hurry_until;         ///< see follower_role
-  std::uint32_t campaigns = 0; ///< lost since a leader was heard
-  bool yields = false;         ///< stands back for another candidate that asked at the same moment
-};
-
 /// From when on an earlier leader's lease has surely ended. Term 0: of an unknown earlier term.
 struct lease_claim {
   term_t term;
@@ -44,6 +37,15 @@ struct candidate_role {
   std::uint32_t campaigns = 0; ///< this one included
   instant began;
   duration retry{0}; ///< drawn; counts from when the own vote is durable, zero once it does
+};
+
+struct pre_candidate_role {
+  std::vector<vote_record> votes;
+  instant hurry_until;         ///< see follower_role
+  std::uint32_t campaigns = 0; ///< lost since a leader was heard
+  bool yields = false;         ///< stands back for another candidate that asked at the same moment
+  /// The campaign of the current term, which timed out. Votes that slow disks delayed can still win it.
+  std::optional<candidate_role> candidacy;
 };
 
 /// Rounds that reads may start, and questions that a follower may send, before the oldest is answered.
