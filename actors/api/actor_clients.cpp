@@ -15,7 +15,7 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto read_limit = 5s;
-constexpr auto write_limit = 10s;
+constexpr auto write_limit = 30s; ///< a write may wait for six syncs, of 4 s each on a slow disk
 constexpr auto enrol_limit = 120s;
 constexpr auto standby_limit = std::chrono::seconds(45); ///< a change of role waits for the other node
 constexpr auto digest_limit = 5s;

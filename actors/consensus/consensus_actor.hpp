@@ -169,6 +169,9 @@ private:
   void tell_health(msg::consensus_status& into) const;
   void tell_redundancy(msg::consensus_status& into) const;
   [[nodiscard]] bool is_stalled(raft::node_id follower) const;
+  [[nodiscard]] bool has_slow_elections() const;
+  /// How long that follower has recently taken to store an entry, if that is slow; otherwise zero. Nil: the slowest voter.
+  [[nodiscard]] raft::duration slow_write_time(raft::node_id follower) const;
   [[nodiscard]] bool lacks_space_for_writes() const;
   [[nodiscard]] std::uint64_t unheard_members() const;
 

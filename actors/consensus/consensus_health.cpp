@@ -47,6 +47,8 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   out.disk_full = disk_full_;
   out.low_space = low_space_;
   out.disk_stalled = state.disk_stalled;
+  out.disk_wait = state.disk_wait;
+  out.limits = config_.limits;
   out.address_trouble = vip_.trouble;
   out.balanced = !vip_.managed;
   out.host = host_;
@@ -166,7 +168,7 @@ std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member
 }
 
 std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
-  role_situation present{own_, activated, vip_.managed, {}};
+  role_situation present{own_, activated, vip_.managed, {}, has_slow_elections()};
   for (const auto& one : candidates()) {
     if (!one.voter || one.observer)
       continue;
@@ -262,8 +264,23 @@ void consensus_impl::tell_health(msg::consensus_status& into) const {
 }
 
 bool consensus_impl::is_stalled(raft::node_id follower) const {
-  return progress_.stalled_for(follower, now()) >
-         std::max<raft::duration>(std::chrono::seconds(3), config_.limits.election_timeout_min);
+  return progress_.stalled_for(follower, now()) > stall_limit(digests_.of(follower, now()), config_.limits);
+}
+
+bool consensus_impl::has_slow_elections() const {
+  return elections_are_slow(own_, facts_of_health(now()));
+}
+
+raft::duration consensus_impl::slow_write_time(raft::node_id follower) const {
+  raft::duration most{0};
+  for (const auto& peer : core_->peers()) {
+    // Without a sign from the member itself, the delay may be that of the network or of this leader.
+    const auto* digest = digests_.of(peer.id, now());
+    const bool slow = digest != nullptr && !digest->cannot_serve && (digest->shows(4) || digest->shows(5));
+    if (slow && (follower.is_nil() ? core_->members().is_voter(peer.id) : peer.id == follower))
+      most = std::max(most, peer.latency);
+  }
+  return most > config_.limits.slow_write_limit() ? most : raft::duration{0};
 }
 
 /// Writes must stop before they use up the reserves that a majority needs for deletions.
@@ -301,13 +318,15 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
   auto followers = candidates();
   std::vector<replica> replicas;
   std::size_t storing = 0;
+  const bool stores_here = core_->status().disk_wait <= stall_limit(&own_, config_.limits);
   for (const auto& member : core_->members().members) {
     const bool self = member.id == core_->self();
     const auto digest = self ? own_ : digest_of(member.id).value_or(msg::member_digest{});
-    const bool replicates = self || std::ranges::any_of(followers, [&](const successor_candidate& one) {
-                              return one.peer.id == member.id && !one.stalled && !one.peer.recovering &&
-                                     one.silent < config_.limits.election_timeout_max;
-                            });
+    const auto follows = [&](const successor_candidate& one) {
+      return one.peer.id == member.id && !one.stalled && !one.peer.recovering &&
+             one.silent < config_.limits.election_timeout_max;
+    };
+    const bool replicates = self ? stores_here : std::ranges::any_of(followers, follows);
     storing += member.voter && replicates ? 1 : 0;
     const auto duties = digest.duties();
     const bool serves = duties.has(msg::duty::serve_requests) && duties.has(msg::duty::hold_address);

@@ -81,7 +81,7 @@ bool consensus_impl::yields_to_priority(const activation_facts& facts) {
   const auto& memory = *config_.memory;
   const auto term = core_->term();
   if (memory.preferences.priorities.empty() || !facts.leader || !facts.own_term_applied ||
-      facts.transferring || letting_go_ > 0)
+      facts.transferring || letting_go_ > 0 || has_slow_elections())
     return false;
   // A hand-over has chosen this member on purpose, and a re-election is no failover.
   const bool failover = !facts.holds_activation && !facts.proposed && handed_term_ != term &&

@@ -16,6 +16,7 @@ constexpr auto most_counted_of_a_tick = std::chrono::milliseconds(100);
 constexpr std::uint32_t slow_sync_us = 100'000;
 constexpr std::uint64_t slower_by = 5;
 constexpr auto slow_syncs_for = std::chrono::seconds(30);
+constexpr auto shortest_pause = std::chrono::milliseconds(200);
 constexpr auto late_turn = std::chrono::milliseconds(200);
 constexpr std::int64_t seconds_looked_at = 10;
 constexpr std::ptrdiff_t late_seconds_that_count = 5;
@@ -65,6 +66,18 @@ bool half_of_the_others(const health_facts& facts, Test test) {
   return count > 0 && static_cast<std::size_t>(count) * 2 >= facts.other_voters;
 }
 
+/// Whether `count` voters are a majority of the cluster.
+bool is_majority(std::ptrdiff_t count, const health_facts& facts) {
+  return static_cast<std::size_t>(count) * 2 > facts.other_voters + 1;
+}
+
+/// A stall is this member's fault if a majority does better without it, or if the disk hangs.
+bool has_faulty_disk(const health_facts& facts) {
+  const auto prompt = std::ranges::count_if(
+      facts.others, [](const auto* other) { return !other->shows(4) && !other->shows(5); });
+  return facts.disk_stalled && (is_majority(prompt, facts) || facts.disk_wait > facts.limits.disk_hang_limit);
+}
+
 /// Notes the faulty actors without which the member serves nobody, or else all others.
 void judge_actors(const health_facts& facts, bool essential, health_verdict& out) {
   for (const auto& fault : facts.actors.faults) {
@@ -82,7 +95,7 @@ void judge_service(const health_facts& facts, health_verdict& out) {
     note_fault(out, msg::part::state, 10, facts.diverged);
   if (facts.disk_full)
     note_fault(out, msg::part::log_disk, 6, "the disk is full");
-  else if (facts.disk_stalled)
+  else if (has_faulty_disk(facts))
     note_fault(out, msg::part::log_disk, 4, "the disk stalls");
   if (!facts.address_trouble.empty())
     note_fault(out, msg::part::address, 7, facts.address_trouble);
@@ -100,9 +113,18 @@ void judge_count(health_verdict& out, msg::part where, unsigned rule, std::uint3
 
 } // namespace
 
+bool elections_are_slow(const msg::member_digest& own, const health_facts& facts) {
+  const auto stalling =
+      std::ranges::count_if(facts.others, [](const auto* other) { return other->shows(4); }) +
+      (own.shows(4) ? 1 : 0);
+  return stalling > 0 && !is_majority(std::ssize(facts.others) + 1 - stalling, facts);
+}
+
 void own_health::ticked(raft::instant now, raft::duration meant) {
   const auto passed = now - last_tick_.value_or(now);
   last_tick_ = now;
+  if (passed - meant > shortest_pause)
+    running_since_ = now;
   if (supervisor_silent_)
     *supervisor_silent_ += std::min<raft::duration>(passed, most_counted_of_a_tick);
   const auto second = now.us / 1'000'000;
@@ -156,7 +178,23 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   judge_reach(facts, now, out);
   judge_loop(facts, now, out);
   judge_syncs(facts, now, out);
+  judge_disk_wait(facts, now, out);
   return out;
+}
+
+/// These signs appear while the write is still waiting, so the others see them before they judge their own disks.
+void own_health::judge_disk_wait(const health_facts& facts, raft::instant now, health_verdict& out) {
+  // Up to the last tick, because a pause since then has not been noticed yet.
+  const auto tick = last_tick_.value_or(now);
+  const auto waited = std::min(facts.disk_wait - (now - tick), tick - running_since_);
+  if (waited > facts.limits.slow_write_limit())
+    slow_write_until_ = now + facts.limits.slow_disk_memory;
+  if (waited > facts.limits.disk_stall_limit)
+    stalled_write_until_ = now + facts.limits.slow_disk_memory;
+  if (now < slow_write_until_)
+    show_sign(out, 5);
+  if (now < stalled_write_until_)
+    show_sign(out, 4);
 }
 
 void own_health::judge_supervisor(health_verdict& out) const {

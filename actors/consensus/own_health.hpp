@@ -35,6 +35,8 @@ struct health_facts {
   std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
   bool low_space = false;
   std::string file_root_trouble{}; ///< empty: none
+  raft::duration disk_wait{0};     ///< the age of the oldest unfinished write to the log
+  raft::limits limits{};
 };
 
 struct health_verdict {
@@ -52,6 +54,9 @@ struct health_verdict {
   const auto duties = msg::duties_of(faulty.without({msg::part::listener, msg::part::log_space}));
   return !duties.has(msg::duty::serve_requests) || !duties.has(msg::duty::store_writes);
 }
+
+/// Whether syncs stall on so many voters that every election must wait for one of them.
+[[nodiscard]] bool elections_are_slow(const msg::member_digest& own, const health_facts& facts);
 
 /// So often the loop that serves clients gives a sign of life to a core that has a thread of its own.
 inline constexpr auto request_pulse = std::chrono::milliseconds(100);
@@ -80,6 +85,7 @@ private:
   };
 
   /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
+  void judge_disk_wait(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_supervisor(health_verdict& out) const;
   void judge_file_root(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_check(const health_facts& facts, raft::instant now, health_verdict& out);
@@ -94,6 +100,9 @@ private:
   std::deque<late_second> seconds_; ///< of the last ten, those in which the loop turned
   std::optional<raft::instant> slow_since_;
   std::optional<raft::instant> late_since_;
+  raft::instant running_since_; ///< the end of the process's last pause
+  raft::instant slow_write_until_;
+  raft::instant stalled_write_until_;
   raft::instant unreached_until_;
   raft::instant check_failed_until_;
   raft::instant file_root_unstable_until_;

@@ -23,6 +23,12 @@ raft::duration progress_tracker::stalled_for(raft::node_id follower, raft::insta
   return known == positions_.end() ? raft::duration{0} : now - known->second.advanced_at;
 }
 
+raft::duration stall_limit(const msg::member_digest* digest, const raft::limits& bounds) {
+  const auto usual = std::max<raft::duration>(std::chrono::seconds(3), bounds.election_timeout_min);
+  const bool slow = digest != nullptr && digest->shows(4) && !digest->faulty_parts().has(msg::part::log_disk);
+  return slow ? std::max(usual, bounds.disk_hang_limit / 2) : usual;
+}
+
 std::size_t failure_tolerance(const std::vector<replica>& replicas, std::size_t voters) {
   const auto hears = [&replicas](std::size_t one, std::size_t other) {
     return (replicas[one].unheard >> other & 1U) == 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "raft/core.hpp"
+#include "store/member_digest.hpp"
 
 #include <map>
 #include <vector>
@@ -24,6 +25,10 @@ private:
   };
   std::map<raft::node_id, position> positions_;
 };
+
+/// How long a member may store nothing before it counts as stalled. One that reports slow syncs, and no fault of its
+/// disk, gets time for several of them. `digest`: null if none is fresh.
+[[nodiscard]] raft::duration stall_limit(const msg::member_digest* digest, const raft::limits& bounds);
 
 struct replica {
   bool stores = false;       ///< it votes, is heard, makes progress and has disk space

@@ -75,6 +75,7 @@ struct role_situation {
   bool activated = true;      ///< false: this member has just won an election, and has served nothing yet
   bool needs_address = false; ///< see standing_of()
   std::vector<role_candidate> others;
+  bool slow_elections = false; ///< see elections_are_slow()
 };
 
 struct role_move {

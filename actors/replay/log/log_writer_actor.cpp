@@ -12,6 +12,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr auto hint_delay = std::chrono::milliseconds(200);
+constexpr auto longest_hint_delay = std::chrono::seconds(15);
 
 void note_space_returned() {
   msg::resolve_error("log_space");
@@ -44,8 +45,7 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
       [this](commit_atom, std::uint64_t index, std::uint64_t term) {
         if (disk_)
           disk_->note_commit({{index}, {term}});
-        if (!std::exchange(hint_pending_, true))
-          delayed_send(this, hint_delay, hint_atom::value);
+        schedule_hint();
       },
       [this](readlog_atom, const raft::log_read& wanted) {
         if (!dead_)
@@ -204,6 +204,7 @@ void log_writer_impl::check_space() {
 std::string log_writer_impl::perform_waiting() {
   std::uint64_t performed = 0;
   std::uint64_t bytes = 0;
+  bool has_entries = false;
   std::string full;
   std::vector<raft::entry> written;
   while (!waiting_.empty()) {
@@ -219,6 +220,7 @@ std::string log_writer_impl::perform_waiting() {
     const auto& request = *waiting_.front();
     performed = request.sequence;
     bytes += bytes_of(request.entries);
+    has_entries = has_entries || !request.entries.empty();
     if (request.truncate_from)
       written.clear();
     if (!synced_watchers_.empty())
@@ -242,8 +244,9 @@ std::string log_writer_impl::perform_waiting() {
     const runtime::lane::visit visit(config_.core, mailbox().empty());
     send(consensus_, msg::persisted_atom::value, performed);
   }
-  if (!std::exchange(hint_pending_, true))
-    delayed_send(this, hint_delay, hint_atom::value);
+  if (has_entries)
+    last_sync_ = ended - began;
+  schedule_hint();
   return full;
 }
 
@@ -297,6 +300,14 @@ void log_writer_impl::read_log(const raft::log_read& wanted) {
   send(consensus_, msg::entries_atom::value,
        std::make_shared<const raft::ev::log_entries>(
            raft::ev::log_entries{wanted.for_peer, wanted.first, std::move(*entries)}));
+}
+
+// Saving the hint costs a sync, for which writes wait. On a slow disk it follows every fifth sync instead of every one.
+void log_writer_impl::schedule_hint() {
+  if (std::exchange(hint_pending_, true))
+    return;
+  const auto delay = std::clamp<steady_clock::duration>(4 * last_sync_, hint_delay, longest_hint_delay);
+  delayed_send(this, std::chrono::ceil<std::chrono::milliseconds>(delay), hint_atom::value);
 }
 
 void log_writer_impl::save_hint() {

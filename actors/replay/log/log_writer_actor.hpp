@@ -136,6 +136,7 @@ private:
                   const msg::peer_actor& peer);
   void store_chunk(const msg::snapshot_bytes& chunk);
   void install(const raft::snapshot_meta& meta, bool keep);
+  void schedule_hint();
   void save_hint();
   /// See msg::log_source_actor (log_writer_streams.cpp).
   [[nodiscard]] msg::log_piece_ptr stream_entries(std::uint64_t from, std::uint64_t most_bytes);
@@ -164,6 +165,7 @@ private:
   std::string low_space_; ///< why only deletions are accepted; empty: all writes are
   std::optional<std::chrono::steady_clock::time_point> full_since_;
   std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds
+  std::chrono::steady_clock::duration last_sync_{0}; ///< of entries
   std::uint64_t syncs_ = 0;
   std::uint64_t longest_sync_us_ = 0;
   bool dead_ = false; ///< the fatal handler was called: do nothing any more
