@@ -101,10 +101,13 @@ struct finding_change {
   }
 };
 
+struct supervision_view; // messages/escalation.hpp
+
 struct health_sample {
   member_health_ptr health; ///< never null
   member_counters before;
   member_counters now;
+  std::shared_ptr<const supervision_view> supervision{}; ///< null while the supervisor is silent
 };
 
 struct health_history {

@@ -128,8 +128,12 @@ void health_monitor::take(msg::member_health report) {
   while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
     counters_.pop_front();
   record_.history.offer(*health_, counters_.back(), msg::wall_ms());
+  auto supervision = config_.supervision ? config_.supervision->get() : nullptr;
+  if (supervision &&
+      looked_.time_since_epoch() - supervision->made.time_since_epoch() > std::chrono::seconds(2))
+    supervision = nullptr;
   sample_ = std::make_shared<const msg::health_sample>(
-      msg::health_sample{health_, counters_.front(), counters_.back()});
+      msg::health_sample{health_, counters_.front(), counters_.back(), std::move(supervision)});
   judge(holds);
 }
 

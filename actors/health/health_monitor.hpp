@@ -14,6 +14,7 @@
 #include "actors/runtime/watched_value.hpp"
 #include "findings/finding_book.hpp"
 #include "messages/console_actor.hpp"
+#include "messages/escalation.hpp"
 #include "messages/notice.hpp"
 #include "messages/standby.hpp"
 
@@ -38,6 +39,7 @@ struct monitor_config {
   std::shared_ptr<journal> entries;
   /// The actors, under the names that people know.
   std::function<std::vector<msg::actor_row>(std::vector<msg::actor_row>)> named;
+  std::shared_ptr<const runtime::published<msg::supervision_view_ptr>> supervision{}; ///< may be null
 };
 
 class health_monitor : public std::enable_shared_from_this<health_monitor> {

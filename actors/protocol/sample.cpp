@@ -1,6 +1,7 @@
 #include "actors/protocol/sample.hpp"
 
 #include "actors/protocol/health_json.hpp"
+#include "actors/protocol/supervision_json.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
@@ -114,7 +115,8 @@ struct actor_line {
   double weight = 0; ///< the number under the key to sort by
 };
 
-actor_line actor_json(const actor_counters& now, const interval& span, std::string_view sort) {
+actor_line actor_json(const actor_counters& now, const interval& span, std::string_view sort,
+                      const msg::health_sample& sample) {
   const auto& row = now.row;
   const auto earlier =
       std::ranges::find_if(span.before.actors, [&](const auto& one) { return one.row.name == row.name; });
@@ -133,6 +135,8 @@ actor_line actor_json(const actor_counters& now, const interval& span, std::stri
   map("Actor", row.name, "Parent", row.parent, "Now", now.now, "LastError", row.last_error);
   map("State", row.state != "running" ? row.state : now.now.empty() ? "idle" : "working");
   map("Watches", row.watches, "WatchedBy", row.watched_by);
+  if (row.parent.empty() && sample.supervision)
+    out.raw("Supervision", supervision_json(*sample.supervision, *sample.health));
   double weight = 0;
   const auto figure = [&](std::string_view key, auto amount) {
     out.raw(key, rounded(static_cast<double>(amount)));
@@ -198,11 +202,11 @@ std::vector<console_line> sample_lines(const msg::health_answer& answer, std::si
                                        std::string_view sort) {
   if (!answer.sample)
     return {};
-  const auto& [health, before, now] = *answer.sample;
+  const auto& [health, before, now, supervision] = *answer.sample;
   const interval span{before, now};
   std::vector<actor_line> actors;
   for (const auto& actor : now.actors)
-    actors.push_back(actor_json(actor, span, sort));
+    actors.push_back(actor_json(actor, span, sort, *answer.sample));
   if (top != 0 && actors.size() > top) {
     std::ranges::stable_sort(actors, std::greater{}, &actor_line::weight);
     actors.resize(top);

@@ -195,6 +195,7 @@ std::shared_ptr<node::health_monitor> service::make_health_monitor() {
                    .limits = consensus_limits(settings_),
                    .supervised = settings_.supervised};
   config.entries = journal_;
+  config.supervision = supervision_;
   config.standby = standby_.handle();
   config.api = api_.handle();
   config.named = [this](std::vector<msg::actor_row> rows) { return named(std::move(rows)); };
