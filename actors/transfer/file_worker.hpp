@@ -49,7 +49,11 @@ public:
   /// Held by the life of the room that uses the disk; the next life waits until it is released. Loop thread only.
   std::weak_ptr<void> user;
   std::shared_ptr<root_state> root; ///< null until file_service needs it
-  mount_record plugin_mounts;       ///< of the plugin root; used by the one piece of work that copies plugins
+  /// Of the plugin root and the two folders of the tree, which may be on disks of their own. One update of the tree uses them
+  /// at a time.
+  mount_record plugin_mounts;
+  mount_record files_mounts;
+  mount_record isos_mounts;
 
 private:
   [[nodiscard]] boost::asio::thread_pool& pool(work_lane lane) {

@@ -44,11 +44,12 @@ void mount_record::record(const std::string& directory) {
 }
 
 std::string mount_record::missing_mount(const std::string& directory) const {
+  // The operator may have removed a mount that covered the original directory, or pointed a symbolic link elsewhere.
+  if (mounts_.empty() || (first_ && directory_id_of(directory) == first_))
+    return {};
   std::error_code error;
   const auto resolved = std::filesystem::weakly_canonical(directory, error);
-  // The operator may have pointed a symbolic link elsewhere, or removed a mount that covered the original directory.
-  if (error || (resolved != resolved_ && std::filesystem::exists(resolved, error)) ||
-      (first_ && directory_id_of(directory) == first_))
+  if (error || (resolved != resolved_ && std::filesystem::exists(resolved, error)))
     return {};
   for (const auto& [path, recorded] : mounts_) {
     if (kind_at(path) < recorded)

@@ -104,6 +104,16 @@ void correct_modes(file_disk& disk, const tree_reading& both, bool folders, comp
   }
 }
 
+/// Empty, or why the tree must not be written: a folder's disk is unmounted, and copies would fill the one below. Blocking.
+std::string unmounted_folder(file_worker& worker, const std::string& root) {
+  for (const auto& [name, mounts] :
+       {std::pair("/files", &worker.files_mounts), std::pair("/isos", &worker.isos_mounts)}) {
+    if (const auto mount = mounts->missing_mount(root + name); !mount.empty())
+      return mount + " is not mounted";
+  }
+  return {};
+}
+
 /// Empty, or what was wrong with the first plugin that could not be copied. Blocking.
 std::string copy_plugins_to(const std::string& root, mount_record& mounts, blob_store& blobs,
                             const msg::object_view& view) {
@@ -140,13 +150,16 @@ awaitable<void> tree_keeper::draw(std::vector<file_table::name> changed) {
   for (std::size_t at = 0; here && at < changed.size() && !facts_.closed; at += names_drawn_together) {
     const auto names = part_of(changed, at, names_drawn_together);
     auto work = [&disk = disk_, &blobs = blobs_, view, self = facts_.setup->self, names,
-                 newest = shared_times_of(names, table_, *view)] {
-      const auto [wanted, present] = tree_reader(disk, blobs, *view).read(names, newest);
+                 newest = shared_times_of(names, table_, *view), &worker = worker_,
+                 root = config_.file_root] {
+      const auto unmounted = unmounted_folder(worker, root);
+      const auto [wanted, present] =
+          unmounted.empty() ? tree_reader(disk, blobs, *view).read(names, newest) : tree_reading{};
       auto picture = plan_tree(wanted, present);
       auto edited = spare_edited(*view, present, picture);
       tree_drawer drawer(disk, blobs, self, msg::wall_ms());
       drawer.postpone_long_copies(); // downloads wait for this lane
-      auto trouble = drawer.carry_out(picture.steps);
+      auto trouble = unmounted.empty() ? drawer.carry_out(picture.steps) : unmounted;
       return std::tuple(std::move(trouble),
                         std::ranges::count(picture.steps, tree_step::kind::set_aside, &tree_step::what) > 0,
                         std::move(edited), drawer.take_completed(), drawer.take_postponed());
@@ -277,9 +290,15 @@ awaitable<void> tree_keeper::verify_copies(msg::view_ptr view, std::string path)
 }
 
 awaitable<std::set<std::string>> tree_keeper::draw_tree(msg::view_ptr view, bool verifying) {
-  auto compare = [&disk = disk_, &blobs = blobs_, view = std::move(view), verifying] {
-    const auto both = tree_reader(disk, blobs, *view).read_all();
+  auto compare = [&disk = disk_, &blobs = blobs_, view = std::move(view), verifying, &worker = worker_,
+                  root = config_.file_root] {
     auto out = std::make_shared<compared_tree>();
+    out->trouble = unmounted_folder(worker, root);
+    if (!out->trouble.empty())
+      return out;
+    worker.files_mounts.record(root + "/files");
+    worker.isos_mounts.record(root + "/isos");
+    const auto both = tree_reader(disk, blobs, *view).read_all();
     out->picture = plan_tree(both.wanted, both.present);
     out->edited = spare_edited(*view, both.present, out->picture);
     correct_modes(disk, both, verifying, *out);

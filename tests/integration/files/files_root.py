@@ -16,7 +16,7 @@ from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, own_id, quietly
 from console_tools import journal_of, life_of
 from harness import need_program, skip, wait_for
-from host_tools import findings, isolate_mounts, mounted
+from host_tools import findings, isolate_mounts, mounted, wait_finding
 from input_tools import equal
 from pair_tools import pair, run_apart, wait_whole
 from recovery_tools import Operator, content, download, is_active, upload
@@ -179,6 +179,21 @@ def test_standalone(place, _):
     equal(download(node, "files/kept"), files["files/kept"])
 
 
+def test_unmounted_folder(place, holdfast):
+    """Copies for a folder on another disk wait until that disk is mounted again."""
+    operator, node, files = Operator(place, holdfast), place.node(), {}
+    with mounted(root_of(node) / "isos") as folder:
+        node.start()
+        store(node, files, "isos/before.iso", 200_000)
+        wait_recovered(node, files)
+        unmount(folder)
+        store(node, files, "isos/meanwhile.iso", 200_000)
+        wait_finding(operator, node, "files-not-placed")
+        equal(os.listdir(folder), [])
+        subprocess.run(["mount", "-t", "tmpfs", "tmpfs", folder], check=True)
+        wait_recovered(node, files)
+
+
 def test_pair(place, _):
     """The active node relays from its standby. With an empty root, nothing is lost while the standby may have it."""
     (active, standby), files = pair(place), {}
@@ -219,5 +234,5 @@ def test_hung_disk(place, _):
 if __name__ == "__main__":
     isolate_mounts()
     need_program("mkfs.ext4")
-    TESTS = (test_failed_disk, test_standalone, test_pair, *sized((), (test_hung_disk,)))
+    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, *sized((), (test_hung_disk,)))
     run_apart(TESTS, *sys.argv[1:3], chosen=sys.argv[3:])
