@@ -18,6 +18,8 @@ constexpr auto digest_every = std::chrono::milliseconds(500);
 /// What the actor vip and the API last said counts for so long.
 constexpr auto fitness_counts_for = std::chrono::seconds(2);
 constexpr auto unreached_counts_for = std::chrono::seconds(3);
+/// For so long a member whose digests have ended counts as faulty, and then as unknown.
+constexpr auto silence_counts_for = std::chrono::seconds(10);
 /// A change of the leader is put down to what the active member announced within this time.
 constexpr auto cause_counts_for = std::chrono::seconds(5);
 /// Writes wait while a hand-over is tried, so one that failed is not tried again at once.
@@ -163,8 +165,16 @@ void consensus_impl::confirm_drains() {
 }
 
 std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member) const {
-  const auto* digest = digests_.of(member, now());
-  return digest != nullptr ? std::optional(*digest) : std::nullopt;
+  if (const auto* digest = digests_.of(member, now()))
+    return *digest;
+  // Entries can pass without `links`, but digests cannot. Release 0.1.0 may send none at all.
+  const auto* last = digests_.of(member, now(), silence_counts_for);
+  if (last == nullptr || last->fit_alone)
+    return std::nullopt;
+  auto silent = *last;
+  silent.faults.add(msg::part::links);
+  silent.cannot_serve = true;
+  return silent;
 }
 
 std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
@@ -182,8 +192,8 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
 }
 
 bool consensus_impl::is_more_capable(raft::node_id member) const {
-  const auto* digest = digests_.of(member, now());
-  return digest == nullptr || offers_more(*digest, own_);
+  const auto digest = digest_of(member);
+  return !digest || offers_more(*digest, own_);
 }
 
 /// For a leader that could serve; one that cannot follows next_activation_step(). True when a hand-over began.
@@ -333,11 +343,14 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
     replicas.push_back({member.voter && replicates && duties.has(msg::duty::store_writes),
                         !member.observer && serves, digest.unheard});
   }
+  // The routes that `cluster` published before its fault stay right while this member is active.
+  const auto obstacles =
+      active_node() == core_->self() ? own_.faults.without({msg::part::cluster}) : own_.faults;
   if (deletions_only_)
     into.write_refusal = msg::low_space_refusal;
   else if (config_.gate->bar() != msg::write_bar::none)
     into.write_refusal = to_string(config_.gate->bar());
-  else if (blocks_activation(own_.faults))
+  else if (blocks_activation(obstacles))
     into.write_refusal = own_figures_;
   else if (storing * 2 <= into.voters)
     into.write_refusal = "no majority replicates the log";
