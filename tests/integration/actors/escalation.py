@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 """The leader's supervisor repairs the actors of other members, step by step, and never at the cost of the quorum.
 
-    escalation.py DAEMON [TEST...]
+    escalation.py DAEMON CLI [TEST...]
 """
 import re
 import sys
 
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, own_id, quietly, run_tests, term_of
+from cluster_tools import Cli, expect, own_id, quietly, run_tests, term_of
 from console_tools import kept_failing, life_of
 from harness import Workplace, wait_for
 
@@ -28,6 +28,11 @@ def journal(node):
     return "".join(path.read_text() for path in sorted((node.root / "journal").iterdir()))
 
 
+def shows(console, node, patterns):
+    screen = console.run(node, "console", "supervision", "--once")[1]
+    return all(re.search(pattern, screen) for pattern in patterns)
+
+
 def form(place):
     cluster = Cluster(place, extra=(*STEADY, "--supervised")).form()
     active = cluster.active()
@@ -35,7 +40,7 @@ def form(place):
     return cluster, active, *(node for node in cluster.nodes if node is not active)
 
 
-def test_every_step(daemon):
+def test_every_step(daemon, _):
     with Workplace(daemon) as place:
         cluster, active, victim, _ = form(place)
         term, leader = term_of(active), name_of(cluster, active)
@@ -50,17 +55,21 @@ def test_every_step(daemon):
         expect(term_of(active) == term, "the repair of a passive member caused an election")
 
 
-def test_quorum_is_kept(daemon):
+def test_quorum_is_kept(daemon, cli):
     with Workplace(daemon) as place:
         cluster, active, victim, absent = form(place)
         absent.kill()
         with kept_failing(victim, "api"):
             wait_for(lambda: "the cluster cannot spare it now" in journal(victim), 30, "the restart to be refused")
             cluster.put(active, "written", "with the vote of a member that has no API")
+            console = Cli(cli, place.path / "home")
+            shown = (r"cannot: serve-requests, serve-files, administer", r"\n +api +failed +\d+ +api has used up its restarts",
+                     f"The supervisor of {name_of(cluster, active)} revives api on {name_of(cluster, victim)}")
+            wait_for(lambda: shows(console, active, shown), 20, "the console to show the member that it cannot reach")
         expect(victim.process.poll() is None, "the daemon exited")
 
 
-def test_stuck_but_not_suspended(daemon):
+def test_stuck_but_not_suspended(daemon, _):
     with Workplace(daemon) as place:
         cluster, former, *_ = form(place)
         former.client().call("POST", "system/actors/rotation/suspend")
@@ -72,7 +81,7 @@ def test_stuck_but_not_suspended(daemon):
         expect(life_of(former, "rotation") == ("suspended", 0), "the suspension was overridden")
 
 
-def test_failed_member_does_not_win(daemon):
+def test_failed_member_does_not_win(daemon, _):
     with Workplace(daemon) as place:
         cluster = Cluster(place, extra=STEADY).form()
         active = cluster.active()
@@ -87,4 +96,4 @@ def test_failed_member_does_not_win(daemon):
 
 
 if __name__ == "__main__":
-    run_tests([test for name, test in list(globals().items()) if name.startswith("test_")], sys.argv[1], chosen=sys.argv[2:])
+    run_tests([test for name, test in list(globals().items()) if name.startswith("test_")], *sys.argv[1:3], chosen=sys.argv[3:])

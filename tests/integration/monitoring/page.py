@@ -137,6 +137,7 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     admin.call("PUT", "kv/app/secret?sealed=true", "hidden")
     views = {"overview": "Recent events", "members": "Links between members", f"members/{own_id(active)}": "ConsensusID",
              "actors": "log_writer", "actors/server-2/consensus": "Watched by", "address": "holds it", "files": MARKUP,
+             "supervision": "supervises all members",
              "keys": "app/secret", "keys/app/marked": MARKUP, "keys/app/secret": "The value is sealed", "services": "No member has",
              "objects/profiles": MARKUP, "objects/profiles/marked": MARKUP, "journal": "server-3", "logs": MARKUP, "writes": "profiles"}
     judged = 0
