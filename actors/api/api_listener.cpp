@@ -1,6 +1,8 @@
 #include "actors/api/api_listener.hpp"
 
+#include "actors/api/forward/agent_exchange.hpp"
 #include "actors/api/forward/forward_rules.hpp"
+#include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
 #include "messages/vip.hpp"
@@ -46,16 +48,31 @@ runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_e
   } catch (const std::exception& error) {
     if (!runtime::is_cancellation(error))
       throw;
-    throw net::request_cancelled{
+    auto response =
         to_response(only_reads(head) ? unavailable(head.method_name, "The API is restarting; try again")
-                                     : outcome_unknown(head.method_name))};
+                                     : outcome_unknown(head.method_name));
+    if (connected_to_agent_proxy(head))
+      response = retried_by_agent(head, std::move(response));
+    throw net::request_cancelled{std::move(response)};
   }
+}
+
+/// True in a cluster or pair, and while there is no instance to ask.
+bool can_fail_over(api_instance* instance) {
+  if (instance == nullptr)
+    return true;
+  const auto& shared = instance->shared();
+  const auto routing = shared.routing ? shared.routing() : nullptr;
+  const auto place = shared.place ? shared.place() : nullptr;
+  return (routing && routing->clustered) || (place && place->paired);
 }
 
 net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
                                browser_options browsers) {
   return [slot = std::move(slot), browsers = std::move(browsers)](
              std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
+    if (connected_to_agent_proxy(exchange->head()))
+      exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
     if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
       own = preflight_answer(exchange->head());

@@ -214,6 +214,11 @@ void http_connection::start_answer(std::string& out, const http_response& respon
   line.length = length;
   line.framing = framing;
   line.version = parser_ && parser_->is_header_done() ? parser_->version() : 11;
+  const bool handler_closes = std::ranges::any_of(response.headers, [](const auto& field) {
+    return field.first == "Connection" && field.second == "close";
+  });
+  if (handler_closes)
+    close_after_ = shared_->has_single_use_clients = true;
   close_for_stop();
   line.close = must_close();
   line.date = shared_->date;

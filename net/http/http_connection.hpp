@@ -51,6 +51,8 @@ struct http_shared {
     std::chrono::steady_clock::time_point next;
   };
   std::optional<closing_turns> turns;
+  /// A handler has sent "Connection: close". Its clients connect for every request and may not survive a reset.
+  bool has_single_use_clients = false;
   bool offers_fast_path = true;
   bool stopping = false;
   bool orphaned = false;                     ///< the server is gone: connections end without it

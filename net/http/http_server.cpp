@@ -2,6 +2,7 @@
 
 #include "net/http/http_connection.hpp"
 #include "net/http/websocket_session.hpp"
+#include "net/syn_filter.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 
@@ -32,7 +33,8 @@ std::chrono::milliseconds tick_of(const http_limits& limits) {
 
 struct http_server::state : std::enable_shared_from_this<http_server::state> {
   explicit state(std::shared_ptr<http_shared> common)
-      : shared(std::move(common)), sweep_timer(shared->executor), tick(tick_of(shared->limits())) {}
+      : shared(std::move(common)), sweep_timer(shared->executor), tick(tick_of(shared->limits())),
+        filter_timer(shared->executor) {}
 
   std::shared_ptr<http_shared> shared;
   std::list<tcp::acceptor> acceptors;
@@ -45,11 +47,15 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   std::map<std::string, tcp::acceptor*> floating; ///< others of them, by IP
   std::vector<std::string> vacated_ips;
   steady_clock::time_point vacated_until{};
+  asio::steady_timer filter_timer; ///< removes the SYN filter
+  /// While vacate_all() waits behind a SYN filter: connections whose handshake had begun before the filter was set.
+  std::weak_ptr<std::vector<std::shared_ptr<http_connection>>> late_arrivals;
 
   [[nodiscard]] bool is_vacated(http_connection& one) const {
     return std::ranges::any_of(vacated_ips, [&one](const auto& ip) { return one.arrived_at(ip); });
   }
   tcp::acceptor& open_acceptor(const net_address& where, bool nonlocal);
+  bool ignore_new_connections(std::chrono::milliseconds span);
   void take(tcp::socket socket);
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
   void take_waiting();
@@ -111,13 +117,31 @@ void http_server::state::cut_late() {
   }
 }
 
+/// Drops SYNs to the vacated addresses for `span`. Their retransmissions reach the next holder.
+bool http_server::state::ignore_new_connections(std::chrono::milliseconds span) {
+  bool all = true;
+  for (auto& acceptor : acceptors)
+    all = (!acceptor.is_open() || drop_syns(acceptor.native_handle(), vacated_ips)) && all;
+  filter_timer.expires_after(span);
+  filter_timer.async_wait([self = shared_from_this()](error_code ec) {
+    for (auto& acceptor : self->acceptors)
+      if (!ec && acceptor.is_open())
+        accept_syns(acceptor.native_handle());
+  });
+  return all;
+}
+
 void http_server::state::take(tcp::socket socket) {
   auto& common = *shared;
   ++common.stats.accepted;
   start_sweep();
   auto connection = std::make_shared<http_connection>(shared, std::move(socket));
-  if (steady_clock::now() < vacated_until && is_vacated(*connection))
-    return connection->reset(); // before the handshake, so the client knows that it sent no request
+  if (steady_clock::now() < vacated_until && is_vacated(*connection)) {
+    const auto admitted = late_arrivals.lock();
+    if (!admitted)
+      return connection->reset(); // before the handshake, so the client knows that it sent no request
+    admitted->push_back(connection);
+  }
   connection->at = common.open.insert(common.open.end(), connection);
   asio::co_spawn(common.executor, connection->run(),
                  [common_ptr = shared, connection](std::exception_ptr error) {
@@ -237,6 +261,7 @@ http_server::~http_server() {
   state_->shared->orphaned = true;
   state_->shared->open.clear();
   state_->sweep_timer.cancel();
+  state_->filter_timer.cancel();
 }
 
 tcp::acceptor& http_server::state::open_acceptor(const net_address& where, bool nonlocal) {
@@ -311,19 +336,26 @@ asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseco
 
 asio::awaitable<void> http_server::vacate_all(std::vector<std::string> ips, std::chrono::milliseconds limit) {
   constexpr auto removal_time = std::chrono::milliseconds(100);
+  // Longer than an address script should take, and shorter than the second until a SYN is sent again.
+  constexpr auto filter_time = std::chrono::milliseconds(900);
   const auto self = state_;
   const auto end = steady_clock::now() + limit;
   const auto patient_until = steady_clock::now() + std::chrono::milliseconds(20);
   self->vacated_ips = std::move(ips);
   self->vacated_until = end + removal_time;
-  std::vector<std::shared_ptr<http_connection>> affected;
+  const auto list = std::make_shared<std::vector<std::shared_ptr<http_connection>>>();
+  auto& affected = *list;
+  // A reset lets other clients retry sooner, so SYNs are dropped only where some client depends on it.
+  const bool filtered = self->shared->has_single_use_clients && self->ignore_new_connections(filter_time);
+  if (filtered)
+    self->late_arrivals = list;
   std::ranges::copy_if(self->shared->open, std::back_inserter(affected),
                        [&self](const auto& one) { return self->is_vacated(*one); });
   asio::steady_timer pause(self->shared->executor);
   for (;;) {
     const bool patient = steady_clock::now() < patient_until;
     std::erase_if(affected, [patient](const auto& one) { return one->wind_down(patient); });
-    if (affected.empty() || self->dead || steady_clock::now() >= end)
+    if ((affected.empty() && !(filtered && patient)) || self->dead || steady_clock::now() >= end)
       break;
     pause.expires_after(std::chrono::milliseconds(1));
     co_await pause.async_wait(use_awaitable);

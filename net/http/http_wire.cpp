@@ -87,7 +87,7 @@ void append_head(std::string& out, const answer_head& head) {
     for (const auto& [name, value] : *head.headers) {
       const bool length = beast::iequals(name, "content-length");
       own_length = own_length || length;
-      if (!length || !chunked)
+      if ((!length || !chunked) && name != "Connection") // head.close decides that
         append_field(out, name, value);
     }
   if (head.framing == body_framing::sized && !own_length)

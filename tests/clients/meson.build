@@ -4,9 +4,12 @@ foreach t : [
   ['clients: objects, lists and packs', 'one_node.py', [holdfast_exe]],
   ['clients: task lists, pools, whoami', 'machines.py', []],
   ['clients: members, links, watches', 'members.py', [holdfast_exe]],
+  ['clients: responses to the proxy of an agent', 'agent_proxy.py', []],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: 'integration', timeout: 150)
 endforeach
 test('clients: a day with the Python client', python, suite: ['integration', 'soak'], timeout: 150,
   args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'])
+test('clients: jobs of the real agent survive failovers', python, suite: ['integration', 'soak'], timeout: 900,
+  args: [files('real_agent.py'), holdfastd_exe], is_parallel: false)
 endif

@@ -1,6 +1,7 @@
 #include "actors/api/fast/fast_path.hpp"
 
 #include "actors/api/fast/fast_session.hpp"
+#include "actors/api/http/agent_proxy.hpp"
 #include "actors/runtime/clock.hpp"
 
 #include <algorithm>
@@ -17,7 +18,8 @@ bool is_plain(const net::http_head& head) {
   const auto is_common = [](const auto& field) {
     return std::ranges::find(common, field.first) != common.end();
   };
-  return head.peer_node.empty() && head.query.empty() && std::ranges::all_of(head.headers, is_common);
+  return head.peer_node.empty() && head.query.empty() && std::ranges::all_of(head.headers, is_common) &&
+         !connected_to_agent_proxy(head);
 }
 
 // It names the workers only so that its work is metered: a request on the fast path leaves before it would use one.

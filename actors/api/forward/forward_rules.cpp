@@ -1,5 +1,6 @@
 #include "actors/api/forward/forward_rules.hpp"
 
+#include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "net/http/http_status.hpp"
 
@@ -142,6 +143,8 @@ header_list forwarded_request_headers(const net::http_head& head) {
     if (!ours && !hop_by_hop(name) && !listed(named, name))
       out.emplace_back(name, value);
   }
+  if (connected_to_agent_proxy(head))
+    out.emplace_back(agent_proxy_header, "1");
   out.emplace_back(client_header, head.peer);
   return out;
 }

@@ -1,5 +1,6 @@
 #include "actors/api/http/router.hpp"
 
+#include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
@@ -274,6 +275,8 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     answer = co_await std::get<plain_handler>(hit.found->run)(ctx);
     ctx.tell_copies(answer);
     note_if_written(ctx, received_ns, answer);
+    if (answer.status == response_already_sent)
+      co_return;
   } catch (const api_error& refusal) {
     answer = to_response(refusal.body());
     if (answer.status == http_status::method_not_allowed)

@@ -122,6 +122,11 @@ write_plan plan_log_append(const msg::view_ptr& view, const std::string& job, co
   return plan;
 }
 
+void require_log_room(const msg::object_view& view, const std::string& job, const std::string& method,
+                      std::size_t bytes) {
+  check_room(view, read_log_head(view, job), job, method, bytes);
+}
+
 bool is_log_full(const msg::object_view& view, std::string_view job, std::size_t more) {
   return read_log_head(view, job).size + more > most_logged;
 }

@@ -56,6 +56,10 @@ struct log_writer {
                                          const std::string& method, std::string_view bytes,
                                          const log_writer& by);
 
+/// Throws the 413 or 507 with which plan_log_append() would refuse that many bytes.
+void require_log_room(const msg::object_view& view, const std::string& job, const std::string& method,
+                      std::size_t bytes);
+
 /// True when that many bytes more would be refused with 413 until a part of the log has left the store.
 [[nodiscard]] bool is_log_full(const msg::object_view& view, std::string_view job, std::size_t more);
 

@@ -2,7 +2,9 @@
 
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/files/upload_body.hpp"
+#include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/rebar/jobs/job_actions.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
@@ -10,6 +12,7 @@
 #include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/jobs/log_reader.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "net/http/http_status.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -78,6 +81,28 @@ awaitable<void> wait_for_log_room(request_context& ctx, const std::string& key, 
   }
 }
 
+/// Sends the headers of a 202 at once and completes its body when the write has committed. If the write fails, or this
+/// host is lost meanwhile, the body stays incomplete, which is the only failure that the agent retries.
+awaitable<http_response> write_behind_headers(request_context& ctx, planner plan) {
+  int pieces = 0;
+  std::function<awaitable<std::string>()> next = [&]() -> awaitable<std::string> {
+    if (++pieces != 2)
+      co_return std::string(pieces == 1 ? "{" : "");
+    try {
+      co_await run_write(ctx, std::move(plan));
+    } catch (const api_error&) {
+      throw net::request_cancelled{};
+    } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
+      throw net::request_cancelled{log_handler_failure(ctx.head(), failure)};
+    }
+    co_return std::string("}");
+  };
+  auto accepted = json_response({}, http_status::accepted);
+  co_await ctx.exchange->respond_stream(std::move(accepted), 2, std::move(next));
+  co_return json_response({}, response_already_sent);
+}
+
 awaitable<http_response> put_log(request_context& ctx) {
   const std::string key(ctx.param("key"));
   const auto& head = ctx.head();
@@ -93,6 +118,24 @@ awaitable<http_response> put_log(request_context& ctx) {
   planner plan = [&](const msg::view_ptr& view) {
     return plan_log_append(view, key, head.method_name, bytes, by);
   };
+  // A stored response must have the same status when it is sent again.
+  if (connected_to_agent_proxy(head) && !bytes.empty() && head.header("idempotency-key").empty()) {
+    {
+      const auto view = co_await ctx.view(msg::consistency::local);
+      require_log_room(*view, key, head.method_name, bytes.size());
+    }
+    auto sent = co_await write_behind_headers(ctx, std::move(plan));
+    co_return sent;
+  }
+  auto answer = co_await run_write(ctx, std::move(plan));
+  co_return answer;
+}
+
+awaitable<http_response> create_job(request_context& ctx) {
+  auto body = co_await ctx.json_body();
+  const auto request = write_request_of(ctx, kind_of(ctx), {}, std::move(body));
+  const auto plan_with = sent_by_agent_proxy(ctx.head()) ? plan_job_for_agent : plan_create;
+  planner plan = [&request, plan_with](const msg::view_ptr& view) { return plan_with(view, request); };
   auto answer = co_await run_write(ctx, std::move(plan));
   co_return answer;
 }
@@ -124,6 +167,12 @@ void add_job_routes(router& routes) {
   routes.add({http_method::get, "jobs/{key}/log", get, raw_handler{get_log}});
   routes.add(http_method::put, "jobs/{key}/log", admit::right("jobs", "log", "key"), put_log);
   routes.add(http_method::get, "jobs/{key}/actions", get, get_actions);
+  // Added before the generic route of the same pattern, so it takes precedence.
+  routes.add({.method = http_method::post,
+              .pattern = "jobs",
+              .who = admit::part_of_right("jobs", "create"),
+              .run = plain_handler(create_job),
+              .fast = true});
   routes.add(http_method::del, "jobs", admit::part_of_right("jobs", "delete"), purge);
 }
 

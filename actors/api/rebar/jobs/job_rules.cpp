@@ -143,6 +143,29 @@ void put_plain(transaction_draft& draft, std::string_view prefix, std::string_vi
   draft.forget_if_unchanged(prefix, key);
 }
 
+/// The machine's current job, if it has not started and is the one that this request would have created.
+msg::object_ref unstarted_job(const msg::object_view& view, const write_request& request) {
+  const auto asked = decode_object(*request.desc, request.method, request.body);
+  const auto machine_key = json::text_at(asked, "Machine");
+  refuse_foreign_object(request.asker, machine_key);
+  const auto stored_machine = view.get("machines", machine_key);
+  if (!stored_machine)
+    return nullptr;
+  const auto machine = json::parse(stored_machine->json);
+  if (!machine || !json::flag_at(*machine, "Runnable"))
+    return nullptr;
+  const auto key = json::text_at(*machine, "CurrentJob");
+  auto stored = view.get("jobs", key);
+  if (!stored)
+    return nullptr;
+  const auto job = json::parse(stored->json);
+  if (!job || json::text_at(*job, "Machine") != machine_key || json::text_at(*job, "State") != "created" ||
+      !stands_at(*machine, *job) || json::text_at(*job, "Context") != json::text_at(asked, "Context") ||
+      (request.asker != nullptr && request.asker->hidden("jobs", key)))
+    return nullptr;
+  return stored;
+}
+
 struct old_job {
   std::string key;
   std::int64_t ended_s = 0;
@@ -253,6 +276,20 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   plan.body = *draft.get("jobs", job_key);
   plan.tx = draft.take();
   return plan;
+}
+
+write_plan plan_job_for_agent(const msg::view_ptr& view, const write_request& request) {
+  try {
+    return plan_create(view, request);
+  } catch (const api_error& refusal) { // a 409 comes after the check of permissions
+    const auto job = refusal.body().code == http_status::conflict ? unstarted_job(*view, request) : nullptr;
+    if (!job)
+      throw;
+    write_plan plan;
+    plan.status = http_status::accepted;
+    plan.body = std::string(job->json);
+    return plan;
+  }
 }
 
 void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,

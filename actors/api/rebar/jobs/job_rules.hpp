@@ -26,6 +26,11 @@ namespace holdfast::api {
 [[nodiscard]] write_plan plan_new_job(transaction_draft draft, const write_request& request,
                                       json::document& job);
 
+/// POST jobs from an agent. As plan_create(), but a current job that is still `created` is returned with 202 instead of
+/// 409: the agent has lost the response that created it, and would answer a 409 by failing the job. Only one client can
+/// change the job to `running`, so the task still runs once.
+[[nodiscard]] write_plan plan_job_for_agent(const msg::view_ptr& view, const write_request& request);
+
 /// What a changed State brings with it: StartTime and EndTime in the job; a failed job makes its machine not
 /// Runnable, the end of the last task completes the machine's workflow.
 void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,
