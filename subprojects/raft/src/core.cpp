@@ -183,6 +183,7 @@ void core::handle(const ev::link_up& e) {
   progress* p = lead ? lead->find(e.peer) : nullptr;
   if (!p)
     return;
+  p->latency.cancel(); // the time without a link says nothing about its disk
   if (p->state == progress_state::snapshot) {
     offer_snapshot(*p);
     return;

@@ -240,6 +240,9 @@ void core::own_vote_is_durable() {
     return;
   const auto slower = std::max<std::int64_t>(1, (now_ - c.began) / quick_disk);
   election_deadline_ = std::min(election_deadline_, now_ + c.retry * slower);
+  // An attempt that began before slow voters can respond would depose the winner of this one.
+  if (const duration took = now_ - c.began; took > limits_.slow_write_limit())
+    election_deadline_ = now_ + std::min(took * 3 / 2, limits_.slow_disk_memory) + c.retry;
   c.retry = duration{0};
 }
 
@@ -257,7 +260,11 @@ void core::yield_to(node_id candidate) {
     return;
   }
   yielded_ = true;
-  election_deadline_ = std::max(election_deadline_, now_ + ties_.between(split_retry_min, split_retry_max));
+  // The candidate asks for votes only after its own is durable, and its disk may be as slow as this one.
+  const bool slow = last_write_ > limits_.slow_write_limit();
+  const duration own_vote = slow ? std::min(last_write_, limits_.slow_disk_memory) : duration{0};
+  election_deadline_ =
+      std::max(election_deadline_, now_ + own_vote + ties_.between(split_retry_min, split_retry_max));
 }
 
 void core::on(const message& m, const vote_request& b) {

@@ -76,6 +76,8 @@ void core::handle(const ev::persisted& e) {
   while (!persists_.empty() && persists_.front().sequence <= e.sequence) {
     const pending_persist& done = persists_.front();
     durable_ = std::max(durable_, done.last);
+    if (done.state || done.last != index_t{})
+      last_write_ = now_ - done.issued;
     if (done.state)
       durable_state_ = *done.state;
     persists_.pop_front();
@@ -94,21 +96,16 @@ duration core::disk_wait() const {
   return persists_.empty() ? duration{0} : now_ - persists_.front().issued;
 }
 
-/// The silence of a peer says nothing about its disk, so it is not measured.
 void core::measure_peers() {
-  for (progress& p : leading()->peers) {
-    if (recently_heard(p))
-      p.latency.observe(p.match, log_.last_index(), now_, limits_.slow_disk_memory);
-    else
-      p.latency.cancel();
-  }
+  for (progress& p : leading()->peers)
+    p.latency.observe(p.match, log_.last_index(), now_, limits_.slow_disk_memory);
 }
 
-/// Whether a quorum without this leader has recently stored every entry within `limit`.
+/// Whether a quorum without this leader is ahead of its disk, and has recently stored every entry within `limit`.
 bool core::others_store_within(duration limit) const {
   return has_quorum(members(), [&](node_id id) {
     const progress* p = leading()->find(id);
-    return p && !p->recovering && recently_heard(*p) &&
+    return p && !p->recovering && recently_heard(*p) && p->match > durable_ &&
            p->latency.recent(now_, limits_.slow_disk_memory) <= limit;
   });
 }

@@ -53,11 +53,11 @@ void latency_meter::observe(index_t match, index_t last, instant now, duration m
   if (awaited_ != index_t{} && match >= awaited_) {
     awaited_ = {};
     const sample fresh{now - since_, now};
-    if (now - period_began_ >= memory) {
+    if (now - period_began_ >= memory / 2) {
       period_began_ = now;
       previous_ = std::exchange(current_, fresh);
-    } else if (fresh.took >= current_.took) {
-      current_ = fresh;
+    } else {
+      current_ = {std::max(current_.took, fresh.took), now};
     }
   }
   if (awaited_ == index_t{} && match < last) {

@@ -357,6 +357,7 @@ private:
 
   std::uint64_t persist_sequence_ = 0;
   std::deque<pending_persist> persists_;
+  duration last_write_{0}; ///< how long the newest finished persist of entries or state took
   std::deque<pending_proposal> proposals_;
   std::optional<instant> outcome_deadline_; ///< set while no longer the leader that took the proposals
   forwarded_reads forwarded_;

@@ -61,8 +61,8 @@ private:
   };
   index_t awaited_; ///< 0: no measurement is running
   instant since_;
-  instant period_began_; ///< a period lasts `memory`
-  sample current_;       ///< the longest of this period
+  instant period_began_; ///< a period lasts half of `memory`
+  sample current_;       ///< the longest of this period, and when its last one ended
   sample previous_;      ///< and of the one before
 };
 
