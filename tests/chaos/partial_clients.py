@@ -1,0 +1,118 @@
+"""The clients of partial_failures.py: one for each service. They are both the load and the probes."""
+import itertools
+import json
+import time
+
+from cluster_harness import TRANSPORT
+from cluster_tools import own_id, quietly
+from partial_table import SERVICES, Offer
+from recovery_tools import content
+from workload import Workload
+
+FILE_SIZE = 70_000  # bytes; too large to travel in the log
+FIRST = "first"  # the object and the file that every member has before the fault
+BINARY = {"Content-Type": "application/octet-stream"}
+INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75}  # s between requests
+
+
+class Refused(Exception):
+    pass
+
+
+def call(client, method, path, body=None, headers=None):
+    status, _, data = client.request(method, f"/api/v3/{path}", body, headers)
+    if status >= 300:
+        raise Refused(status, f"{method} {path}: {data[:200].decode(errors='replace')}")
+    return data
+
+
+class Clients(Workload):
+    def __init__(self, site):
+        super().__init__(len(SERVICES))
+        self.site = site
+        self.offer = Offer()
+        self.timeout = 1.0  # s; short, because a connection to the previous holder of the virtual IP gets no reset
+        self.attempts = {service: [] for service in SERVICES}  # (end, error text or None)
+        self.objects, self.files = [FIRST], [FIRST]  # acknowledged
+        self.violations = []
+        self.last_member = own_id(site.nodes[-1])
+        client = site.client(site.rig.vip)
+        call(client, "POST", "profiles", {"Name": FIRST})
+        call(client, "POST", f"files/{FIRST}", content(FIRST, FILE_SIZE), BINARY)
+
+    def work(self, number):
+        service = SERVICES[number]
+        own_addresses = itertools.cycle(node.address for node in self.site.nodes)
+        client, served = self.site.client(self.site.rig.vip), time.monotonic()
+        for count in itertools.count():
+            if self.ended.wait(INTERVAL[service]):
+                return
+            if self.offer.at_vip != (client.address == self.site.rig.vip) or not client.connection:
+                client.close()
+                client.address = self.site.rig.vip if self.offer.at_vip else next(own_addresses)
+            client.timeout = self.timeout + min((time.monotonic() - served) / 5, 4)  # the host may be busy
+            if client.connection and client.connection.sock:
+                client.connection.sock.settimeout(client.timeout)
+            try:
+                getattr(self, service)(client, count)
+                served = time.monotonic()
+                self.attempts[service].append((served, None))
+            except (Refused, *TRANSPORT) as error:
+                client.close()
+                self.attempts[service].append((time.monotonic(), f"{client.address}: {error!r}"))
+
+    def fetch(self, client, path):
+        try:
+            return call(client, "GET", path)
+        except Refused as refusal:
+            if refusal.args[0] == 404:
+                self.violations.append(f"{path} was acknowledged, but {client.address} returned 404")
+            raise
+
+    def read(self, client, _):
+        self.fetch(client, f"profiles/{self.objects[-1]}")
+
+    def write(self, client, count):
+        call(client, "POST", "profiles", {"Name": f"w{count}"})
+        self.objects.append(f"w{count}")
+
+    def download(self, client, _):
+        if self.fetch(client, f"files/{FIRST}") != content(FIRST, FILE_SIZE):
+            self.violations.append("a download returned wrong bytes")
+
+    def upload(self, client, count):
+        call(client, "POST", f"files/u{count}", content(f"u{count}", FILE_SIZE), BINARY)
+        self.files.append(f"u{count}")
+
+    def admin(self, client, count):
+        """Needs `cluster`, `rotation` and `standby`. The last member stays the least preferred."""
+        call(client, "POST", "system/consensus/priorities", {"Member": self.last_member, "Priority": 50 + count % 2})
+        call(client, "GET", "system/consensus/roots")
+        call(client, "GET", "system/standby")
+
+    def errors(self, service, since):
+        """Of each attempt that ended after that moment; None stands for a success."""
+        return [error for at, error in self.attempts[service] if at > since]
+
+    def unsteady(self, service, since, seconds):
+        """Why the service has not worked without a failure for so many seconds, or None."""
+        attempts = [(at, error) for at, error in self.attempts[service] if at > since]
+        streak = [at for at, _ in itertools.takewhile(lambda attempt: not attempt[1], reversed(attempts))]
+        if streak and streak[0] - streak[-1] >= seconds and time.monotonic() - streak[0] < self.timeout + 1:
+            return None
+        return next((error for _, error in reversed(attempts) if error), "no response")
+
+    def longest_outage(self, services, since):
+        """Seconds without a success of one of these services, including the pause between two requests."""
+        moments = ([since, *(at for at, error in self.attempts[service] if at > since and not error), time.monotonic()]
+                   for service in services)
+        return max((later - earlier for one in moments for earlier, later in itertools.pairwise(one)), default=None)
+
+    def missing_on(self, node):
+        """The acknowledged objects and files that this member does not have itself."""
+        objects, files = list(self.objects), list(self.files)
+        listed = quietly(lambda: node.client(timeout=10).request("GET", "/api/v3/profiles?consistency=local"))
+        stored = {one["Name"] for one in json.loads(listed[2])} if listed and listed[0] == 200 else set()
+        tree = node.disks["file-root"].path / "files"
+        return [name for name in objects if name not in stored] + \
+            [f"files/{name}" for name in files if quietly((tree / name).read_bytes) != content(name, FILE_SIZE)]
