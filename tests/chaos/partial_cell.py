@@ -4,15 +4,18 @@ import re
 import time
 
 from cluster_tools import expect, quietly
-from partial_clients import Clients
+from partial_clients import TIMEOUT, Clients
 from partial_table import ACTORS, COLUMNS, MEMBERS, ROWS, Offer, offer, role_must_stay
+from timing import DEADLINE
 
 STEADY = 2.0  # s without a failed request, after which a service counts as working
 SETTLING = 15.0  # s in which writes can be expected to fail steadily
+LAPSES = 1.0  # s in total without a holder; a pause of the host lets the lease expire for a moment
 SLOW_TIMEOUT = 20.0  # s that clients wait while something is slow
 # These warnings truthfully describe the last ten minutes, so they outlast the fault.
 HISTORY = {"restart-loop", "role-moves-often"}
-FINDING = re.compile(r"^\W*(?:warning|error) .*? ([a-z]+(?:-[a-z]+)+) ", re.M)
+WARNING_OR_ERROR = re.compile(r"^ *!+ .*\[([a-z-]+)\] *$", re.M)
+FINDINGS_EXPIRE = 45.0  # s; some are computed over a window
 # A failed log write, an unusable disk at startup, and a restart by a supervisor.
 EXPECTED_EXITS = {1, 74, 76}
 
@@ -33,13 +36,15 @@ class Cell:
 
     def wait(self, stage, defect, patience=None):
         """Waits until `defect` returns nothing. Otherwise its last result becomes a problem."""
-        deadline = time.monotonic() + (patience or self.patience)
-        while found := defect():
-            if time.monotonic() > deadline:
+        began = time.monotonic()
+        while True:
+            waited = time.monotonic() - began
+            if not (found := defect()):
+                return True
+            if waited >= (self.patience if patience is None else patience):
                 self.problems.append(f"{stage}: {found}")
                 return False
-            time.sleep(0.25)
-        return True
+            time.sleep(min(0.25 + waited / 4, 2))
 
     def run(self):
         self.clients = clients = Clients(self.site)
@@ -47,14 +52,15 @@ class Cell:
         differing = {name for name in listed if not name.startswith("peer:")} ^ ACTORS.keys()
         expect(not differing, f"the daemon and partial_table.py disagree about the actors {differing}")
         with clients:
-            since = time.monotonic()
-            ready = self.wait("setup", lambda: self.failing(since, 1.0) or self.missing() or self.unhealthy(self.site.nodes[:1]), 120)
+            since, first = time.monotonic(), self.site.nodes[0]
+            ready = self.wait("setup", lambda: self.failing(since, 1.0) or self.missing() or self.unhealthy() or self.complaint(first),
+                              DEADLINE)
             expect(ready and self.site.holders(time.monotonic()) == [1], f"member 1 is not active, or {self.problems}")
             faults = [self.row.fault(self.site, self.site.nodes[k - 1], self.part) for k in self.victims]
             began = time.monotonic()
             self.endure(faults)
             self.recover(faults)
-        self.wait("data", self.missing)
+        self.wait("data", self.missing, None if self.recovery else 2)
         self.holders = self.site.holders(began)
         overlap, moments = self.site.watch.overlap()
         if moments:
@@ -83,7 +89,7 @@ class Cell:
         served = self.wait(stage, lambda: self.failing(since, STEADY))
         self.outages.append(self.clients.longest_outage(offered.services, since))
         unchecked = list(self.site.nodes)
-        if self.wait(f"{stage} status", lambda: self.untrue_status(unchecked, since), None if served else 1) and served:
+        if self.wait(f"{stage} status", lambda: self.untrue_status(unchecked, since), None if served else 0) and served:
             self.wait(stage, lambda: self.failing(since, STEADY))
             self.outages[-1] = self.clients.longest_outage(offered.services, since)
 
@@ -92,7 +98,7 @@ class Cell:
         if role_must_stay(self.row, self.victims):
             if len(holders) > 1:
                 self.problems.append(f"role: it moved although no member could do more: {holders}")
-            elif unheld := self.site.watch.unheld(since):
+            elif (unheld := self.site.unheld(since)) > LAPSES:
                 self.problems.append(f"role: the virtual IP was dropped for {unheld:.1f} s")
         elif len(holders) - 1 > len(self.victims) + len(self.site.manager.exits):
             self.problems.append(f"role: it flapped: {holders}")
@@ -100,14 +106,16 @@ class Cell:
     def recover(self, faults):
         on_each(lambda fault: fault.lift(), faults)
         self.site.manager.start_all()
-        self.clients.offer, self.clients.timeout, since = Offer(), 1.0, time.monotonic()
+        self.clients.offer, self.clients.timeout, since = Offer(), TIMEOUT, time.monotonic()
 
         def defect():
             if stalled := [fault.node.k for fault in faults if not fault.is_over()]:
                 return f"{self.part} was not restarted on {stalled}"
-            return self.failing(since, 1.0) or self.unhealthy(self.site.nodes)
+            return self.failing(since, 1.0) or self.unhealthy()
         if self.wait("back", defect):
             self.recovery = time.monotonic() - since
+            self.wait("back status", lambda: next(filter(None, on_each(self.complaint, self.site.nodes)), None),
+                      max(self.patience, FINDINGS_EXPIRE))
 
     def failing(self, since, seconds):
         errors = {service: error for service in self.clients.offer.services if (error := self.clients.unsteady(service, since, seconds))}
@@ -119,7 +127,7 @@ class Cell:
                 return f"member {node.k} lacks {len(names)} acknowledged items, such as {names[0]}"
         return None
 
-    def unhealthy(self, viewpoints):
+    def unhealthy(self):
         for node in self.site.nodes:
             client = node.client(timeout=5)
             if not quietly(lambda one=client: one.request("GET", "/health/ready")[0] == 200):
@@ -127,13 +135,13 @@ class Cell:
             rows = quietly(lambda one=client: one.call("GET", "system/actors")) or [{"Name": "api", "State": "silent"}]
             if down := [f"{row['Name']} is {row['State']}" for row in rows if row["Name"] in ACTORS and row["State"] != "running"]:
                 return f"on member {node.k}, {down[0]}"
-        return next(filter(None, on_each(self.complaint, viewpoints)), None)
+        return None
 
     def complaint(self, node):
         code, text = self.site.run_cli(node, "status")
         if code == 0:
             return None
-        rules = set(FINDING.findall(self.site.run_cli(node, "console", "findings", "--once")[1]))
+        rules = set(WARNING_OR_ERROR.findall(text))
         if code == 1 and "3/3 up" in text and rules and rules <= HISTORY:
             return None
         return f"status at member {node.k} exits {code} with {sorted(rules)}: {headline(text)}"

@@ -1,15 +1,19 @@
 """The clients of partial_failures.py: one for each service. They are both the load and the probes."""
+import contextlib
 import itertools
 import json
+import socket
 import time
 
 from cluster_harness import TRANSPORT
 from cluster_tools import own_id, quietly
 from partial_table import SERVICES, Offer
 from recovery_tools import content
+from vip_rig import Journal
 from workload import Workload
 
 FILE_SIZE = 70_000  # bytes; too large to travel in the log
+TIMEOUT = 2.0  # s; it grows while a service fails, because the host may be busy
 FIRST = "first"  # the object and the file that every member has before the fault
 BINARY = {"Content-Type": "application/octet-stream"}
 INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75}  # s between requests
@@ -28,10 +32,11 @@ def call(client, method, path, body=None, headers=None):
 
 class Clients(Workload):
     def __init__(self, site):
-        super().__init__(len(SERVICES))
+        super().__init__(len(SERVICES) + 1)
         self.site = site
         self.offer = Offer()
-        self.timeout = 1.0  # s; short, because a connection to the previous holder of the virtual IP gets no reset
+        self.timeout = TIMEOUT
+        self.clients = [site.client(site.rig.vip) for _ in SERVICES]
         self.attempts = {service: [] for service in SERVICES}  # (end, error text or None)
         self.objects, self.files = [FIRST], [FIRST]  # acknowledged
         self.violations = []
@@ -41,25 +46,40 @@ class Clients(Workload):
         call(client, "POST", f"files/{FIRST}", content(FIRST, FILE_SIZE), BINARY)
 
     def work(self, number):
-        service = SERVICES[number]
-        own_addresses = itertools.cycle(node.address for node in self.site.nodes)
-        client, served = self.site.client(self.site.rig.vip), time.monotonic()
+        if number < len(SERVICES):
+            self.probe(SERVICES[number], self.clients[number])
+        else:
+            self.follow_holder()
+
+    def probe(self, service, client):
+        vip, own_addresses = self.site.rig.vip, itertools.cycle(node.address for node in self.site.nodes)
+        served = time.monotonic()
         for count in itertools.count():
             if self.ended.wait(INTERVAL[service]):
                 return
-            if self.offer.at_vip != (client.address == self.site.rig.vip) or not client.connection:
-                client.close()
-                client.address = self.site.rig.vip if self.offer.at_vip else next(own_addresses)
-            client.timeout = self.timeout + min((time.monotonic() - served) / 5, 4)  # the host may be busy
-            if client.connection and client.connection.sock:
-                client.connection.sock.settimeout(client.timeout)
+            extra = min((time.monotonic() - served) / 5, 3)
             try:
+                if self.offer.at_vip != (client.address == vip) or not (client.connection and client.connection.sock):
+                    client.address, client.timeout = vip if self.offer.at_vip else next(own_addresses), 1 + extra
+                    client.connect()
+                client.connection.sock.settimeout(self.timeout + extra)
                 getattr(self, service)(client, count)
                 served = time.monotonic()
                 self.attempts[service].append((served, None))
             except (Refused, *TRANSPORT) as error:
                 client.close()
                 self.attempts[service].append((time.monotonic(), f"{client.address}: {error!r}"))
+
+    def follow_holder(self):
+        """Aborts connections when the virtual IP moves. Otherwise an outage would measure the client's timeout."""
+        journal = Journal(self.site.watch.path)
+        known = len(journal.read())
+        while not self.ended.wait(0.1):
+            if len(journal.read()) > known:
+                known = len(journal.rows)
+                for client in self.clients:
+                    with contextlib.suppress(OSError, AttributeError, TypeError):  # its thread may just have closed it
+                        socket.socket.shutdown(client.connection.sock, socket.SHUT_RDWR)
 
     def fetch(self, client, path):
         try:

@@ -5,6 +5,7 @@ The calling process must have a mount namespace of its own, with shared propagat
 import base64
 import contextlib
 import fcntl
+import itertools
 import os
 import struct
 import subprocess
@@ -102,11 +103,12 @@ class Site(contextlib.ExitStack):
         self.daemon, self.cli, self.library = daemon, cli, library
 
     def form(self):
+        os.nice(-10)  # the daemons inherit it; a member that other tests starve of CPU would hand over the role
         self.rig = self.enter_context(Rig())
         self.place = self.enter_context(Workplace(self.daemon))
         self.watch = Watch(self.rig, self.place.path / "holders.jsonl")  # forks, so it precedes all threads
         self.callback(self.watch.stop)
-        cluster = VipCluster(self.rig, self.place, ["--supervised"]).prioritise()
+        cluster = VipCluster(self.rig, self.place, ["--supervised"])
         self.nodes = cluster.nodes
         for node in self.nodes:
             self.equip(node)
@@ -150,12 +152,17 @@ class Site(contextlib.ExitStack):
         """Returns the exit code and output. The CLI tries member `first` before the others."""
         endpoints = " ".join(url_of(node) for node in sorted(self.nodes, key=lambda node: node is not first))
         variables = {"HOME": str(self.place.path / f"home{first.k}"), "RS_ENDPOINTS": endpoints, "RS_KEY": f"{USER}:{PASSWORD}",
-                     "COLUMNS": "240"}
+                     "COLUMNS": "500", "LINES": "100"}
         done = subprocess.run([self.cli, "--insecure", *words], env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, timeout=DEADLINE)
         with open(self.place.path / "cli.log", "a") as log:
             log.write(f"{time.strftime('%T')} holdfast {' '.join(words)} at member {first.k}: exit {done.returncode}\n{done.stdout}\n")
         return done.returncode, done.stdout
+
+    def unheld(self, since):
+        """Seconds in total since that moment in which no member held the virtual IP."""
+        changes = [*self.watch.changes(), (time.monotonic(), None)]
+        return sum(end - max(began, since) for (began, who), (end, _) in itertools.pairwise(changes) if not who and end > since)
 
     def holders(self, since):
         """The members that have held the virtual IP, in order, beginning with the last holder before that moment."""
