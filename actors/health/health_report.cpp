@@ -107,8 +107,8 @@ void add_digests(const msg::consensus_status& status, msg::member_health& out) {
   }
 }
 
-/// Consensus derives its refusal from the duties, which lag behind a suspension. They also count `cluster`,
-/// although the API keeps executing writes if it was last told that this member is active.
+/// Consensus derives its refusal from the duties, which lag behind a suspension. It also does not know whether
+/// `cluster` told the API about the role before it went down.
 std::string write_refusal_of(const health_inputs& from, const msg::consensus_status& status) {
   if (status.leader_id.empty() || status.leader_id != status.node_id)
     return status.write_refusal;
@@ -117,13 +117,9 @@ std::string write_refusal_of(const health_inputs& from, const msg::consensus_sta
       return "the actor " + std::string(msg::row_of(actor).name) + " of the active member is " +
              state_of(from, actor);
   }
-  if (!cluster_is_down(from))
-    return status.write_refusal;
-  if (!from.routes_to_self)
+  if (cluster_is_down(from) && !from.routes_to_self)
     return "the actor cluster of the active member is down, so its API does not accept writes";
-  const auto duties = msg::duties_of(status.own.faults.without({part::cluster}), from.paired);
-  const bool writes = duties.has(msg::duty::serve_requests) && duties.has(msg::duty::store_writes);
-  return writes && status.write_refusal == status.own_figures ? std::string() : status.write_refusal;
+  return status.write_refusal;
 }
 
 msg::consensus_health consensus_report(const health_inputs& from, const msg::consensus_status& status) {
