@@ -16,7 +16,7 @@ readonly parts='
 mutants         -   planted faults in raft, wal and the actors, which the tests must catch
 slopes          -   memory, descriptors and disk use must not grow under steady load
 full-size       60  every test at full size on a real disk, with floods, swarms and the Python client
-upgrades        25  mixed clusters with releases 0.1.0 and 0.2.0
+upgrades        40  mixed clusters with releases 0.1.0, 0.2.0 and 0.3.0
 sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
 operating       45  web UI, alerts with Prometheus, and packages under systemd

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Builds an earlier release for the mixed-version tests and prints the path of its daemon, FOLDER/holdfastd-RELEASE.
-# For 0.2.0 it also builds the CLI, FOLDER/holdfast-RELEASE. Later calls reuse the result.
+# From 0.2.0 on it also builds the CLI, FOLDER/holdfast-RELEASE. Later calls reuse the result.
 #
-#   tests/previous/build.sh FOLDER [0.1.0|0.2.0]      (default: 0.1.0)
+#   tests/previous/build.sh FOLDER [0.1.0|0.2.0|0.3.0]      (default: 0.1.0)
 #
 # Exit status 77 where the release's commit is not at hand (a shallow clone, a source archive).
 set -eu
@@ -10,6 +10,7 @@ release=${2:-0.1.0}
 case $release in # the daemon comes last: its presence marks a complete build
   0.1.0) commit=323d1e51464a51228886da99bb66209f520532b5 programs="holdfastd" ;;
   0.2.0) commit=0a671f55a21daf92eecace25668c2ee33072b72f programs="holdfast holdfastd" ;;
+  0.3.0) commit=201f2c051d6cf225c2e056cbb3d66fb0e842f085 programs="holdfast holdfastd" ;;
   *) echo "build.sh: unknown release $release" >&2; exit 64 ;;
 esac
 here=$(cd "$(dirname "$0")/../.." && pwd)

@@ -21,7 +21,7 @@ from cluster_tools import expect, own_id, wait_member
 from harness import USER, wait_for
 from pair_tools import start_pair, wait_equal_logs
 from steady import STEADY_ACTIVE
-from stored_set import CONSENSUS_PORT, NETWORKS, StoredSet, read
+from stored_set import CONSENSUS_PORT, NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 
 BINARY = {"Content-Type": "application/octet-stream"}
 TEXT = 'Grüße, 世界 "quoted"\n'
@@ -75,16 +75,32 @@ def populate(place, client, name, number):
     files = {f"files/{name}/empty": 0, f"files/{name}/small": 1, f"files/{name}/large": 400, f"isos/{name}.iso": 1200}
     for path, blocks in files.items():
         client.call("POST", path, (path.encode() + bytes(range(256))) * blocks, BINARY)
-    return [*paths, *files, f"files?path={name}", "isos", f"profiles/{name}/params?decode=true"]
+    paths += [*files, f"files?path={name}", "isos", f"profiles/{name}/params?decode=true"]
+    if place.release == "0.2.0":  # it has no keys
+        return paths
+    keys = {f"kv/{name}/plain": "", f"kv/{name}/sealed": "?sealed=true", f"kv/{name}/expiring": "?ttl=8760h"}
+    for path, options in keys.items():
+        client.call("PUT", path + options, path.encode() + bytes(range(256)), BINARY)
+    if place.mode == "cluster":
+        place.cli("ha", "priority", f"server-{number}", str(200 - number))
+        place.cli("ha", "failback", "on")
+        place.cli("ha", "join-token")
+        paths.append("system/consensus/priorities")
+    return [*paths, *keys, f"kv?prefix={name}/&decode=true"]
 
 
 def start(place):
     timing = () if place.release == "0.1.0" else STEADY_ACTIVE  # 0.1.0 has no such options
-    place.add_nodes({"standalone": 1, "pair": 2, "cluster": 3, "backup": 3}[place.mode], "--log-limit", "256KiB", *timing)
+    place.add_nodes({"standalone": 1, "pair": 2, "cluster": 3, "backup": 3, "addresses": 1}[place.mode], "--log-limit", "256KiB", *timing)
     if place.mode == "standalone":
         place.nodes[0].start()
     elif place.mode == "pair":
         start_pair(*place.nodes)
+    elif place.mode == "addresses":
+        add_interfaces()
+        place.nodes[0].start()
+        place.cli("ha", "init", "--vip", ",".join(VIRTUAL_IPS))
+        wait_for(place.nodes[0].ready, 30, "the member to serve")
     else:
         cluster = Cluster(place, count=0)
         cluster.nodes, cluster.consensus_port = place.nodes, CONSENSUS_PORT
@@ -99,6 +115,11 @@ def write_history(place, client):
     if place.release != "0.1.0":
         client.call("POST", "files/deleted", b"x" * 100_000, BINARY)
         deleted.append("files/deleted")
+    if place.release >= "0.3.0":
+        client.call("PUT", "kv/deleted", b"x", BINARY)
+        deleted.append("kv/deleted")
+        if place.mode == "backup":
+            place.cli("backup", "key", place.path / "recovery.key")
     if place.mode == "backup":
         place.cli("backup", "run", place.path / "backup", "--once")
     wanted = generation(place.nodes[0]) + 1
@@ -134,10 +155,11 @@ def generate(place):
     expect(missing == deleted, f"not readable: {missing}")
     folders = [node.root.name for node in place.nodes]
     if place.mode == "backup":
-        expected["param-secret"] = client.call("GET", "system/param-secret")
+        if place.release == "0.2.0":  # it has no recovery key
+            expected["param-secret"] = client.call("GET", "system/param-secret")
         place.cli("backup", "run", place.path / "backup", "--once")
         expected["verify"] = place.cli("backup", "verify", place.path / "backup")
-        folders = ["backup"]
+        folders = ["backup", *(key.name for key in place.path.glob("recovery.key"))]
     place.stop()
     for lock in place.path.glob("*/instance.lock"):  # without its inode, the unpacked folder counts as the original, not a copy
         lock.write_text(lock.read_text().splitlines(keepends=True)[0])

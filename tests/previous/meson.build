@@ -1,5 +1,7 @@
-test('data stored by earlier releases', python, args: [files('stored_data.py'), holdfastd_exe, holdfast_exe, clock_shift],
-  suite: 'integration', timeout: 150, priority: 1)
+foreach release : ['0.1.0', '0.2.0', '0.3.0']
+  test('data stored by ' + release, python, suite: 'integration', timeout: 150, priority: 1,
+    args: [files('stored_data.py'), holdfastd_exe, holdfast_exe, clock_shift, '--only', release])
+endforeach
 test('stored objects that break newer rules', python, args: [files('newer_rules.py'), holdfastd_exe, holdfast_exe],
   suite: 'integration', timeout: 150)
 
@@ -8,7 +10,8 @@ foreach t : [
   ['mixed cluster with 0.1.0', '../integration/upgrades/mixed_versions.py', []],
   ['every mix of three members with 0.1.0', '../integration/upgrades/mixed_versions.py', ['--every-mix', holdfast_exe]],
   ['the end of an upgrade from 0.1.0', '../integration/upgrades/version_gate.py', []],
-  ['mixed cluster, upgrade and pair with 0.2.0', 'mixed_with_0_2.py', [holdfast_exe]],
+  ['mixed cluster, upgrade and pair with 0.2.0', 'mixed_releases.py', [holdfast_exe, '0.2.0']],
+  ['mixed cluster, upgrade and pair with 0.3.0', 'mixed_releases.py', [holdfast_exe, '0.3.0']],
   ['a rolling upgrade on an idle machine', '../integration/upgrades/rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,

@@ -4,6 +4,7 @@ The programs run on the host's clock, by which the stored certificates, roots an
 standalone sets run on the day they were written, so that their tokens are checked too. A clock set back costs too much CPU for all sets.
 """
 import argparse
+import ctypes
 import json
 import os
 import pathlib
@@ -16,12 +17,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import _paths  # noqa: E402, F401
 from cluster_harness import STEADY
 from cluster_tools import expect, own_id, peer_ids, quietly
-from harness import USER, wait_for
+from harness import USER, skip_part, wait_for
 from pair_tools import become, has, wait_whole
-from stored_set import NETWORKS, StoredSet, read
+from stored_set import NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 from timing import DEADLINE
 
 TOKEN_DAYS = 365
+CLONE_NEWNET = 0x40000000
 
 
 def differences(old, new, where):
@@ -82,11 +84,26 @@ def restore(place, expected):
     folder, node = place.path / "backup", place.nodes[0]
     report = place.cli("backup", "verify", folder)
     expect("sound" in report, report)
-    place.cli("restore", folder, "--to", "latest", "--base-root", node.root)
+    key = () if "param-secret" in expected else ("--recovery-key", place.path / "recovery.key")
+    place.cli("restore", folder, "--to", "latest", "--base-root", node.root, *key)
     start(place)
-    node.client().call("PUT", "system/param-secret", json.dumps(expected["param-secret"]))
+    if not key:
+        node.client().call("PUT", "system/param-secret", json.dumps(expected["param-secret"]))
     expect(own_id(node) not in expected["ids"], "the restored node has the identity of a member")
     expected["token"] = None  # a restored node has new secrets
+
+
+def holds_virtual_ips():
+    listed = subprocess.check_output(["ip", "-o", "addr"], text=True)
+    return all(f" {cidr.partition('/')[0]}/32 " in listed for cidr in VIRTUAL_IPS)
+
+
+def enter_new_network():
+    """For good. False if this process may not."""
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+        return False
+    add_interfaces()
+    return True
 
 
 def check(place, token_valid):
@@ -107,6 +124,8 @@ def check(place, token_valid):
         expect(all(peer_ids(node) == sorted(expected["ids"]) for node in place.nodes), "the membership changed")
         client = place.nodes[0].client()
         wait_for(lambda: quietly(lambda: client.call("POST", "system/consensus/finishUpgrade", {})), 30, "the new log format", step=0.2)
+    if place.mode == "addresses":
+        wait_for(holds_virtual_ips, 30, "both virtual IPs", step=0.2)
     place.stop()
     start(place)
     write_and_compare(place.nodes, expected)
@@ -135,9 +154,14 @@ def main():
     parser.add_argument("holdfast", type=os.path.abspath)
     parser.add_argument("clock_shift", type=os.path.abspath, nargs="?", metavar="CLOCK_SHIFT.SO")
     parser.add_argument("--days", type=float, help="run all sets at this age, under CLOCK_SHIFT.SO")
-    parser.add_argument("--only", choices=NETWORKS, action="append")
+    parser.add_argument("--only", default="", metavar="PREFIX", help="the sets whose names begin so, such as 0.2.0 or 0.2.0-pair")
     given = parser.parse_args()
-    for name in given.only or NETWORKS:
+    names = [name for name in NETWORKS if name.startswith(given.only)]
+    expect(names, f"no set begins with {given.only}; choose from {list(NETWORKS)}")
+    for name in names:
+        if name.endswith("addresses") and not enter_new_network():
+            skip_part(f"{name} needs root")
+            continue
         shift = given.clock_shift if given.days is not None or name.endswith("standalone") else None
         days = given.days or 0.01
         with claim(name), StoredSet(name, given.holdfastd, given.holdfast, shift, days) as place:

@@ -29,7 +29,13 @@ NETWORKS = {
     "0.2.0-cluster": "127.250.4",
     "0.2.0-pair": "127.250.5",
     "0.2.0-backup": "127.250.6",
+    "0.3.0-standalone": "127.250.7",
+    "0.3.0-cluster": "127.250.8",
+    "0.3.0-pair": "127.250.9",
+    "0.3.0-backup": "127.250.10",
+    "0.3.0-addresses": "10.250.11",  # one member with virtual IPs, in a network namespace of its own
 }
+VIRTUAL_IPS = ("10.250.11.200/24", "10.250.12.200/24")
 API_PORT, CONSENSUS_PORT = 9742, 9743
 # 2020-01-01. The generator sets the clock back to this date, so that the sets are old by any host's clock.
 WRITTEN_AT = 1_577_836_800
@@ -69,11 +75,21 @@ class StoredSet(Workplace):
             expect(node.terminate() == 0, f"{node.address} exited with {node.process.returncode}")
 
 
+def add_interfaces():
+    """For the set `addresses`: one link for each virtual IP. Call it only in a new network namespace."""
+    commands = ["link add c0 type veth peer name c1", "addr add 10.250.11.1/24 dev c0", "addr add 10.250.12.1/24 dev c1",
+                "link set c0 up", "link set c1 up", "link set lo up"]
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
 def read(client, path):
     """One response from the node's own store, as expected.json records it."""
     status, headers, body = client.request("GET", f"/api/v3/{path}{'&' if '?' in path else '?'}consistency=local")
     if status != 200:
         return {"status": status}
     if headers["content-type"].startswith("application/json"):
-        return {"json": json.loads(body)}
+        value = json.loads(body)
+        if path.startswith("kv?"):  # the cursor and revision of a list change with every write
+            value = value["Keys"]
+        return {"json": value}
     return {"size": len(body), "sha256": hashlib.sha256(body).hexdigest()}

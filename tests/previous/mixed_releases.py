@@ -1,9 +1,10 @@
-"""Release 0.2.0 beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair.
+"""An earlier release beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair.
 
-usage: mixed_with_0_2.py HOLDFASTD HOLDFAST [TEST...]
+usage: mixed_releases.py HOLDFASTD HOLDFAST RELEASE [TEST...]
 """
 import os
 import pathlib
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
@@ -19,6 +20,18 @@ from mixed_versions import Mixed, last_release, try_mix
 from rolling_upgrade import health, upgrade
 from steady import STEADY_ACTIVE
 from upgrade_tools import Clients, Services
+
+NEWEST_FORMAT = 3
+FORMATS = {"0.2.0": 2, "0.3.0": 3}  # the newest log format of each release
+
+
+def release_of(old):
+    return old.rpartition("-")[2]  # build.sh names it holdfastd-RELEASE
+
+
+def reported_version(program):
+    """Release 0.2.0 reports itself as 0.1.0."""
+    return subprocess.check_output([program, "--version"], text=True).split()[1]
 
 
 def file_reaches_all(through, nodes):
@@ -51,17 +64,18 @@ def rolling(place, old, holdfast):
     services.install(old)
     for node in cluster.form().nodes:
         wait_member(cluster, node)
-    first = cluster.nodes[0]
+    first, release = cluster.nodes[0], release_of(old)
     with services, Clients(cluster, 64, pause=0.5) as clients:
         wait_for(lambda: all(clients.writes.values()) or clients.failures, 60, "every client to write")
-        for program, step in ((place.daemon, "from 0.2.0"), (old, "into 0.2.0")):
+        for program, step in ((place.daemon, f"from {release}"), (old, f"into {release}")):
             services.install(program)
             rows = wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass", step=0.2)
-            expect(not any("by hand" in row["Step"] for row in rows), f"0.2.0 was mistaken for 0.1.0: {rows}")
+            expect(not any("by hand" in row["Step"] for row in rows), f"{release} was mistaken for 0.1.0: {rows}")
             report, order = upgrade(cli, first), services.restarted()
-            expect(report.count(step) == 3 and (program == old or "--finish" in report), report)
+            expect(report.count(step) == 3, report)
+            expect(program == old or ("--finish" in report) == (FORMATS[release] < NEWEST_FORMAT), report)
             expect(len(order) == len(set(order)) == 3, f"restarts: {[node.address for node in order]}")
-            expect(all((health(node)["Version"] == "0.1.0") == (program == old) for node in cluster.nodes), "a member kept its version")
+            expect(all(health(node)["Version"] == reported_version(program) for node in cluster.nodes), "a member kept its version")
 
 
 def format_gate(place, old, holdfast):
@@ -89,6 +103,25 @@ def format_gate(place, old, holdfast):
         cli.ha(first, *words)
     wait_for(lambda: cli.run(cluster.nodes[1], "kv", "put", "a", "b")[0] == 0, 20, "keys to work")
     cluster.nodes[1].client().call("DELETE", "isos/linux.iso")
+
+
+def format_3_features(place, old, holdfast):
+    """Keys and priorities work through a member of either version, whichever is active."""
+    mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
+    cluster = mixed.cluster
+    cluster.nodes[0].daemon = old
+    for node in cluster.form().nodes:
+        wait_member(cluster, node)
+    for number, (active, passive) in enumerate((cluster.nodes, reversed(cluster.nodes))):
+        mixed.give_role(active)
+        key, priority = f"kv/key-{number}", 150 + number
+        passive.client().call("PUT", f"{key}?sealed=true&ttl=1h", b"value", {"Content-Type": "application/octet-stream"})
+        cli.ha(passive, "priority", "server-1", str(priority))
+        for node in cluster.nodes:
+            status, _, value = node.client().request("GET", f"/api/v3/{key}")
+            expect((status, value) == (200, b"value"), f"{key} through {node.address}: {status} {value!r}")
+            wait_for(lambda n=node, p=priority: p in [row["Priority"] for row in cli.ha(n, "priority")], 20, "the new priority")
+    cluster.wait_equal_files(20, "keys and priorities")
 
 
 def mixed_pair(place, old, _):
@@ -122,8 +155,9 @@ def mixed_pair(place, old, _):
 
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    pair_tools.run_apart([mixed_cluster, rolling, format_gate, mixed_pair], daemon, last_release(daemon, "0.2.0"), holdfast,
-                         chosen=sys.argv[3:])
+    release = sys.argv[3]
+    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
+    pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 
 if __name__ == "__main__":
