@@ -24,7 +24,10 @@ public:
     /// A worker that was ready before goes on: this listener is new, or the worker was silent for a while.
     std::function<void(pid_t worker, to_daemon::ready)> on_adopted;
     /// The worker is gone or silent, and has renewed nothing since `since`. The next one says `ready`.
-    std::function<void(std::string why, mono_ns since)> on_lost;
+    /// `after_pause`: it did not fail, but resumed too late from a pause of all processes.
+    std::function<void(std::string why, mono_ns since, bool after_pause)> on_lost;
+    /// Daemon and keeper were paused together for about so long.
+    std::function<void(mono_ns length)> on_paused;
     /// There is a new worker. It takes off what an earlier one left, and then says `ready`.
     std::function<void()> on_made;
   };
@@ -44,6 +47,9 @@ public:
   /// and the keeper is asked to replace it.
   void check_alive();
 
+  /// Whether this daemon has just resumed from a pause.
+  [[nodiscard]] bool just_resumed();
+
   [[nodiscard]] pid_t worker() const { return worker_.pid; }
   [[nodiscard]] pid_t keeper() const { return handle_ ? handle_->keeper() : -1; }
   /// The keeper is dead. It cannot make another worker, so the address is unguarded once this one ends.
@@ -55,6 +61,7 @@ private:
   void wait_for_words();
   void take_worker();
   void read_words();
+  void read_pauses();
   void heard();
   void lose();
 
@@ -69,6 +76,9 @@ private:
   std::uint64_t nonce_ = 0;
   int unanswered_ = 0;   ///< pings since the worker's last word
   mono_ns asked_at_ = 0; ///< time of the first unanswered ping
+  pause_detector pauses_;
+  mono_ns reported_pause_ = 0;    ///< the end of the keeper's last pause that was passed on
+  pid_t killed_after_pause_ = -1; ///< a worker
   bool silent_ = false;
   bool keeper_gone_ = false;
 };

@@ -25,6 +25,7 @@ using guard_message_ptr = std::shared_ptr<const to_daemon::message>;
 using guard_atom = caf::atom_constant<caf::atom("guard")>;
 using lost_atom = caf::atom_constant<caf::atom("lost")>;
 using adopted_atom = caf::atom_constant<caf::atom("adopted")>;
+using paused_atom = caf::atom_constant<caf::atom("paused")>;
 using made_atom = caf::atom_constant<caf::atom("made")>;
 
 } // namespace holdfast::vip
@@ -36,7 +37,7 @@ namespace holdfast::vip {
 /// The public interface and what the guard and the ticket's socket say.
 using vip_self =
     msg::vip_actor::extend<caf::reacts_to<guard_atom, pid_t, guard_message_ptr>,
-                           caf::reacts_to<lost_atom, std::string, mono_ns>,
+                           caf::reacts_to<lost_atom, std::string, mono_ns, bool>, caf::reacts_to<paused_atom, mono_ns>,
                            caf::reacts_to<adopted_atom, pid_t, std::string>, caf::reacts_to<made_atom>,
                            caf::reacts_to<msg::ticket_atom, std::string>>;
 
@@ -70,7 +71,8 @@ private:
   void from_guard(pid_t worker, const to_daemon::message& said);
   void on_note(const to_daemon::note& note);
   void on_ready(pid_t worker, const to_daemon::ready& ready);
-  void on_guard_lost(const std::string& why, mono_ns since);
+  void on_guard_lost(const std::string& why, mono_ns since, bool after_pause);
+  void on_paused(mono_ns length);
   /// Writes a line to the log and tells the watchers.
   void report(spdlog::level::level_enum level, const char* line, vip_change what, std::uint64_t epoch,
               const std::string& detail);

@@ -59,6 +59,16 @@ void vip_impl::pass_on(const std::string& member, const vip_notice& notice) {
        msg::notice_ptr(std::make_shared<const msg::notice>(to_event(notice, name))));
 }
 
+void vip_impl::on_paused(mono_ns length) {
+  ++counts_.pauses;
+  const auto ms = length / mono_ms;
+  msg::log_line("host_paused")
+      .with("ms", ms)
+      .journal("all processes of this member were paused for about " + std::to_string(ms) +
+               " ms, as during a VM snapshot or migration")
+      .warn();
+}
+
 void vip_impl::on_note(const to_daemon::note& note) {
   using enum spdlog::level::level_enum;
   const auto now = mono_now();
@@ -80,7 +90,8 @@ void vip_impl::on_note(const to_daemon::note& note) {
     }
     break;
   case guard_note::lapsed:
-    ++counts_.lapsed;
+    if (note.detail != lapsed_in_pause || !config_.guard->just_resumed()) // else it counts as a pause
+      ++counts_.lapsed;
     say(warn, "vip_lapsed", vip_change::lost);
     break;
   case guard_note::restored:

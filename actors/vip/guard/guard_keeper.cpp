@@ -23,6 +23,7 @@
 #include <cstring>
 #include <new>
 #include <system_error>
+#include <utility>
 
 namespace holdfast::vip {
 
@@ -32,16 +33,26 @@ namespace {
 /// and a worker that were stopped together must be off by then.
 constexpr mono_ns worker_silence_limit = 300 * mono_ms;
 constexpr int watch_interval_ms = 10;
+constexpr int idle_interval_ms = 250; ///< only to notice pauses
 /// A worker this late with taking the address off is stopped or hung. With the margin of the lease (50 ms)
 /// the address is off before the lease ends, whenever the worker was stopped.
 constexpr mono_ns lateness_limit = 10 * mono_ms;
+/// From the deadline to the end of the lease (vip_timing::margin).
+constexpr mono_ns lease_margin = 50 * mono_ms;
 constexpr mono_ns farewell_limit = 500 * mono_ms;
 /// The same for the last heir. It gets longer, because no other follows it and a lock of the kernel may hold
 /// it up.
 constexpr mono_ns last_farewell_limit = 5000 * mono_ms;
 constexpr mono_ns respawn_spacing = 50 * mono_ms;
 constexpr char say_worker = 'W';
+constexpr char say_pause = 'P';
 constexpr char ask_replace = 'R';
+
+keeper_pause decode_pause(std::span<const char, 1 + sizeof(keeper_pause)> text) {
+  keeper_pause paused;
+  std::memcpy(&paused, text.data() + 1, sizeof paused);
+  return paused;
+}
 
 struct cap_free_it {
   void operator()(void* caps) const { cap_free(caps); }
@@ -152,7 +163,8 @@ private:
                                {pet_.get(), POLLIN, 0}}};
     // While nothing is held the keeper sleeps: an idle server is not woken a hundred times a second.
     const bool watch = last_pet_ != 0 || !daemon_open_ || worker_ <= 0;
-    ::poll(fds.data(), fds.size(), watch ? watch_interval_ms : -1);
+    const int sleep_ms = watch ? watch_interval_ms : idle_interval_ms;
+    ::poll(fds.data(), fds.size(), sleep_ms);
     if (fds[0].revents != 0)
       on_control();
     if (fds[2].revents != 0)
@@ -160,8 +172,13 @@ private:
     reap();
     const mono_ns now = mono_now();
     const mono_ns deadline = page_.deadline.load(std::memory_order_acquire);
+    if (const auto paused = pauses_.observe(now, sleep_ms * mono_ms))
+      on_pause(*paused, deadline);
     const bool late = deadline != 0 && now - deadline > lateness_limit;
-    if (worker_ > 0 && last_pet_ != 0 && (late || now - last_pet_ > worker_silence_limit)) {
+    const bool overdue = late || now - last_pet_ > worker_silence_limit;
+    if (worker_ > 0 && last_pet_ != 0 && overdue && now >= grace_until_) {
+      if (now - pauses_.last().until <= worker_silence_limit)
+        report({pauses_.last(), worker_});
       ::kill(worker_, SIGKILL);
       last_pet_ = 0;
     }
@@ -171,6 +188,23 @@ private:
       replaced_ = !daemon_open_;
       spawn();
     }
+  }
+
+  /// The worker was probably paused too, and removes the address sooner than a new one could. It gets its
+  /// usual time for that, unless killing it now can still remove the address within the lease.
+  void on_pause(const pause_span& paused, mono_ns deadline) {
+    report({paused});
+    const mono_ns now = paused.until;
+    const bool urgent = deadline != 0 && now >= deadline && now - deadline <= lease_margin;
+    // A keeper that is paused again and again must still act: it grants no grace twice in a row.
+    if (!urgent && paused.from >= grace_until_)
+      grace_until_ = now + lateness_limit;
+  }
+
+  void report(const keeper_pause& paused) {
+    std::array<char, 1 + sizeof paused> text{say_pause};
+    std::memcpy(text.data() + 1, &paused, sizeof paused);
+    (void)::send(control_.get(), text.data(), text.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
 
   /// Whether one more worker is due after the daemon's end: the last one was killed and may have left the
@@ -237,6 +271,8 @@ private:
   mono_ns spawned_at_ = 0;
   mono_ns last_pet_ = 0;
   mono_ns gone_at_ = 0;
+  pause_detector pauses_;
+  mono_ns grace_until_ = 0;
   bool daemon_open_ = true;
   bool unfinished_ = false;
   bool replaced_ = false;
@@ -248,8 +284,12 @@ guard_handle::guard_handle(net::unique_fd control, pid_t keeper)
     : control_(std::move(control)), keeper_(keeper) {}
 
 std::optional<guard_handle::worker> guard_handle::next_worker(bool& gone) {
-  std::array<char, 1 + sizeof(pid_t)> text{};
+  std::array<char, 1 + sizeof(keeper_pause)> text{};
   auto got = net::receive_descriptor(control_.get(), std::as_writable_bytes(std::span(text)), MSG_DONTWAIT);
+  while (got.size > 0 && text[0] == say_pause) {
+    pauses_.push_back(decode_pause(text));
+    got = net::receive_descriptor(control_.get(), std::as_writable_bytes(std::span(text)), MSG_DONTWAIT);
+  }
   gone = got.size == 0 || (got.size < 0 && errno != EAGAIN && errno != EINTR);
   if (!got.descriptor.valid() || text[0] != say_worker)
     return std::nullopt;
@@ -257,6 +297,15 @@ std::optional<guard_handle::worker> guard_handle::next_worker(bool& gone) {
   std::memcpy(&made.pid, text.data() + 1, sizeof made.pid);
   made.channel = std::move(got.descriptor);
   return made;
+}
+
+std::vector<keeper_pause> guard_handle::take_pauses() {
+  // A new worker stays queued for next_worker().
+  std::array<char, 1 + sizeof(keeper_pause)> text{};
+  while (::recv(control_.get(), text.data(), 1, MSG_DONTWAIT | MSG_PEEK) > 0 && text[0] == say_pause &&
+         ::recv(control_.get(), text.data(), text.size(), MSG_DONTWAIT) > 0)
+    pauses_.push_back(decode_pause(text));
+  return std::exchange(pauses_, {});
 }
 
 void guard_handle::replace_worker() {

@@ -8,17 +8,25 @@
 // The keeper kills and replaces a worker that holds the address and was silent for 300 ms, or that is past
 // its deadline: it is stopped or hangs. It also replaces a worker that ended. The new one first takes the
 // address off. When the daemon is gone the keeper waits for the worker to finish, replaces it once if it is
-// stuck, and ends.
+// stuck, and ends. The keeper reports its own pauses, so that the daemon does not blame the worker for them.
 // Requirements: C-21.
 #pragma once
 
+#include "actors/vip/guard/pause_detector.hpp"
 #include "util/unique_fd.hpp"
 
 #include <optional>
 #include <string>
 #include <sys/types.h>
+#include <vector>
 
 namespace holdfast::vip {
+
+/// The keeper did not run during `span`. It reports the pause again if it then has to replace the worker.
+struct keeper_pause {
+  pause_span span;
+  pid_t killed_worker = -1;
+};
 
 /// The daemon's view of the guard. All calls on the thread of the core's loop; none blocks.
 class guard_handle {
@@ -37,12 +45,15 @@ public:
   };
   /// A new worker, if the keeper has made one. `gone`: the keeper itself is dead; there will be no more.
   [[nodiscard]] std::optional<worker> next_worker(bool& gone);
+  /// The pauses reported since the last call. A report arrives before the worker that it names exits.
+  [[nodiscard]] std::vector<keeper_pause> take_pauses();
   /// Asks the keeper to kill the worker and make another.
   void replace_worker();
 
 private:
   net::unique_fd control_;
   pid_t keeper_ = -1;
+  std::vector<keeper_pause> pauses_;
 };
 
 /// Forks the keeper. Call in main before any thread exists. Throws std::system_error.

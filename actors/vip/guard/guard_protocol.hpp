@@ -33,6 +33,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -107,6 +108,9 @@ struct answer {
 };
 using message = std::variant<note, probe_result, pong, ready, answer>;
 } // namespace to_daemon
+
+/// The detail of a `lapsed` note if the worker itself was paused when the lease was due for renewal.
+inline constexpr std::string_view lapsed_in_pause = "the lease expired during a pause";
 
 inline constexpr std::size_t max_guard_packet = 8192;
 /// Of a script's path, and of what is said about it.

@@ -84,7 +84,9 @@ void guard_worker::wait() {
     fds.push_back({guard.watch_fd(), POLLIN, 0});
   for (const auto& guard : guards_)
     fds.push_back({guard.script_fd(), POLLIN, 0});
-  ::poll(fds.data(), fds.size(), poll_timeout(mono_now()));
+  const int sleep_ms = poll_timeout(mono_now());
+  ::poll(fds.data(), fds.size(), sleep_ms);
+  pauses_.observe(mono_now(), sleep_ms * mono_ms);
   // The deadline first: after a pause of this process nothing that waited in a queue may extend it.
   for (auto& guard : guards_)
     guard.tick();
@@ -281,7 +283,8 @@ void guard_worker::report(const address_guard& from, guard_note what, const std:
     return;
   if (what == link_lost || what == link_back)
     link_lost_ = what == link_lost;
-  tell(what, detail);
+  const bool paused = what == lapsed && pauses_.explains(from.rules().deadline());
+  tell(what, paused ? std::string(lapsed_in_pause) : detail);
 }
 
 void guard_worker::tell(guard_note what, const std::string& detail) {

@@ -5,6 +5,7 @@
 
 #include "actors/vip/guard/address_guard.hpp"
 #include "actors/vip/guard/owner_search.hpp"
+#include "actors/vip/guard/pause_detector.hpp"
 #include "util/unique_fd.hpp"
 
 #include <algorithm>
@@ -66,6 +67,7 @@ private:
   std::optional<std::uint64_t> released_epoch_; ///< of the lease that was held when the daemon exited
   std::string missing_;
   mono_ns pet_at_ = 0;
+  pause_detector pauses_;
   bool ready_said_ = false;
   bool link_lost_ = false; ///< as last reported
   bool removal_abandoned_ = false;

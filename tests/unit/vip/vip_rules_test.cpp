@@ -1,6 +1,7 @@
 #include "actors/vip/guard/claim_frame.hpp"
 #include "actors/vip/guard/guard_protocol.hpp"
 #include "actors/vip/guard/guard_rules.hpp"
+#include "actors/vip/guard/pause_detector.hpp"
 #include "actors/vip/guard/script_runner.hpp"
 #include "actors/vip/release_ticket.hpp"
 #include "tests/unit/vip/millisecond.hpp"
@@ -318,4 +319,19 @@ TEST_CASE("VIP-10 a script that fails, is missing or is silent is told apart, wi
   runner.stop(mono_now());
   CHECK(finish(runner).end == script_end::cancelled);
   CHECK_FALSE(runner.running());
+}
+
+TEST_CASE("a pause is a timer that fires late, and is shared only as far as it overlaps") {
+  pause_detector pauses;
+  CHECK_FALSE(pauses.observe(10'000 * ms, 100 * ms));
+  CHECK_FALSE(pauses.observe(10'140 * ms, 100 * ms));
+  CHECK_FALSE(pauses.observe(15'000 * ms, 5'000 * ms));
+  CHECK(pauses.observe(17'000 * ms, 100 * ms));
+  CHECK(pauses.observe(17'200 * ms, 100 * ms));
+  CHECK(pauses.overlap({15'050 * ms, 17'100 * ms}) == 1'950 * ms);
+  CHECK(pauses.overlap({11'000 * ms, 15'010 * ms}) == 0);
+  CHECK(pauses.explains(16'000 * ms));
+  CHECK(pauses.explains(17'300 * ms));
+  CHECK_FALSE(pauses.explains(14'999 * ms));
+  CHECK_FALSE(pauses.explains(17'301 * ms));
 }
