@@ -972,6 +972,12 @@ paths:
         "202": {description: The work takes longer than 10 minutes and goes on., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/crashes:
+    get:
+      summary: "The last ten crash reports of this node, oldest first, as [{Name, Text}]. Superusers only."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/vip:
     get:
       summary: "The virtual address as this node sees it: holder, lease, guard, link, announcements, conflicts."

@@ -67,6 +67,7 @@ api_instance::api_instance(instance_parts parts)
     return ask_active(for_whom, std::move(request));
   };
   add_user_routes(router_, system_);
+  add_crash_routes(router_, parts_.crashes);
   installed_model().add_system_routes(router_, system_);
   add_status_routes(router_, system_);
   add_consensus_routes(router_, system_);

@@ -17,6 +17,7 @@
 #include "actors/api/keys/key_routes.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/active_term.hpp"
+#include "actors/api/system/crash_routes.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/runtime/clock.hpp"
@@ -45,6 +46,7 @@ struct instance_parts {
   std::optional<std::string> first_password{default_password};
   /// How often the active node looks for old jobs to delete.
   std::chrono::milliseconds purge_look{std::chrono::seconds(15)};
+  crash_reports crashes{};
 };
 
 class api_instance : public std::enable_shared_from_this<api_instance> {

@@ -2,6 +2,7 @@
 
 #include "actors/runtime/mark_ring.hpp"
 #include "actors/runtime/message_recorder.hpp"
+#include "actors/runtime/running_actor.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -64,6 +65,7 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
 }
 
 void actor_card::died(std::string_view reason) {
+  this_thread_actors.leave(this);
   mailbox_.store(0, std::memory_order_relaxed);
   if (state() != life_state::failed && state() != life_state::away)
     set_state(life_state::stopped);
@@ -92,10 +94,12 @@ void actor_card::arrived(const void* message) {
 
 void actor_card::begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns) {
   recorder_->begins(message, word, sender, now_ns);
+  this_thread_actors.enter(this);
 }
 
 void actor_card::skipped() {
   recorder_->skipped();
+  this_thread_actors.leave(this);
 }
 
 std::int64_t actor_card::began_ns() const {
@@ -120,6 +124,7 @@ void actor_card::handled(std::uint64_t busy_ns) {
   if (busy_ns > slow_step_ns && unit() != nullptr)
     log_slow_step(busy_ns);
   recorder_->handled(busy_ns);
+  this_thread_actors.leave(this);
   add_alone(messages_, 1);
   add_alone(busy_ns_, busy_ns);
   raise_to(longest_ns_, busy_ns);

@@ -45,6 +45,8 @@ public:
   [[nodiscard]] std::uint64_t count() const { return count_.load(std::memory_order_relaxed); }
   /// Those that are still kept and have a number above `after`, the oldest first.
   [[nodiscard]] std::vector<recorded_message> last(std::uint64_t after = 0) const;
+  /// One of the last `kept` messages. Async-signal-safe, as are now() and count().
+  [[nodiscard]] recorded_message read(std::uint64_t number) const;
   /// Word and count. An actor with more than 24 words has the rest left out.
   [[nodiscard]] std::vector<std::pair<std::uint64_t, std::uint64_t>> words() const;
   [[nodiscard]] const time_histogram& times() const { return times_; }
@@ -66,7 +68,6 @@ private:
   };
 
   [[nodiscard]] const slot& present() const { return slots_[(count() + 1) % slots_.size()]; }
-  [[nodiscard]] recorded_message read(std::uint64_t number) const;
   void count_word(std::uint64_t word);
 
   std::array<slot, kept * 2> slots_; ///< more than are given out, so that the writer stays clear of readers

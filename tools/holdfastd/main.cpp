@@ -3,6 +3,7 @@
 #include "actors/transfer/unpack/explode_child.hpp"
 #include "actors/vip/guard/guard_keeper.hpp"
 #include "daemon.hpp"
+#include "tools/holdfastd/crash/crash_handler.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/settings.hpp"
 #include "util/standard_streams.hpp"
@@ -40,6 +41,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   daemon::set_up_log(parsed.value->log_level, parsed.value->log_json);
+  daemon::install_crash_handler();
   api::install_model(api::rebar_model());
   const int code = daemon::run_daemon(*parsed.value, parsed.warnings, std::move(*guard));
   spdlog::default_logger()->flush();

@@ -9,7 +9,6 @@
 #include <array>
 #include <atomic>
 #include <climits>
-#include <csignal>
 #include <cstdint>
 #include <fstream>
 
@@ -24,11 +23,6 @@ std::atomic<bool> own_end_is_due{false};
 void append_own_end(std::int64_t at_ms) {
   const net::unique_fd file(::open(own_ends_path.data(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   [[maybe_unused]] const auto written = ::write(file.get(), &at_ms, sizeof at_ms);
-}
-
-void note_crash(int number) {
-  note_own_end();
-  ::raise(number);
 }
 
 } // namespace
@@ -55,14 +49,6 @@ std::vector<std::chrono::steady_clock::time_point> count_own_ends(const std::str
                     std::chrono::milliseconds(at_ms + counts_for_ms - now_ms));
   }
   own_end_is_due = true;
-  for (const int number : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT}) {
-    struct sigaction action {};
-    if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL)
-      continue; // a sanitizer has more to say
-    action.sa_handler = note_crash;
-    action.sa_flags = static_cast<int>(SA_RESETHAND);
-    ::sigaction(number, &action, nullptr);
-  }
   return until;
 }
 

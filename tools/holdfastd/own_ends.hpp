@@ -10,7 +10,7 @@
 namespace holdfast::daemon {
 
 /// Reads the file in that folder and drops what is older than ten minutes. Returns until when each of the others counts. From here
-/// on note_own_end() writes there, also for the signals of a crash. Blocking; main thread, once.
+/// on note_own_end() writes there. Blocking; main thread, once.
 [[nodiscard]] std::vector<std::chrono::steady_clock::time_point> count_own_ends(const std::string& folder);
 
 /// The process is about to end by itself. Any thread, also in a handler of a signal.

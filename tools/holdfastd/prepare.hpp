@@ -1,6 +1,7 @@
 // What a start settles before any thread exists: the base root is ours, who this node is, what it runs with.
 #pragma once
 
+#include "actors/api/system/crash_routes.hpp"
 #include "actors/standby/roles/role_plan.hpp"
 #include "net/tls/signature.hpp"
 #include "net/tls/tls_context.hpp"
@@ -32,6 +33,7 @@ struct prepared {
   net::pem_pair certificate;
   std::optional<std::string> first_password; ///< of the first user; none: its file cannot be read any more
   std::optional<net::public_key> issuer;     ///< of entitlements, see actors/cluster/entitlement.hpp
+  api::crash_reports crashes;                ///< of earlier runs
 };
 
 /// Fills `out`, or says why this start is refused. Blocking; main thread. Throws net::tls_error.

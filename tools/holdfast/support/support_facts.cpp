@@ -13,6 +13,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstring>
@@ -29,8 +30,12 @@ namespace {
 class support_collector {
 public:
   bool add(const std::string& name, const std::function<std::string()>& make) {
+    return attempt(name, [&] { parts_.push_back({name, make()}); });
+  }
+  /// For a step that adds any number of parts.
+  bool attempt(const std::string& name, const std::function<void()>& step) {
     try {
-      parts_.push_back({name, make()});
+      step();
       return true;
     } catch (const std::exception& error) {
       missing_ += name + ": " + error.what() + "\n";
@@ -114,6 +119,36 @@ std::string read_below(const std::string& base_root, const std::string& path) {
   return rest_of(*stream);
 }
 
+/// A name comes from a server, and becomes a path in the archive.
+std::string crash_part_name(std::string name) {
+  std::ranges::replace(name, '/', '-');
+  return "crashes/report-" + name;
+}
+
+void add_member_crashes(support_collector& out, session& member) {
+  request what;
+  what.path = "system/crashes";
+  what.one_node = true;
+  what.parameters = {{"consistency", "local"}}; // or an older release would forward it to the active member
+  const document reports = parse_json(member.call(what).body, "the list of crash reports");
+  if (!reports.IsArray())
+    throw failure{"the response is not a list"};
+  for (const auto& report : reports.GetArray())
+    out.add(crash_part_name(text(report, "Name")), [&] { return text(report, "Text"); });
+}
+
+void add_local_crashes(support_collector& out, const std::string& base_root) {
+  constexpr std::size_t most_report_bytes = std::size_t{256} << 10U;
+  std::error_code absent;
+  for (const auto& entry : std::filesystem::directory_iterator(base_root + "/crashes", absent)) {
+    const auto name = entry.path().filename().string();
+    out.add(crash_part_name(name), [&] {
+      return entry.file_size() <= most_report_bytes ? read_below(base_root, "crashes/" + name)
+                                                    : throw failure{"too large for a crash report"};
+    });
+  }
+}
+
 std::string service_log() {
   auto close = [](std::FILE* stream) { ::pclose(stream); };
   const std::unique_ptr<std::FILE, decltype(close)> lines(
@@ -151,6 +186,11 @@ support_parts facts_of_member(session& member, const std::string& id,
     if (!add(route.first, [&] { return member.call(what).body; }) && &route == routes)
       return {};
   }
+  out.attempt("crashes", [&] {
+    if (std::chrono::steady_clock::now() >= deadline)
+      throw failure{"timed out"};
+    add_member_crashes(out, member);
+  });
   const auto only = R"("Id":1,"Members":[)" + msg::json_string(id) + "]}";
   add("journal.jsonl", [&] {
     return console_answer(member, R"({"Do":"history","Kinds":["journal","node"],"Last":5000,)" + only,
@@ -185,6 +225,7 @@ support_parts facts_of_base_root(const std::string& base_root) {
     return to_json(state, msg::secrets::blank);
   });
   out.add("journal.jsonl", [&] { return read_below(base_root, "journal/current.jsonl"); });
+  out.attempt("crashes", [&] { add_local_crashes(out, base_root); });
   out.add("log.txt", service_log);
   return out.take();
 }

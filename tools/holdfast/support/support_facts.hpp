@@ -1,5 +1,6 @@
 // What goes into the support archive. Only what is listed here does: no route that answers with objects, contents of files or
-// secrets is asked, and of a base root no file but the journal is copied. A part that cannot be had is named in `missing.txt`, with the reason.
+// secrets is asked, and of a base root only the journal and the crash reports are copied. A part that cannot be had is named in
+// `missing.txt`, with the reason.
 // Requirements: C-23.
 #pragma once
 

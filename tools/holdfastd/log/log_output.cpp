@@ -180,6 +180,24 @@ bool log_output::drain(std::chrono::milliseconds patience) const noexcept {
   return true;
 }
 
+bool log_output::write_unlocked(std::string_view line,
+                                std::chrono::steady_clock::time_point deadline) const noexcept {
+  const auto& out = *state_;
+  if (out.is_file)
+    return write_whole_line(out.fd, line);
+  do {
+    pollfd writable{out.fd, POLLOUT, 0};
+    if (out.is_socket || out.own_pipe.valid())
+      line.remove_prefix(out.write_at_once(line));
+    else if (::poll(&writable, 1, 0) > 0)
+      return write_whole_line(out.fd, line);
+    if (line.empty())
+      return true;
+    ::poll(nullptr, 0, 1);
+  } while (std::chrono::steady_clock::now() < deadline);
+  return false;
+}
+
 std::uint64_t log_output::lost() const {
   return state_->lost;
 }

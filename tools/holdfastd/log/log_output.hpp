@@ -39,6 +39,9 @@ public:
   /// Waits until no line waits, as long as the reader takes one within `patience`, and eight times as long at most.
   /// False: some still wait. Safe in a signal handler.
   bool drain(std::chrono::milliseconds patience) const noexcept;
+  /// Bypasses the queue and its lock, for a signal handler. False: the reader did not take the line by `deadline`.
+  [[nodiscard]] bool write_unlocked(std::string_view line,
+                                    std::chrono::steady_clock::time_point deadline) const noexcept;
   /// Lines that were dropped, or that the descriptor refused with an error.
   [[nodiscard]] std::uint64_t lost() const;
 

@@ -1,5 +1,6 @@
 #include "tools/holdfastd/log/log_setup.hpp"
 
+#include "tools/holdfastd/crash/text_buffer.hpp"
 #include "tools/holdfastd/log/log_output.hpp"
 #include "util/json_text.hpp"
 #include "util/limits.hpp"
@@ -16,6 +17,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <climits>
 #include <csignal>
 #include <cstdlib>
 #include <memory>
@@ -68,6 +70,8 @@ constexpr std::chrono::milliseconds reader_patience{250};
 
 /// Set once and never freed: threads may log, and abort, until the process is gone.
 log_output* stderr_output = nullptr;
+bool stderr_as_json = false;
+bool stderr_has_priorities = false;
 
 class stderr_sink final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& line) override {
@@ -82,11 +86,42 @@ class stderr_sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
 };
 
-/// The lines before an abort are those that explain it.
-void drain_log_and_abort(int number) {
-  stderr_output->drain(reader_patience);
-  std::signal(number, SIG_DFL);
-  std::raise(number);
+using signal_safe_line = text_buffer<PIPE_BUF>;
+
+void add_current_time(signal_safe_line& into) {
+  using namespace std::chrono;
+  const auto now = floor<microseconds>(system_clock::now());
+  const auto midnight = floor<days>(now);
+  const year_month_day date(midnight);
+  const hh_mm_ss time(now - midnight);
+  const auto add = [&into](auto value, std::size_t width, std::string_view separator) {
+    into.number(static_cast<std::uint64_t>(value), 10, width).add(separator);
+  };
+  add(static_cast<int>(date.year()), 4, "-");
+  add(static_cast<unsigned>(date.month()), 2, "-");
+  add(static_cast<unsigned>(date.day()), 2, "T");
+  add(time.hours().count(), 2, ":");
+  add(time.minutes().count(), 2, ":");
+  add(time.seconds().count(), 2, ".");
+  add(time.subseconds().count(), 6, "Z");
+}
+
+/// As log_formatter, which allocates.
+void format_critical(signal_safe_line& into, std::string_view pairs) {
+  const auto add = [&into](std::string_view text) {
+    for (const char& letter : text) {
+      if (stderr_as_json && (letter == '=' || letter == ' '))
+        into.add(letter == '=' ? R"(":")" : R"(",")");
+      else
+        into.add({&letter, 1});
+    }
+  };
+  into.add(stderr_has_priorities ? "<2>" : "").add(stderr_as_json ? R"({")" : "");
+  add("time=");
+  add_current_time(into);
+  add(" level=critical ");
+  add(pairs);
+  into.add(stderr_as_json ? "\"}\n" : "\n");
 }
 
 std::string lost_lines_text(log_formatter formatter, std::uint64_t lines) {
@@ -118,6 +153,8 @@ std::string json_log_line(std::string_view time, std::string_view level, std::st
 void set_up_log(std::string_view level, bool json) {
   std::signal(SIGPIPE, SIG_IGN); // a reader that is gone ends nothing either
   const bool priorities = stderr_is_journal();
+  stderr_as_json = json;
+  stderr_has_priorities = priorities;
   stderr_output =
       new log_output(STDERR_FILENO, msg::limit("unread-log"), [json, priorities](std::uint64_t lines) {
         return lost_lines_text({json, priorities}, lines);
@@ -129,8 +166,20 @@ void set_up_log(std::string_view level, bool json) {
 }
 
 void start_log_thread() {
-  if (stderr_output != nullptr && stderr_output->start())
-    std::signal(SIGABRT, drain_log_and_abort);
+  if (stderr_output != nullptr)
+    stderr_output->start();
+}
+
+void log_in_signal_handler(std::string_view lines) {
+  stderr_output->drain(reader_patience); // the lines before a crash may explain it
+  const auto deadline = std::chrono::steady_clock::now() + reader_patience;
+  for (auto end = lines.find('\n'); end != std::string_view::npos; end = lines.find('\n')) {
+    signal_safe_line line;
+    format_critical(line, lines.substr(0, end));
+    if (!stderr_output->write_unlocked(line.view(), deadline))
+      return;
+    lines.remove_prefix(end + 1);
+  }
 }
 
 std::uint64_t lost_log_lines() {

@@ -2,7 +2,7 @@
 // one JSON object a line, in which every value is a string. When stderr is systemd's journal, each line begins with its
 // priority, such as `<4>` (sd-daemon(3)), which the journal takes off.
 // Every room logs through spdlog's default logger with msg::log_line. Nobody waits for the reader of stderr
-// (log_output.hpp) but who flushes that logger, or aborts: for a quarter of a second, or up to 2 s while the reader takes
+// (log_output.hpp) but who flushes that logger, or crashes: for a quarter of a second, or up to 2 s while the reader takes
 // lines. Thread-safe after set_up_log().
 #pragma once
 
@@ -16,6 +16,9 @@ namespace holdfast::daemon {
 void set_up_log(std::string_view level, bool json);
 /// Starts the thread for lines that stderr does not take at once. Call it when the privileges are dropped.
 void start_log_thread();
+/// Writes critical lines behind those that are queued. Each line consists of `key=value` pairs whose values need no quotes.
+/// Async-signal-safe.
+void log_in_signal_handler(std::string_view lines);
 /// Lines that never reached stderr. Any thread.
 [[nodiscard]] std::uint64_t lost_log_lines();
 
