@@ -201,7 +201,7 @@ def test_pair(place, _):
     wait_whole(active, standby)
     root_of(active).rename(place.path / "away")
     wait_trouble(active, "No such file or directory")
-    equal(download(active, "files/kept"), files["files/kept"])
+    wait_for(lambda: download(active, "files/kept") == files["files/kept"], 3, "a relayed download")  # the pair is new
     standby.process.send_signal(signal.SIGSTOP)
     root_of(active).mkdir()
     wait_for(lambda: (root_of(active) / ".holdfast/scrub").exists(), 10, "the empty root to be in use")
