@@ -96,9 +96,14 @@ duration core::disk_wait() const {
   return persists_.empty() ? duration{0} : now_ - persists_.front().issued;
 }
 
+/// The time that a new or repaired member needs to catch up says nothing about its disk.
 void core::measure_peers() {
-  for (progress& p : leading()->peers)
-    p.latency.observe(p.match, log_.last_index(), now_, limits_.slow_disk_memory);
+  for (progress& p : leading()->peers) {
+    if (p.recovering || p.state == progress_state::snapshot || !members().is_voter(p.id))
+      p.latency = {};
+    else
+      p.latency.observe(p.match, log_.last_index(), now_, limits_.slow_disk_memory);
+  }
 }
 
 /// Whether a quorum without this leader is ahead of its disk, and has recently stored every entry within `limit`.

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a digest survives the trip, begins as version 1 did, and says nothing when it is cut short") {
   msg::digest_frame frame{
-      {true, true, 1, 2, 3, 4, 5, std::string(32, 'v'), "R12", true, 6, true, "drain", 7, false},
+      {true, true, 1, 2, 3, 4, 5, std::string(32, 'v'), "R12", true, 6, true, "drain", 7, false, false, 0, {}, {}},
       {8, 9, 10, 11}};
   const auto bytes = msg::encode_digest(frame);
   CHECK(bytes.size() <= 256);
