@@ -52,10 +52,7 @@ class Cell:
         differing = {name for name in listed if not name.startswith("peer:")} ^ ACTORS.keys()
         expect(not differing, f"the daemon and partial_table.py disagree about the actors {differing}")
         with clients:
-            since, first = time.monotonic(), self.site.nodes[0]
-            ready = self.wait("setup", lambda: self.failing(since, 1.0) or self.missing() or self.unhealthy() or self.complaint(first),
-                              DEADLINE)
-            expect(ready and self.site.holders(time.monotonic()) == [1], f"member 1 is not active, or {self.problems}")
+            expect(self.wait("setup", self.unprepared, DEADLINE), self.problems)
             faults = [self.row.fault(self.site, self.site.nodes[k - 1], self.part) for k in self.victims]
             began = time.monotonic()
             self.endure(faults)
@@ -68,6 +65,10 @@ class Cell:
         self.problems += [f"safety: {text}" for text in sorted(set(clients.violations))]
         self.problems += [f"exit: member {k} exited with {code}" for k, code in sorted(set(self.site.manager.exits))
                           if code not in EXPECTED_EXITS]
+
+    def unprepared(self):
+        return self.failing(0, 1.0) or self.missing() or self.unhealthy() or self.complaint(self.site.nodes[0]) or \
+            self.site.activate_first()
 
     def endure(self, faults):
         if self.row.slow:

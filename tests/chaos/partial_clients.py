@@ -7,6 +7,7 @@ import time
 
 from cluster_harness import TRANSPORT
 from cluster_tools import own_id, quietly
+from harness import wait_for
 from partial_table import SERVICES, Offer
 from recovery_tools import content
 from vip_rig import Journal
@@ -42,8 +43,8 @@ class Clients(Workload):
         self.violations = []
         self.last_member = own_id(site.nodes[-1])
         client = site.client(site.rig.vip)
-        call(client, "POST", "profiles", {"Name": FIRST})
-        call(client, "POST", f"files/{FIRST}", content(FIRST, FILE_SIZE), BINARY)
+        for request in ((f"/api/v3/files/{FIRST}", content(FIRST, FILE_SIZE), BINARY), ("/api/v3/profiles", {"Name": FIRST})):
+            wait_for(lambda one=request: quietly(lambda: client.request("POST", *one)[0] in (201, 409)), 20, request[0])
 
     def work(self, number):
         if number < len(SERVICES):

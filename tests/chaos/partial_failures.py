@@ -22,6 +22,7 @@ from partial_table import CELLS, COLUMNS, ROWS, Row, offer  # noqa: E402
 from timing import DEADLINE, figure, sized  # noqa: E402
 from vip_rig import sh  # noqa: E402
 
+KEPT = 3  # exit code of a cell that has a result and keeps its folder
 TARGET = 5.0  # s, for the longest outage of a service that the remaining parts could offer
 
 
@@ -33,6 +34,7 @@ def parse_arguments():
     parser.add_argument("--jobs", type=int, default=1, help="cells that run at the same time")
     parser.add_argument("--patience", type=float, default=DEADLINE, help="seconds to wait for each condition")
     parser.add_argument("--hold", type=float, default=sized(5, 25), help="seconds that a fault lasts at least")
+    parser.add_argument("--keep", action="store_true", help="keep the logs of cells that pass, too")
     parser.add_argument("--list", action="store_true", help="print the cells and the services that each requires")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     return parser.parse_intermixed_args()
@@ -49,23 +51,23 @@ def run_inside(options):
         outage = max(filter(None, cell.outages), default=None)
         print(json.dumps({"problems": cell.problems, "outage": outage, "recovery": cell.recovery, "holders": cell.holders,
                           "exits": len(site.manager.exits), "folder": str(site.place.path)}), flush=True)
-        if cell.problems:
-            sys.exit(1)  # keeps the folder
+        if cell.problems or options.keep:
+            sys.exit(KEPT)
 
 
 def run_cell(options, name):
     """Gives the cell a new cluster, because flap damping and restart counts would carry over from another."""
     command = ["unshare", "--mount", "--propagation", "private", sys.executable, __file__, options.daemon, options.cli, options.library,
-               name, "--inside", f"--patience={options.patience}", f"--hold={options.hold}"]
+               name, "--inside", f"--patience={options.patience}", f"--hold={options.hold}", *(["--keep"] if options.keep else [])]
     done = subprocess.run(command, capture_output=True, text=True)
     results = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
-    if not results or (done.returncode and not results[0]["problems"]):
+    if not results or done.returncode not in (0, KEPT):
         print(f"{name:32} NOT RUN\n{done.stderr}", flush=True)
         return None
     result = results[0]
     lines = [f"{name:32} {'FAILED' if result['problems'] else 'ok':6} {seconds(result['outage']):>8} {seconds(result['recovery']):>8} "
              f"{result['exits']:5}  {' '.join(map(str, result['holders']))}"]
-    if result["problems"]:
+    if done.returncode == KEPT:
         lines += [f"    {text}" for text in (*result["problems"], f"logs: {result['folder']}")]
     print("\n".join(lines), flush=True)
     return result

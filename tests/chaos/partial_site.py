@@ -117,14 +117,20 @@ class Site(contextlib.ExitStack):
         for node in self.nodes:
             wait_for(node.ready, 40, f"member {node.k} to serve")
             cluster.enroll(node)
-        self.nodes[0].client().call("PUT", f"users/{USER}/password", {"Password": PASSWORD})
+        wait_for(lambda: quietly(self.change_password), 20, "the new password")
         for node in self.nodes:
             node.authorization = AUTHORIZATION
         self.manager = self.enter_context(ServiceManager(self.nodes))
         for node in self.nodes:
             self.insist("consensus/priorities", {"Member": own_id(node), "Priority": PRIORITIES[node.k]})
-        while cluster.settle() is not self.nodes[0]:
-            self.insist("active")
+        cluster.settle()
+
+    def activate_first(self):
+        """Returns a text while member 1 does not hold the virtual IP, and asks it to take over."""
+        if self.holders(time.monotonic()) == [1]:
+            return None
+        quietly(lambda: self.nodes[0].client().call("POST", "system/active"))
+        return "member 1 is not active"
 
     def equip(self, node):
         folder = self.place.path / f"disks{node.k}"
@@ -136,6 +142,11 @@ class Site(contextlib.ExitStack):
         node.delays.mkdir()
         node.extra += ["--wal-root", str(folder / "log"), "--file-root", str(folder / "files")]
         node.wrapper = ("env", f"LD_PRELOAD={self.library}", f"SYNC_DELAYS={node.delays}")
+
+    def change_password(self):
+        """Tests the result, because an attempt without a response may have changed it."""
+        self.nodes[0].client().request("PUT", f"/api/v3/users/{USER}/password", {"Password": PASSWORD})
+        return self.client(self.nodes[0].address).call("GET", "profiles/global")
 
     def insist(self, path, body=None):
         """Repeats a call to member 1 until it succeeds."""
