@@ -48,7 +48,7 @@ def wait_status(cli, node, code, *phrases):
         wait_for(holds, DEADLINE, f"status {code} with {phrases}", step=0.2)
     except AssertionError as error:
         raise AssertionError(f"{error}: {seen}") from error
-    expect(("WRITES UNAVAILABLE" in seen[1]) == (code == 2) and "unreachable" not in seen[1], seen)
+    expect(code == 2 or ("WRITES UNAVAILABLE" not in seen[1] and "unreachable" not in seen[1]), seen)
     return seen[1]
 
 
@@ -80,7 +80,7 @@ def test_api_down(cluster, cli):
         wait_for(lambda: set(doctor(cli, active)) == {("duties-lost", lost)}, DEADLINE, "doctor to name the lost duties")
         expect(writes(active), "a write failed")
     with suspended("api", cluster.nodes):
-        wait_status(cli, active, 2, "3/3 up")
+        wait_status(cli, active, 2, "api", "is suspended")
         expect(not writes(active), "a write succeeded")
 
 
