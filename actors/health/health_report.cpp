@@ -119,6 +119,14 @@ std::string write_refusal_of(const health_inputs& from, const msg::consensus_sta
   }
   if (cluster_is_down(from) && !from.routes_to_self)
     return "the actor cluster of the active member is down, so its API does not accept writes";
+  // Followers count as replicating until a write has waited for them.
+  const auto without_log = std::ranges::count_if(from.cluster->health.members, [&status](const auto& member) {
+    const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
+    return member.votes && heard != status.digests.end() && heard->digest.faults.has(part::log_writer);
+  });
+  if (status.write_refusal.empty() && without_log > 0 &&
+      static_cast<std::size_t>(without_log) * 2 >= status.voters)
+    return "the actor log_writer is down on too many members for a majority";
   return status.write_refusal;
 }
 

@@ -100,7 +100,27 @@ awaitable<net::http_response> get_consensus_active(request_context&, system_serv
 }
 
 awaitable<net::http_response> get_peers(request_context&, system_services& with) {
-  const auto status = co_await status_of(with);
+  auto status = co_await status_of(with);
+  // While consensus does not respond here, clients need the other members most. Their state is unknown.
+  const auto view = with.shared.routing ? with.shared.routing() : nullptr;
+  if (status.members.empty() && status.rows.empty() && view && view->clustered) {
+    for (const auto& member : view->known) {
+      auto& row = status.rows.emplace_back();
+      row.consensus_id = member.consensus_id;
+      row.name = member.name;
+      row.api_url = member.api_url;
+      row.api_fingerprint = member.api_fingerprint;
+      row.observer = member.observer;
+      row.learner = !member.votes;
+      row.offline = member.consensus_id != status.node_id;
+      if (row.offline)
+        continue;
+      const auto state = with.node.ha_state();
+      row.virt_interface = state->virt_interface;
+      row.virt_interface_script = state->virt_interface_script;
+      row.consensus_addr = state->consensus_addr;
+    }
+  }
   co_return json_response(peers_json(*with.node.ha_state(), status));
 }
 

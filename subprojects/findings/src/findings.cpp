@@ -325,8 +325,15 @@ private:
         "set the same three options on all members, and restart them one by one, the active member last");
   }
 
+  /// Whether another finding names why the member lags.
+  [[nodiscard]] bool lag_is_explained(const examined_member& member) const {
+    const auto& able = member.health.able;
+    return able.is_faulty(msg::part::consensus) || able.is_faulty(msg::part::log_writer) ||
+           shares_slow_storage(member, members_);
+  }
+
   void look_at_progress(const examined_member& member) {
-    if (leader_ == nullptr || member.health.consensus.disk_full || shares_slow_storage(member, members_))
+    if (leader_ == nullptr || member.health.consensus.disk_full || lag_is_explained(member))
       return;
     for (const auto& row : leader_->health.consensus.progress) {
       const bool runs = row.reconnects || (member.error.empty() && !member.second_hand);
@@ -347,7 +354,7 @@ private:
           fmt::format("is {} entries ({} bytes, {:.1f} s) behind the leader", behind.entries, behind.bytes,
                       behind.seconds),
           "check its disk latency and network; it is not a failover candidate until it has caught up");
-    else if (behind.entries > 0 && behind.seconds > 2 && !shares_slow_storage(member, members_))
+    else if (behind.entries > 0 && behind.seconds > 2 && !lag_is_explained(member))
       add("follower-behind", severity::warning, member.id,
           fmt::format("has replicated nothing for {:.1f} s and is {} entries behind", behind.seconds,
                       behind.entries),

@@ -20,11 +20,12 @@ constexpr std::array<std::string_view, msg::duty_names.size()> duty_phrases{
 
 bool has_slow_disk(const examined_member& member) {
   const auto& health = member.health;
+  if (!member.error.empty() || state_of(health, part::log_writer) != "running" ||
+      health.able.is_faulty(part::log_writer))
+    return false;
   // A log writer that runs but does not respond is in a sync.
-  const bool syncing =
-      !member.second_hand && !health.log_responds && state_of(health, part::log_writer) == "running";
-  return member.error.empty() &&
-         (syncing || health.consensus.slow_disk || health.consensus.sync_p99_us.value_or(0) > slow_sync_us);
+  const bool syncing = !member.second_hand && !health.log_responds;
+  return syncing || health.consensus.slow_disk || health.consensus.sync_p99_us.value_or(0) > slow_sync_us;
 }
 
 bool has_vote(const examined_member& member) {

@@ -224,6 +224,8 @@ private:
       const auto& advice = row.advice;
       if (event.starts_with("file") && health_.files && !health_.files->root_trouble.empty())
         continue; // the file root is the finding
+      if ((event == "actor_stuck" || event == "actor_failed") && retries_itself())
+        continue; // the faults name the actor, and end when it recovers
       if (event == "daemon_crashed")
         add("daemon-crashed", severity::warning, "its daemon crashed: " + reason,
             advice.empty() ? "`holdfast journal` shows the crash; report it" : advice);

@@ -84,6 +84,20 @@ def test_api_down(cluster, cli):
         expect(not writes(active), "a write succeeded")
 
 
+def test_consensus_down_on_the_member_that_is_asked(cluster, cli):
+    down = passives(cluster)[0]
+    lost = own_id(down)
+    with suspended("consensus", [down]):
+        wait_status(cli, down, 1, "3/3 up", "failure tolerance 0", "faulty: consensus")
+        wait_for(lambda: set(doctor(cli, down)) == {("actor-suspended", lost)}, DEADLINE, "doctor to name only the actor")
+
+
+def test_no_majority_of_log_writers(cluster, cli):
+    active = cluster.active()
+    with suspended("log_writer", passives(cluster)):
+        wait_status(cli, active, 2, "WRITES UNAVAILABLE", "faulty: log_writer")
+
+
 def test_cluster_down_everywhere(cluster, cli):
     wait_for(lambda: all(quietly(lambda n=node: n.client().call("GET", "system/consensus/health").get("Faults", []) == [])
                          for node in cluster.nodes), DEADLINE, "earlier faults to end")
@@ -103,5 +117,6 @@ def test_cluster_down_everywhere(cluster, cli):
 
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
-        run_tests((test_health_down_everywhere, test_api_down, test_cluster_down_everywhere), Cluster(place, extra=STEADY).form(),
+        run_tests((test_health_down_everywhere, test_consensus_down_on_the_member_that_is_asked, test_no_majority_of_log_writers,
+                   test_api_down, test_cluster_down_everywhere), Cluster(place, extra=STEADY).form(),
                   Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

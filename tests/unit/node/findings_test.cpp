@@ -489,6 +489,7 @@ TEST_CASE("a failed or stuck actor is one finding, with the lost duties and what
         cluster(R"({"Actors":[{"Name":")" + actor + R"(","State":"suspended"}],)" + effect + "}"));
   };
   CHECK(suspended("vip", R"("Vip":{"Mode":"unknown"},"Illness":"R7")") == "actor-suspended:c ");
+  CHECK(suspended("api", R"("Errors":[{"Event":"actor_stuck"}],)" + without_api) == "actor-suspended:c ");
   CHECK(suspended("node", R"("Illness":"R3")") == "actor-suspended:c ");
   CHECK(suspended("log_writer", R"("LogAnswers":false)") == "actor-suspended:c ");
 }
