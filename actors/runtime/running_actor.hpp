@@ -33,6 +33,8 @@ public:
   /// Null between steps.
   [[nodiscard]] const actor_card* current() const { return depth_ == 0 ? nullptr : cards_[depth_ - 1]; }
 
+  [[nodiscard]] bool ever_ran() const { return cards_.front() != nullptr; }
+
 private:
   std::array<const actor_card*, 8> cards_{};
   std::size_t depth_ = 0;

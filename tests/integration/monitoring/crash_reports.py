@@ -127,7 +127,7 @@ def signals_while_an_actor_hangs(place, _, shim):
         if count % 2:
             node.process.send_signal(number)
         else:
-            signal_thread(node, threads(node)["log_writer"], number)
+            signal_thread(node, threads(node)["hung"], number)
         report = report_after(node, number)
         expect(events(report, "crash")[0]["sender"] == str(os.getpid()), report)
         section = next(part for part in report.split("event=crash_thread") if "actor=log_writer" in part)

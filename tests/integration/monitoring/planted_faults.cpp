@@ -1,6 +1,7 @@
 // Preloaded into a daemon by crash_reports.py. The file $PLANTED_FAULT names a fault that happens in the next sync of the log, which is
 // a step of the actor log_writer. SIGRTMIN overflows the stack of the thread that receives it.
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -36,6 +37,7 @@ void (*volatile null_function)() = nullptr;
   else if (fault == "throw")
     throw_secret();
   else if (fault == "hang") {
+    ::prctl(PR_SET_NAME, "hung");
     ::unlink(std::getenv("PLANTED_FAULT"));
     while (always)
       ::pause();

@@ -1,5 +1,6 @@
 #include "tools/holdfastd/crash/crash_handler.hpp"
 
+#include "actors/runtime/running_actor.hpp"
 #include "tools/holdfastd/crash/report_text.hpp"
 #include "tools/holdfastd/crash/signal_stacks.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
@@ -85,13 +86,12 @@ void capture_stack(thread_state& into, const siginfo_t& signal, ucontext_t& cont
   context.uc_mcontext = registers;
 }
 
-/// For a thread that gets a signal while another writes the report. Idle helper threads are left out.
+/// For a thread that gets a signal while another writes the report. Worker pools are left out.
 [[noreturn]] void capture_and_stop(const siginfo_t& signal, ucontext_t& context) {
   thread_state own;
   survive_faults([&] { capture_identity(own); });
-  const std::string_view name = own.name.data();
-  const bool is_event_loop = name.starts_with("loop") || name == "core" || name == "links";
-  if (is_event_loop || !own.actor.view().empty()) {
+  const bool serves_fast_path = std::string_view(own.name.data()).starts_with("loop ");
+  if (serves_fast_path || runtime::this_thread_actors.ever_ran()) {
     capture_stack(own, signal, context);
     if (const auto slot = crash.others_used++; slot < crash.others.size()) {
       crash.others[slot].state = own;
