@@ -91,6 +91,11 @@ def restore(place, expected):
         node.client().call("PUT", "system/param-secret", json.dumps(expected["param-secret"]))
     expect(own_id(node) not in expected["ids"], "the restored node has the identity of a member")
     expected["token"] = None  # a restored node has new secrets
+    for path, response in expected["responses"].items():  # and no keys with a lifetime
+        if path.endswith("/expiring"):
+            expected["responses"][path] = {"status": 404}
+        elif path.startswith("kv?"):
+            response["json"] = [row for row in response["json"] if not row.get("TtlMs")]
 
 
 def holds_virtual_ips():

@@ -150,6 +150,18 @@ def stack_overflows(place, _, shim):
     node.kill()
 
 
+def faults_in_the_handler(place, _, shim):
+    """Neither a corrupt stack nor a disk that hangs changes how the daemon dies."""
+    node = new_node(place, shim, "corrupt").start()
+    plant(node, "corrupt")
+    report = report_after(node, signal.SIGSEGV)
+    expect("actor=log_writer" in report and "corrupt_stack" in report, report)
+    node = new_node(place, shim, "hung-disk").start()
+    node.process.send_signal(signal.SIGBUS)
+    expect(node.wait_end(20) == -signal.SIGBUS, f"exit status {node.process.returncode}")
+    expect(events(node.log_text(), "crash_frame") and not (node.root / "crashes").exists(), "the report is not in the log alone")
+
+
 def json_log_without_descriptors(place, _, shim):
     node = new_node(place, shim, "json", "--log-format", "json").start()
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, 3))
@@ -225,7 +237,8 @@ def support(place, cli, _):
 def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     daemon, holdfast, shim = map(os.path.abspath, sys.argv[1:4])
-    tests = [faults_in_an_actor, signals_while_an_actor_hangs, stack_overflows, json_log_without_descriptors, damaged_reports, support]
+    tests = [faults_in_an_actor, signals_while_an_actor_hangs, stack_overflows, faults_in_the_handler, json_log_without_descriptors,
+             damaged_reports, support]
     with Workplace(daemon) as place:
         run_tests(tests, place, Cli(holdfast, place.path / "home"), shim, chosen=sys.argv[4:])
 

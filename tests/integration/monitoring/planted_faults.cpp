@@ -1,7 +1,9 @@
 // Preloaded into a daemon by crash_reports.py. The file $PLANTED_FAULT names a fault that happens in the next sync of the log, which is
 // a step of the actor log_writer. SIGRTMIN overflows the stack of the thread that receives it.
+// In a base root named hung-disk, the report cannot be written.
 #include <fcntl.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -28,12 +30,20 @@ void (*volatile null_function)() = nullptr;
   throw std::runtime_error("a-secret-in-an-exception");
 }
 
+/// The unwinder faults when it follows this return address.
+[[gnu::noinline]] void corrupt_stack() {
+  static_cast<volatile long*>(__builtin_frame_address(0))[1] = 0x4141;
+  *null_data = 1;
+}
+
 [[gnu::noinline]] void planted_fault(std::string_view fault) noexcept {
   assert(fault != "assert");
   if (fault == "null")
     *null_data = 1;
   else if (fault == "call")
     null_function();
+  else if (fault == "corrupt")
+    corrupt_stack();
   else if (fault == "throw")
     throw_secret();
   else if (fault == "hang") {
@@ -50,6 +60,12 @@ void (*volatile null_function)() = nullptr;
 }
 
 } // namespace
+
+extern "C" int mkdir(const char* path, mode_t mode) noexcept {
+  while (std::string_view(path).ends_with("/hung-disk/crashes"))
+    ::pause();
+  return ::mkdirat(AT_FDCWD, path, mode);
+}
 
 extern "C" int fdatasync(int fd) {
   std::array<char, 4096> text{};
