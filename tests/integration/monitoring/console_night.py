@@ -26,6 +26,15 @@ class Night:
         self.tell("finding", teller, Rule=rule, Severity=severity, Member="" if about is None else IDS[about],
                   MemberName="" if about is None else self.names[about], What=what, Remedy=remedy, Since=since_ms, Ended=ended)
 
+    def supervision(self, active):
+        def member(n):
+            parts = [{"Part": actor, "Condition": "running", "Repairs": 0} for actor, _ in ACTORS[1:]]
+            if n == 2:
+                parts[0] |= {"Condition": "failed", "Repairs": 4, "Reason": "api has used up its restarts",
+                             "DaemonRestartRefusal": "the fault has survived a restart"}
+            return {"ConsensusID": IDS[n], "Leads": n == active, "Lacks": ["serve-requests"] * (n == 2), "Parts": parts}
+        return [member(n) for n in range(3)]
+
     def sample(self, n, at):
         active = 0 if at >= MOVE else 1
         index = 180_000 + 70 * at
@@ -36,7 +45,8 @@ class Night:
                   SyncP99Us=(1800, 2200, 41_000)[n], LoopLateUs=120, CpuPercent=14 if n == active else 3, Rss=(34 - n) << 20,
                   DiskFree=(39, 42, 3)[n] << 30, DiskSize=100 << 30, Uptime=400_000 + 5 * at, Connections=7)
         for k, (actor, parent) in enumerate(ACTORS + [("peer:" + IDS[(n + 1) % 3], "node")]):
-            odd = {(2, "log_writer"): {"State": "working", "Mailbox": 3, "BusyPercent": 64, "Now": "persist", "NowUs": 39_000},
+            odd = {(0, "node"): {"Supervision": self.supervision(active)},
+                   (2, "log_writer"): {"State": "working", "Mailbox": 3, "BusyPercent": 64, "Now": "persist", "NowUs": 39_000},
                    (1, "vip"): {"State": "suspended", "Mailbox": 12, "WaitUs": 9_100_000},
                    (0, "replay"): {"Restarts": 1, "LastError": "killed by anna", "LastErrorMs": BEGIN_MS - 7_200_000}}
             self.tell("actor", n, **{"Actor": actor, "Parent": parent, "State": "idle", "Mailbox": 0, "High": 13 * k,

@@ -18,7 +18,7 @@ from harness import need_program
 from timing import DEADLINE
 
 KEPT = pathlib.Path(__file__).with_suffix(".txt")
-VIEWS = ["cluster", "actors", "writes", "address", "files", "journal", "findings"]
+VIEWS = ["cluster", "actors", "writes", "address", "files", "journal", "findings", "supervision"]
 SIZES = [(80, 24), (120, 40)]
 TO_THE_END = ["}"] * 11 + ["p"]
 

@@ -2,6 +2,7 @@
 #include "tools/holdfast/console/screens/view.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -44,8 +45,13 @@ void add_member_rows(table& into, const member& one, const line_ptr& facts, cons
                         {facts->flag("Leads") ? "leader" : "member"},
                         {""},
                         {lacks.empty() ? "" : "cannot: " + lacks, 0, tone::bad}}});
+  std::vector<std::string> running; // in one row, so that the faults of all members fit on a screen
   for (const auto& part : facts->list("Parts")) {
     const auto& condition = part.text("Condition");
+    if (condition == "running" && part.whole("Repairs") == 0) {
+      running.push_back(part.text("Part"));
+      continue;
+    }
     into.rows.push_back({one.id + " " + part.text("Part"),
                          one.id,
                          line_ptr(facts, &part),
@@ -54,10 +60,17 @@ void add_member_rows(table& into, const member& one, const line_ptr& facts, cons
                           measured_cell(part.number("Repairs"), as_count),
                           {part_details(part)}}});
   }
+  const cell summary{fmt::format("{}  {} actors", indent, running.size())};
+  into.rows.push_back(
+      {one.id + " running",
+       one.id,
+       facts,
+       {summary, {"running"}, {""}, {fmt::format("{}", fmt::join(running, ", ")), 0, tone::faint}}});
 }
 
 table supervision_list(const scene& now) {
-  table out{{{"PART", holds::word}, {"STATE", holds::word}, {"REPAIRS"}, {"WHY", holds::sentence}}, {}, ""};
+  table out{
+      {{"PART", holds::word}, {"STATE", holds::word}, {"REPAIRS"}, {"DETAILS", holds::sentence}}, {}, ""};
   std::vector<std::pair<const member*, line_ptr>> members;
   for (const auto& one : now.seen.members())
     members.emplace_back(&one, supervised(now.seen, one));
