@@ -60,7 +60,6 @@ TEST_CASE("one important duty outweighs all lesser ones") {
   CHECK_FALSE(msg::can_do_more(without_address, without_address));
   CHECK(msg::duties_of({part::health}) == msg::all_duties);
   CHECK(msg::duties_of({part::standby}).has(duty::serve_requests));
-  CHECK_FALSE(msg::duties_of({part::standby}, true).has(duty::serve_requests));
 }
 
 TEST_CASE("a part that has only just recovered elsewhere is no reason to move") {

@@ -180,6 +180,8 @@ TEST_CASE(
     present.others[0].digest->illness = "R5";
     CHECK(goes_to(present) == 3);
     present.others[1].ready = false;
+    CHECK(goes_to(present) == 2); // a slow member can do more than one that has lost a duty
+    present.others[0].digest->illness = "R12";
     CHECK(goes_to(present) == (cannot_serve ? 2 : 0));
   }
   auto present = ill_with("R12");
@@ -291,7 +293,9 @@ TEST_CASE("of 10,000 random digests none moves the role to a member that is as i
         continue;
       ++moves;
       REQUIRE(other.ready);
-      REQUIRE(badness(*other.digest) < std::min(2, badness(present.own)));
+      const bool does_more =
+          badness(*other.digest) == 1 && msg::can_do_more(other.digest->duties(), present.own.duties());
+      REQUIRE((does_more || badness(*other.digest) < std::min(2, badness(present.own))));
       REQUIRE((other.digest->fit || !present.needs_address));
     }
   }
