@@ -48,6 +48,7 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   std::vector<std::string> vacated_ips;
   steady_clock::time_point vacated_until{};
   asio::steady_timer filter_timer; ///< removes the SYN filter
+  bool has_dropped_syns = false;   ///< then an accepted socket may have inherited the filter
   /// While vacate_all() waits behind a SYN filter: connections whose handshake had begun before the filter was set.
   std::weak_ptr<std::vector<std::shared_ptr<http_connection>>> late_arrivals;
 
@@ -55,7 +56,8 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
     return std::ranges::any_of(vacated_ips, [&one](const auto& ip) { return one.arrived_at(ip); });
   }
   tcp::acceptor& open_acceptor(const net_address& where, bool nonlocal);
-  bool ignore_new_connections(std::chrono::milliseconds span);
+  bool ignore_new_connections();
+  void accept_after_removal(steady_clock::time_point latest);
   void take(tcp::socket socket);
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
   void take_waiting();
@@ -117,23 +119,42 @@ void http_server::state::cut_late() {
   }
 }
 
-/// Drops SYNs to the vacated addresses for `span`. Their retransmissions reach the next holder.
-bool http_server::state::ignore_new_connections(std::chrono::milliseconds span) {
+/// Drops SYNs until the vacated addresses are gone, so that their retransmissions reach the next holder. A wildcard
+/// listener delays connections to the host's other addresses too.
+bool http_server::state::ignore_new_connections() {
+  // Longer than an address script should take, and shorter than the second until a SYN is sent again.
+  constexpr auto longest = std::chrono::milliseconds(900);
   bool all = true;
-  for (auto& acceptor : acceptors)
-    all = (!acceptor.is_open() || drop_syns(acceptor.native_handle(), vacated_ips)) && all;
-  filter_timer.expires_after(span);
-  filter_timer.async_wait([self = shared_from_this()](error_code ec) {
-    for (auto& acceptor : self->acceptors)
-      if (!ec && acceptor.is_open())
-        accept_syns(acceptor.native_handle());
-  });
+  for (auto& acceptor : acceptors) {
+    error_code closed;
+    const auto address = acceptor.local_endpoint(closed).address();
+    const auto is_this = [&address](const auto& ip) { return same_ip(ip, address.to_string()); };
+    if (!closed && (address.is_unspecified() || std::ranges::any_of(vacated_ips, is_this)))
+      all = drop_syns(acceptor.native_handle()) && all;
+  }
+  has_dropped_syns = true;
+  accept_after_removal(steady_clock::now() + longest);
   return all;
+}
+
+void http_server::state::accept_after_removal(steady_clock::time_point latest) {
+  filter_timer.expires_after(std::chrono::milliseconds(2));
+  filter_timer.async_wait([self = shared_from_this(), latest](error_code ec) {
+    if (ec || self->dead)
+      return;
+    if (steady_clock::now() < latest && std::ranges::any_of(self->vacated_ips, can_bind_address))
+      return self->accept_after_removal(latest);
+    for (auto& acceptor : self->acceptors)
+      if (acceptor.is_open())
+        stop_dropping(acceptor.native_handle());
+  });
 }
 
 void http_server::state::take(tcp::socket socket) {
   auto& common = *shared;
   ++common.stats.accepted;
+  if (has_dropped_syns)
+    stop_dropping(socket.native_handle());
   start_sweep();
   auto connection = std::make_shared<http_connection>(shared, std::move(socket));
   if (steady_clock::now() < vacated_until && is_vacated(*connection)) {
@@ -336,8 +357,6 @@ asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseco
 
 asio::awaitable<void> http_server::vacate_all(std::vector<std::string> ips, std::chrono::milliseconds limit) {
   constexpr auto removal_time = std::chrono::milliseconds(100);
-  // Longer than an address script should take, and shorter than the second until a SYN is sent again.
-  constexpr auto filter_time = std::chrono::milliseconds(900);
   const auto self = state_;
   const auto end = steady_clock::now() + limit;
   const auto patient_until = steady_clock::now() + std::chrono::milliseconds(20);
@@ -346,7 +365,7 @@ asio::awaitable<void> http_server::vacate_all(std::vector<std::string> ips, std:
   const auto list = std::make_shared<std::vector<std::shared_ptr<http_connection>>>();
   auto& affected = *list;
   // A reset lets other clients retry sooner, so SYNs are dropped only where some client depends on it.
-  const bool filtered = self->shared->has_single_use_clients && self->ignore_new_connections(filter_time);
+  const bool filtered = self->shared->has_single_use_clients && self->ignore_new_connections();
   if (filtered)
     self->late_arrivals = list;
   std::ranges::copy_if(self->shared->open, std::back_inserter(affected),

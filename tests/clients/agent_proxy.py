@@ -4,6 +4,7 @@ for one from the agent's proxy. The cluster cases need root. real_agent.py runs 
 
     agent_proxy.py HOLDFASTD
 """
+import concurrent.futures
 import http.client
 import json
 import signal
@@ -127,17 +128,20 @@ def cluster_without_quorum_makes_agents_retry(cluster):
         node.signal(signal.SIGSTOP)
     try:
         # The status is 202 if the member is still active, and otherwise 503.
-        same(cut_short(start_request(active.client(), "PUT", f"jobs/{job}/log", b"once\n")), True)
+        uncommitted = start_request(active.client(), "PUT", f"jobs/{job}/log", b"once\n")
         wait_for(lambda: active.client().request("GET", "/health/active")[0] == 503, DEADLINE, "the role to end")
-        for method, path, body in [("GET", f"jobs/{job}/actions", None), ("POST", "jobs", {"Machine": machine}),
-                                   ("PATCH", f"jobs/{job}", patch_of({"State": "running"}))]:
-            response = start_request(active.client(), method, path, body and json.dumps(body))
-            same((path, response.status, cut_short(response)), (path, 503, True))
-        Asker(active).refused(503, "No active node", "GET", f"jobs/{job}")
+        requests = [("GET", f"jobs/{job}/actions"), ("POST", "jobs", json.dumps({"Machine": machine})),
+                    ("PUT", f"jobs/{job}/log", "refused"), ("PATCH", f"jobs/{job}", json.dumps(patch_of({"State": "running"})))]
+        with concurrent.futures.ThreadPoolExecutor(len(requests) + 1) as pool:  # each waits for an active member first
+            ordinary = pool.submit(Asker(active).refused, 503, "No active node", "GET", f"jobs/{job}")
+            responses = list(pool.map(lambda request: start_request(active.client(), *request), requests))
+        same([(response.status, cut_short(response)) for response in responses], [(503, True)] * len(requests))
+        ordinary.result()
     finally:
         active.kill()
         for node in others:
             node.signal(signal.SIGCONT)
+    same(cut_short(uncommitted), True)
     successor = cluster.active()
     same(proxied(successor.client(), "PUT", f"jobs/{job}/log", b"once\n")[0], 202)
     same(log_of(Asker(successor), job), b"once\n")
