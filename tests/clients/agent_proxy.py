@@ -15,7 +15,6 @@ from asking import Asker, cases_in, finish, patch_of, run_cases, same
 
 from cluster_tools import quietly
 from harness import Client, Workplace, wait_for
-from timing import DEADLINE
 from vip_rig import Rig, VipCluster
 
 PROXY = {"Host": "unix"}
@@ -129,14 +128,12 @@ def cluster_without_quorum_makes_agents_retry(cluster):
     try:
         # The status is 202 if the member is still active, and otherwise 503.
         uncommitted = start_request(active.client(), "PUT", f"jobs/{job}/log", b"once\n")
-        wait_for(lambda: active.client().request("GET", "/health/active")[0] == 503, DEADLINE, "the role to end")
+        wait_for(lambda: quietly(lambda: Asker(active).refused(503, "No active node", "GET", f"jobs/{job}")), 20, "the role to end")
         requests = [("GET", f"jobs/{job}/actions"), ("POST", "jobs", json.dumps({"Machine": machine})),
                     ("PUT", f"jobs/{job}/log", "refused"), ("PATCH", f"jobs/{job}", json.dumps(patch_of({"State": "running"})))]
-        with concurrent.futures.ThreadPoolExecutor(len(requests) + 1) as pool:  # each waits for an active member first
-            ordinary = pool.submit(Asker(active).refused, 503, "No active node", "GET", f"jobs/{job}")
+        with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:  # each waits for an active member first
             responses = list(pool.map(lambda request: start_request(active.client(), *request), requests))
         same([(response.status, cut_short(response)) for response in responses], [(503, True)] * len(requests))
-        ordinary.result()
     finally:
         active.kill()
         for node in others:
