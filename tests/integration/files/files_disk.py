@@ -154,6 +154,8 @@ def rot(cluster, damaged):
         assert event["Action"] == "bad" and event["Object"]["Paths"] == [f"files/{name}"], event
         told.add(event["Object"]["ConsensusID"])
     assert metric(active, "holdfast_files_bad_total") >= 1
+    counts = active.client().call("GET", "system/consensus/files")
+    assert counts["Repaired"] == counts["Bad"], counts
     watcher.close()
 
 
