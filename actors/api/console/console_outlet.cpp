@@ -64,7 +64,9 @@ bool console_outlet::takes_sample() {
 }
 
 bool console_outlet::takes_own_sample(std::size_t bytes, std::chrono::steady_clock::time_point now) {
-  if (paid_until_ > now + std::chrono::seconds(1)) {
+  // The first sample of a narrow watch must not be lost to the debt of a wide one before it.
+  const std::chrono::seconds credit(bytes < bytes_a_second / 8 ? 2 : 1);
+  if (paid_until_ > now + credit) {
     ++dropped_;
     return false;
   }

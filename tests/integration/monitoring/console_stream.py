@@ -70,6 +70,7 @@ def test_one_socket_shows_all(cluster):
         stream.until(lambda: any("persist" in line["Words"] for line in stream.of_kind("actor", Actor="log_writer")), "messages by word")
         stream.do(Do="stop")
         few = stream.do(Do="watch", Kinds=["actor"], Members=["server-3"], Top=2, Sort="PerSecond", EveryMs=60000)
+        few = [line for line in few if line["Kind"] != "gap"]  # of the watch before, which exceeds the rate limit
         expect([(line["Kind"], line["Name"]) for line in few] == [("actor", "server-3")] * 2 + [("sampled", "server-3")], few)
         past = stream.do(Do="history", Kinds=["node"])
         expect({line["Name"] for line in past if line["Kind"] == "history"} == NAMES, past)

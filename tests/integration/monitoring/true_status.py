@@ -59,6 +59,15 @@ def doctor(cli, node):
     return {(one["Rule"], one["ConsensusID"]): one["What"] for one in report["Findings"] if one["Rule"] not in ignored}
 
 
+def wait_well(cluster):
+    """Until the faults of the test before have ended, which may move the role once more."""
+    def is_well(node):
+        health = node.client().call("GET", "system/consensus/health")
+        return not any(one.get("Faults") for one in (health, *health["Members"])) and health.get("FailureTolerance", 1) == 1
+
+    wait_for(lambda: all(quietly(lambda n=node: is_well(n)) for node in cluster.nodes), DEADLINE, "earlier faults to end")
+
+
 def passives(cluster):
     active = cluster.active()
     return [node for node in cluster.nodes if node is not active]
@@ -69,10 +78,12 @@ def test_health_down_everywhere(cluster, cli):
         wait_status(cli, passives(cluster)[0], 1, "3/3 up", "failure tolerance 1", "actor health is suspended")
         expect(writes(cluster.active()), "a write failed")
         found = doctor(cli, cluster.active())
+        found.pop(("shared-fault", ""), None)  # once the supervisors call it stuck
         expect(set(found) == {("actor-suspended", own_id(node)) for node in cluster.nodes}, found)
 
 
 def test_api_down(cluster, cli):
+    wait_well(cluster)
     active, (down, _) = cluster.active(), passives(cluster)
     lost = own_id(down)
     with suspended("api", [down]):
@@ -85,6 +96,7 @@ def test_api_down(cluster, cli):
 
 
 def test_consensus_down_on_the_member_that_is_asked(cluster, cli):
+    wait_well(cluster)
     down = passives(cluster)[0]
     lost = own_id(down)
     with suspended("consensus", [down]):
@@ -93,14 +105,14 @@ def test_consensus_down_on_the_member_that_is_asked(cluster, cli):
 
 
 def test_no_majority_of_log_writers(cluster, cli):
+    wait_well(cluster)
     active = cluster.active()
     with suspended("log_writer", passives(cluster)):
         wait_status(cli, active, 2, "WRITES UNAVAILABLE", "faulty: log_writer")
 
 
 def test_cluster_down_everywhere(cluster, cli):
-    wait_for(lambda: all(quietly(lambda n=node: n.client().call("GET", "system/consensus/health").get("Faults", []) == [])
-                         for node in cluster.nodes), DEADLINE, "earlier faults to end")
+    wait_well(cluster)
     active, others = cluster.active(), passives(cluster)
     with contextlib.ExitStack() as stack:
         stack.enter_context(suspended("cluster", others))
