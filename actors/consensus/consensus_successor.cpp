@@ -14,15 +14,22 @@ raft::node_id consensus_impl::vip_successor() const {
   raft::node_id best;
   if (!vip_.managed || !core_)
     return best;
-  if (const auto at_once = successor(&vip_.fit);
-      !at_once.is_nil() && !core_->members().find(at_once)->observer)
+  auto fit = vip_.fit;
+  if (own_.faults.has(msg::part::vip)) { // its last report is outdated
+    fit.clear();
+    for (const auto& peer : core_->peers()) {
+      if (const auto* digest = digests_.of(peer.id, now()); digest != nullptr && digest->fit)
+        fit.push_back(peer.id);
+    }
+  }
+  if (const auto at_once = successor(&fit); !at_once.is_nil() && !core_->members().find(at_once)->observer)
     return at_once;
   raft::index_t most;
   for (const auto& peer : core_->peers()) {
     const auto* member = core_->members().find(peer.id);
     const bool able = member != nullptr && member->voter && !member->observer && !peer.recovering &&
                       now() - peer.last_heard < config_.limits.election_timeout_min &&
-                      std::find(vip_.fit.begin(), vip_.fit.end(), peer.id) != vip_.fit.end();
+                      std::ranges::count(fit, peer.id) > 0;
     if (able && (best.is_nil() || peer.match > most)) {
       best = peer.id;
       most = peer.match;

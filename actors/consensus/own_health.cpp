@@ -200,6 +200,8 @@ void own_health::judge_disk_wait(const health_facts& facts, raft::instant now, h
 void own_health::judge_supervisor(health_verdict& out) const {
   if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience)
     note_fault(out, msg::part::node, 3, "its supervisor has not responded for 3 s");
+  else if (supervisor_silent_ && *supervisor_silent_ >= supervisor_patience / 2)
+    show_sign(out, 3); // if all supervisors fall silent, the leader must know before its own rule applies
 }
 
 void own_health::judge_file_root(const health_facts& facts, raft::instant now, health_verdict& out) {
