@@ -19,8 +19,9 @@ namespace {
 constexpr auto root_probe_interval = std::chrono::milliseconds(900);
 
 template <class Answer>
-awaitable<void> pass_answer_to(std::shared_ptr<void> /*owner*/, awaitable<Answer> call,
+awaitable<void> pass_answer_to(std::shared_ptr<void> owner, awaitable<Answer> call,
                                std::function<void(Answer)> done) {
+  const auto kept = std::move(owner); // `call` refers to it
   Answer answer;
   try {
     answer = co_await std::move(call);
