@@ -2,6 +2,7 @@
 
 #include "nodefiles/state_file.hpp"
 #include "util/paths.hpp"
+#include "util/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -73,28 +74,40 @@ std::string make_parents(std::initializer_list<const std::string*> paths) {
   return {};
 }
 
+std::string create_file_root(const std::string& root) {
+  if (auto error = make_parents({&root}); !error.empty())
+    return error;
+  for (const auto& path : {root, root + "/files", root + "/isos"}) {
+    if (auto error = make(path, 0755); !error.empty())
+      return error;
+  }
+  return cluster::sync_state_directory(cluster::real_files(), root);
+}
+
+/// As opposed to a wrong path or missing permissions.
+bool has_failed_device(const std::string& directory) {
+  const net::unique_fd probe(::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  return !probe.valid() && (errno == EIO || errno == ENOTCONN || errno == ESTALE || errno == EUCLEAN);
+}
+
 } // namespace
 
 std::string create_layout(const base_layout& layout) {
   constexpr mode_t entered = 0751; // other programs reach the tree, and list nothing
-  constexpr mode_t open = 0755;
   constexpr mode_t closed = 0700;
   if (auto error = make_parents({&layout.root}); !error.empty())
     return error;
   if (auto error = make(layout.root, entered); !error.empty())
     return error;
-  if (auto error = make_parents({&layout.wal, &layout.tftpboot, &layout.plugins}); !error.empty())
+  if (auto error = make_parents({&layout.wal, &layout.plugins}); !error.empty())
     return error;
   for (const auto* path : {&layout.job_logs, &layout.plugins, &layout.replace, &layout.runner,
                            &layout.saas_content, &layout.ux, &layout.wal, &layout.raft, &layout.secrets}) {
     if (auto error = make(*path, closed); !error.empty())
       return error;
   }
-  for (const auto& path : {layout.tftpboot, layout.tftpboot + "/files", layout.tftpboot + "/isos"}) {
-    if (auto error = make(path, open); !error.empty())
-      return error;
-  }
-  if (auto error = cluster::sync_state_directory(cluster::real_files(), layout.tftpboot); !error.empty())
+  // The member can vote and relay without its file root. `transfer` reports the failure, and opens the root when it returns.
+  if (auto error = create_file_root(layout.tftpboot); !error.empty() && !has_failed_device(layout.tftpboot))
     return error;
   return cluster::sync_state_directory(cluster::real_files(), layout.root);
 }

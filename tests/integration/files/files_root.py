@@ -99,7 +99,7 @@ def upload_across(node, path, data, fault):
 
 
 def test_failed_disk(place, holdfast):
-    """The active member's disk dies, is unmounted and returns. Then it dies during an upload and is replaced."""
+    """The active member's disk dies, is unmounted and returns. Then it dies during an upload, the daemon restarts, and it is replaced."""
     operator, cluster, files = Operator(place, holdfast), Cluster(place, extra=STEADY), {}
     victim, root = cluster.nodes[0], root_of(cluster.nodes[0])
     image = new_image(place.path / "disk.img")
@@ -143,6 +143,10 @@ def test_failed_disk(place, holdfast):
         status, text = upload_across(victim, "files/interrupted", content(98, 600_000), lambda: shut_down(root))
         expect(status == 503 and "cannot use its file root" in text, f"{status}: {text}")
         store(victim, files, "files/interrupted", 600_000)
+        victim.kill()
+        victim.start()
+        wait_trouble(victim, "Input/output error")
+        equal(download(victim, "files/interrupted"), files["files/interrupted"])
         unmount(root)
         equal(os.listdir(root), [])
         mount_image(new_image(place.path / "new.img"), root)

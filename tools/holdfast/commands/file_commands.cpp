@@ -183,8 +183,10 @@ void show_files_status(context& c) {
   if (fields.empty()) {
     fields = {"Id",           "Heard", "Names",       "Bytes",     "Missing",
               "MissingBytes", "Rate",  "SecondsLeft", "FreeBytes", "Full"};
-    if (c.config.output.format == "table") // scripts count the columns of text
+    if (c.config.output.format == "table") { // scripts count the columns of text
       fields.insert(fields.begin(), "Name");
+      fields.emplace_back("RootFailed");
+    }
   }
   if (std::find(fields.begin(), fields.end(), "Name") != fields.end()) {
     auto names = names_of_members(c);
