@@ -91,6 +91,13 @@ std::vector<router::segment> router::compile(std::string_view pattern) {
 }
 
 void router::add(route entry) {
+  // The generic object routes are added last. A kind replaces one by adding its own fast route before.
+  const auto replaces = [&entry](const auto& earlier) {
+    const auto& own = earlier->entry;
+    return own.fast && own.method == entry.method && own.pattern == entry.pattern;
+  };
+  if (entry.fast && std::ranges::any_of(routes_, replaces))
+    return;
   auto segments = compile(entry.pattern);
   auto made = std::make_unique<compiled>(compiled{std::move(entry), std::move(segments)});
   const auto& head = made->segments.front();

@@ -167,7 +167,7 @@ void add_job_routes(router& routes) {
   routes.add({http_method::get, "jobs/{key}/log", get, raw_handler{get_log}});
   routes.add(http_method::put, "jobs/{key}/log", admit::right("jobs", "log", "key"), put_log);
   routes.add(http_method::get, "jobs/{key}/actions", get, get_actions);
-  // Added before the generic route of the same pattern, so it takes precedence.
+  // Replaces the generic route of the same pattern.
   routes.add({.method = http_method::post,
               .pattern = "jobs",
               .who = admit::part_of_right("jobs", "create"),
