@@ -20,6 +20,12 @@ constexpr auto transfer_wait = 15s;
 constexpr auto transfer_relay_wait = 20s;
 constexpr auto safe_margin = 400ms;
 
+/// Added to each wait while syncs stall, because an election and an activation take several of them.
+std::chrono::seconds slow_disk_allowance(const msg::consensus_status& status) {
+  const auto stalls = [](const msg::heard_digest& other) { return other.digest.shows(4); };
+  return status.own.shows(4) || std::ranges::any_of(status.digests, stalls) ? 25s : 0s;
+}
+
 } // namespace
 
 awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target) {
@@ -48,8 +54,9 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   if (dry_run && raw.active_id != raw.node_id)
     co_return refused(outcome::conflict, "The active role is moving already: see holdfast ha active");
   const msg::hand_over_role call{to};
+  const auto allowance = slow_disk_allowance(raw);
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay(call, transfer_relay_wait);
+    co_return co_await others_.relay(call, transfer_relay_wait + 2 * allowance);
   const auto could_follow = [&raw](const auto& one) {
     return !one.second.observer && one.second.raft_id != raw.node_id;
   };
@@ -70,8 +77,8 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   }
   if (dry_run)
     co_return co_await choose_successor(target);
-  const auto done = co_await config_.ask->ask(config_.consensus, transfer_wait, msg::transfer_atom::value,
-                                              target, transfer_limit_ms);
+  const auto done = co_await config_.ask->ask(config_.consensus, transfer_wait + allowance,
+                                              msg::transfer_atom::value, target, transfer_limit_ms);
   const auto why = done ? done.value->reason : done.error;
   const bool surely_not = done ? !done.value->unknown : done.status == runtime::ask_status::dead;
   if (!done && surely_not)
@@ -82,7 +89,8 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
                                             ": see which node is active (ha active) before you repeat it");
   if (!done.value->done)
     co_return refused(outcome::conflict, "Leadership was not transferred: " + why);
-  const auto deadline = runtime::clock::now() + 3s;
+  const auto activation_wait = 3s + allowance;
+  const auto deadline = runtime::clock::now() + activation_wait;
   auto after = co_await node_.status();
   while (runtime::clock::now() < deadline && !known_.closed &&
          (after.active_id.empty() || after.active_id == raw.node_id)) {
@@ -90,9 +98,9 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
     after = co_await node_.status();
   }
   if (after.active_id.empty())
-    co_return refused(
-        outcome::unknown,
-        "Leadership was transferred, but no node became active within 3 s: see ha active and ha doctor");
+    co_return refused(outcome::unknown, "Leadership was transferred, but no node became active within " +
+                                            std::to_string(activation_wait.count()) +
+                                            " s: see ha active and ha doctor");
   co_return msg::cluster_answer::of(known_.to_consensus_id(after.active_id));
 }
 

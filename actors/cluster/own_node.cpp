@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 constexpr auto status_limit = 800ms;
 constexpr auto lease_wait = 2s; // well below the time limit of a relayed command
 constexpr auto own_view_limit = 2s;
-constexpr auto change_limit = 10s;
+constexpr auto change_limit = 30s;
 constexpr auto life_limit = 20s;
 /// For finding out what became of a change of members; whoever asked for it waits no longer than 15 s.
 constexpr auto fate_limit = 12s;

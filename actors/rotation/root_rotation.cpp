@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 
 constexpr auto status_limit = 2s;
 constexpr auto lease_wait = 2s;
-constexpr auto write_limit = 10s;
+constexpr auto write_limit = 30s;
 constexpr auto answer_limit = 15s; ///< how long an operator waits for a rotation
 constexpr auto look_pause = 100ms; ///< between looks while somebody waits
 constexpr std::size_t secret_size = 32;

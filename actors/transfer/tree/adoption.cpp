@@ -18,7 +18,7 @@ using boost::asio::awaitable;
 
 constexpr auto adopted_unchanged = std::chrono::seconds(2);
 constexpr auto adoption_view_limit = std::chrono::seconds(2);
-constexpr auto adoption_write_limit = std::chrono::seconds(10);
+constexpr auto adoption_write_limit = std::chrono::seconds(30);
 /// Files and bytes that get their names together: of many small ones soon all, of large ones one by one.
 constexpr std::size_t files_adopted_together = 500;
 constexpr std::uint64_t bytes_adopted_together = std::uint64_t{64} << 20U;
