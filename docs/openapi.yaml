@@ -491,6 +491,7 @@ paths:
       parameters: [{$ref: "#/components/parameters/idempotency"}]
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
+        "202": {description: "To the proxy of drpcli's agent. The write is done once the body is complete.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/jobs/{key}/plugin_actions:
