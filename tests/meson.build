@@ -10,9 +10,9 @@ foreach room : ['messages', 'runtime', 'net', 'node', 'cluster', 'daemon', 'cons
   subdir('unit' / room)
 endforeach
 subdir('integration')
-subdir('clients')
 subdir('previous')
 subdir('chaos')
+subdir('clients') # uses sync_delay from chaos
 subdir('fuzz')
 
 test('no closure dies twice', python, args: [files('check/await_closures.py'), meson.project_source_root()], suite: 'check')

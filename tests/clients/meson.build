@@ -12,4 +12,6 @@ test('clients: a day with the Python client', python, suite: ['integration', 'so
   args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'])
 test('clients: jobs of the real agent survive failovers', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_agent.py'), holdfastd_exe], is_parallel: false)
+test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
+  args: [files('real_client_faults.py'), holdfastd_exe, holdfast_exe, sync_delay], is_parallel: false)
 endif
