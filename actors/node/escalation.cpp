@@ -63,6 +63,15 @@ bool still_applies(const msg::repair_order& order, std::uint64_t run, const msg:
          order.repairs == status.repairs;
 }
 
+bool uploads_need(msg::part_set own, const std::vector<msg::part_set>& others, std::size_t voters) {
+  // Content travels between the members' APIs, and needs no `cluster` once it has been set up.
+  const auto stores_files = [](msg::part_set faults) {
+    return msg::duties_of(faults.without({msg::part::cluster})).has(msg::duty::serve_files);
+  };
+  const auto remaining = static_cast<std::size_t>(std::ranges::count_if(others, stores_files));
+  return stores_files(own) && remaining == voters / 2;
+}
+
 void fault_history::note_exit(duration now) {
   if (const auto before = std::exchange(last_exit_, now); before && now - *before < unstable_for)
     unstable_until_ = now + unstable_for;

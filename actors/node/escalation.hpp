@@ -27,6 +27,11 @@ inline constexpr std::chrono::seconds leader_grace{3};
 [[nodiscard]] bool still_applies(const msg::repair_order& order, std::uint64_t run,
                                  const msg::actor_status& status);
 
+/// Whether uploads would lose their majority without a member that has the faults `own`. `others`: the faults of each other voter
+/// that is heard.
+[[nodiscard]] bool uploads_need(msg::part_set own, const std::vector<msg::part_set>& others,
+                                std::size_t voters);
+
 /// The faults and repairs of one group of actors. Times count from any fixed moment.
 class fault_history {
 public:

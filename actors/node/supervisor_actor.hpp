@@ -56,6 +56,7 @@ struct supervisor_config {
   bool paired = false;
   msg::supervisor_channel links; ///< a relay; may be null
   msg::cluster_actor cluster;    ///< a relay; needed if there are other members
+  msg::consensus_actor consensus; ///< likewise
   std::shared_ptr<const runtime::group_snapshot> group = std::make_shared<runtime::group_snapshot>();
   std::function<std::string(const std::string& raft_id)> member_name; ///< may be null
   std::shared_ptr<runtime::published<msg::supervision_view_ptr>> view =
@@ -138,6 +139,10 @@ private:
                     const std::string& refusal);
   void consider_daemon_restart(const std::string& member, const msg::supervisor_report& report,
                                const msg::actor_status& status);
+  /// Only on the leader. Ends with an order for either the daemon or the actor.
+  void request_restart_turn(const std::string& member, const msg::repair_order& order,
+                            const msg::actor_status& status);
+  [[nodiscard]] bool is_needed_for_uploads(const std::string& member, const msg::consensus_status& known) const;
   void issue(const std::string& member, const msg::repair_order& order, const msg::actor_status& status);
   void perform(const msg::repair_order& order, const std::string& decided_by);
 

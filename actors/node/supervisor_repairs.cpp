@@ -214,9 +214,43 @@ void supervisor_impl::consider_daemon_restart(const std::string& member, const m
     return;
   if (elapsed_ < restarting_.until)
     return repair_actor(member, report.run, status, "another member is restarting");
-  // `cluster` applies the checks of `ha restart`, and records the turn for the next leader.
   asking_for_turn_ = true;
-  const msg::member_call call{member.empty() ? own_id() : member, msg::request_restart{report.run}};
+  auto asked = request(config_.consensus, restart_turn_limit, msg::status_atom::value);
+  const auto proceed = [this, member, status, order, id = asked.id()](const char* refusal) {
+    clock().cancel_request_timeout(this, id);
+    if (refusal == nullptr)
+      return request_restart_turn(member, order, status);
+    asking_for_turn_ = false;
+    repair_actor(member, order.run, status, refusal);
+  };
+  asked.then(
+      [this, proceed, member](const msg::consensus_status& known) {
+        proceed(is_needed_for_uploads(member, known) ? "uploads would lose their majority" : nullptr);
+      },
+      [proceed](const caf::error&) { proceed("the leader's consensus actor does not respond"); });
+}
+
+bool supervisor_impl::is_needed_for_uploads(const std::string& member,
+                                            const msg::consensus_status& known) const {
+  const auto members = config_.group->members.get();
+  std::map<std::string, msg::part_set> faults{{known.node_id, known.own.faulty_parts()}};
+  for (const auto& heard : known.digests)
+    faults[heard.id] = heard.digest.faulty_parts();
+  const auto leaving = faults.extract(member.empty() ? known.node_id : member);
+  if (!members || !leaving)
+    return false;
+  std::vector<msg::part_set> others;
+  for (const auto& one : members->members) {
+    if (const auto found = faults.find(to_string(one.id)); one.votes && found != faults.end())
+      others.push_back(found->second);
+  }
+  return uploads_need(leaving.mapped(), others, known.voters);
+}
+
+/// `cluster` applies the checks of `ha restart`, and records the turn for the next leader.
+void supervisor_impl::request_restart_turn(const std::string& member, const msg::repair_order& order,
+                                           const msg::actor_status& status) {
+  const msg::member_call call{member.empty() ? own_id() : member, msg::request_restart{order.run}};
   auto asked = request(config_.cluster, restart_turn_limit, msg::call_atom::value,
                        std::make_shared<const msg::cluster_call>(call));
   const auto conclude = [this, member, status, order, id = asked.id()](bool granted) {

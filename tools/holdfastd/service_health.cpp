@@ -28,6 +28,7 @@ void service::configure_repairs(node::supervisor_config& config) {
   config.paired = with_.pair.paired;
   config.links = links_.handle();
   config.cluster = cluster_.handle();
+  config.consensus = group_.consensus();
   config.group = group_.snapshot();
   config.view = supervision_;
   config.member_name = [this](const std::string& raft_id) {

@@ -327,8 +327,8 @@ msg::file_refusal transfer_links::why_not() const {
                                                    : "This member cannot reach a majority of the cluster"};
   std::erase_if(linked, [this](const std::string& member) { return has_failed_root(member); });
   if (!is_majority(linked, setup))
-    return {msg::outcome::unavailable, "No majority of the members can store files, because file roots have "
-                                       "failed; see holdfast ha doctor"};
+    return {msg::outcome::unavailable, "No majority of the members is reachable and has a working file root; "
+                                       "see holdfast ha doctor"};
   return {};
 }
 

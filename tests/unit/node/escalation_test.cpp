@@ -76,6 +76,17 @@ TEST_CASE("an order applies only to the state that it was decided on") {
                                   faulty(actor_condition::failed, 3, 8s, "an operator has suspended api")));
 }
 
+TEST_CASE("a daemon is needed while uploads have a majority only with it") {
+  const msg::part_set healthy;
+  const msg::part_set no_files{msg::part::file_root};
+  const msg::part_set no_cluster{msg::part::cluster};
+  CHECK(node::uploads_need(no_cluster, {healthy, no_files}, 3));
+  CHECK(node::uploads_need(no_cluster, {healthy, healthy, no_files}, 5));
+  CHECK_FALSE(node::uploads_need(no_cluster, {healthy, healthy}, 3));
+  CHECK_FALSE(node::uploads_need(no_cluster, {no_files, no_files}, 3));
+  CHECK_FALSE(node::uploads_need({msg::part::transfer}, {healthy, no_files}, 3));
+}
+
 TEST_CASE("a fault is over after a minute without it") {
   node::fault_history history;
   history.observe(true, true, 10s);
