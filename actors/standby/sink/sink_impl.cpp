@@ -346,6 +346,8 @@ void sink_impl::fetch(const msg::blob& wanted) {
   const auto held = [this, wanted](const msg::file_refusal& refusal) {
     if (!refusal && link_)
       link_->send(msg::stream::held{wanted.id});
+    else if (link_ && !file_root_trouble_.empty()) // the stream has no refusal, and the upload would wait for its limit
+      link_->end("this node cannot store an upload: " + file_root_trouble_);
   };
   const auto failed = [](const caf::error&) {}; // the source hears nothing, and says so to whoever uploads
   request(config_.files, msg::content_limit(wanted.size), msg::fetch_atom::value, wanted).then(held, failed);

@@ -214,6 +214,18 @@ def test_pair(place, _):
     wait_recovered(active, files)
 
 
+def test_standby_root(place, _):
+    """An upload does not wait for a standby whose root has failed, and reaches it when the root returns."""
+    (active, standby), files = pair(place), {}
+    wait_whole(active, standby)
+    away = root_of(standby).rename(place.path / "away")
+    wait_for(lambda: "file-root" in str(standby.client().call("GET", "system/consensus/health")["Faults"]), 3, "the fault")
+    store(active, files, "files/meanwhile", 200_000)
+    wait_for(lambda: "cannot store an upload" in standby.log_text(), 1, "the standby to refuse the upload")
+    away.rename(root_of(standby))
+    wait_recovered(standby, files)
+
+
 def test_hung_disk(place, _):
     """An upload that waits for a frozen file system gets an error, and the member relays until it thaws."""
     cluster, files = Cluster(place, extra=STEADY), {}
@@ -238,5 +250,5 @@ def test_hung_disk(place, _):
 if __name__ == "__main__":
     isolate_mounts()
     need_program("mkfs.ext4")
-    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, *sized((), (test_hung_disk,)))
+    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, test_standby_root, *sized((), (test_hung_disk,)))
     run_apart(TESTS, *sys.argv[1:3], chosen=sys.argv[3:])
