@@ -38,6 +38,19 @@ const msg::routed_member& member_meant(const msg::routing_view& view, const net:
   return *std::ranges::find(all, wanted, &msg::routed_member::name);
 }
 
+/// The nodes of a pair may know each other by other names, and would then pass a request back and forth.
+std::string target_with_id(std::string_view target, const std::string& consensus_id) {
+  auto rest = target.substr(target.find('?') + 1);
+  auto out = std::string(target.substr(0, target.find('?'))) + "?member=" + consensus_id;
+  while (!rest.empty()) {
+    const auto field = rest.substr(0, rest.find('&'));
+    rest.remove_prefix(std::min(rest.size(), field.size() + 1));
+    if (!field.starts_with("member="))
+      out.append("&").append(field);
+  }
+  return out;
+}
+
 /// Nothing: this member is meant.
 boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_services& with,
                                                                      net::http_exchange& exchange) {
@@ -68,7 +81,7 @@ boost::asio::awaitable<std::optional<net::http_response>> ask_member(console_ser
     throw api_error(unavailable(head.method_name, "This node does not know yet how to reach " + member.name));
   net::client_request request;
   request.method = head.method_name;
-  request.target = head.target;
+  request.target = target_with_id(head.target, member.consensus_id);
   request.headers = forwarded_request_headers(head);
   request.body = std::move(*body);
   const auto where = *url;

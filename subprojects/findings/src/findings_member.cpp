@@ -42,9 +42,10 @@ private:
     out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
   }
 
-  /// The command that acts on an actor of this member. A name that others have too would be refused.
+  /// The command that acts on an actor of this member. A name that others have too would be refused, and the other
+  /// node of a pair knows this one by its host name.
   [[nodiscard]] std::string control(const char* verb, const std::string& actor) const {
-    const bool unique = !member_.name.empty() &&
+    const bool unique = !member_.name.empty() && !member_.standby.paired &&
                         member_.name.find_first_of(" '\"\\$`;&|<>()*?") == std::string::npos &&
                         std::ranges::count(members_, member_.name, &examined_member::name) == 1;
     return fmt::format("holdfast actors {} {} --on {}", verb, actor, unique ? member_.name : member_.id);
@@ -153,6 +154,8 @@ private:
       const auto& name = row.name;
       const auto& state = row.state;
       const auto& why = row.last_error;
+      if (state == "failed" && (name == "replay" || name == "log_writer"))
+        continue; // they fail together with `consensus`
       if (state == "failed")
         add("actor-failed", severity::error,
             fmt::format("actor {} has failed{}: {}", name, consequence(name), why),

@@ -4,15 +4,16 @@
 """
 import concurrent.futures
 import itertools
+import socket
 import sys
 import threading
 
 import _paths  # noqa: F401
 from cluster_harness import Cluster
-from cluster_tools import Cli, expect, post_enroll, quietly
+from cluster_tools import Cli, expect, own_id, post_enroll, quietly
 from console_tools import Stream, life_of
 from harness import wait_for
-from pair_tools import become, names_on, pair, run_apart, wait_equal_logs, wait_whole
+from pair_tools import become, names_on, options, pair, run_apart, start_pair, wait_equal_logs, wait_whole
 from recovery_tools import content, download, upload
 from standby_streams import LIVE, Consumer
 from standby_vip import set_up
@@ -135,6 +136,14 @@ def test_pair_under_load(place, _):
         expect("task_failed" not in node.log_text(), node.log_path)
     for node in nodes:
         expect(node.terminate() == 0 and "unfinished" not in node.log_text(), node.log_tail())
+
+
+def test_control_of_the_other_node(place, _):
+    """Each node of a pair knows the other by its host name, which is the same for both here."""
+    first = place.node("first", extra=options(extra=("--drp-id", "server-1")))
+    active, other = start_pair(first, place.node("second", extra=options(first, ("--drp-id", "server-2"))))
+    done = active.client().call("POST", f"system/actors/rotation/kill?why=a+drill&member={socket.gethostname()}")
+    expect(done["Member"] == own_id(other), done)
 
 
 def test_address_without_cluster(place, _):
