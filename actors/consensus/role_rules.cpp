@@ -32,11 +32,21 @@ bool loses_duty(unsigned rule) {
   return is_outage(rule) || rule == 1 || rule == 2;
 }
 
+bool reports_actors(const msg::member_digest& digest) {
+  constexpr std::array<std::string_view, 3> earlier{"0.1.", "0.2.", "0.3."};
+  return std::ranges::none_of(earlier, [&](std::string_view release) { return digest.version.starts_with(release); });
+}
+
 /// Whether the role would be better off on that member. `rule`: 0 for a cause that is no illness.
 bool is_better_off(const role_situation& present, const role_candidate& other, unsigned rule) {
   const auto its = standing_of(other.digest, present.needs_address);
-  if (present.own.cannot_serve || present.own.low_space || present.own.draining)
+  if (present.own.cannot_serve || present.own.low_space)
     return its <= standing::ill;
+  if (present.own.draining) // a member that has only just recovered would soon return the role
+    return its <= standing::ill && (!other.digest || msg::duties_of(other.digest->unstable) == msg::all_duties);
+  // The actor is repaired within seconds here, and may have failed there for good without being reported.
+  if ((rule == 1 || rule == 2) && other.digest && !reports_actors(*other.digest))
+    return false;
   if (loses_duty(rule) && its == standing::ill) // the sign of R1 or R2 may be that of another actor
     return offers_more(*other.digest, present.own) && (!is_outage(rule) || !other.digest->shows(rule));
   if (its != standing::well)

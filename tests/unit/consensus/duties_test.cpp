@@ -73,6 +73,24 @@ TEST_CASE("a part that has only just recovered elsewhere is no reason to move") 
   CHECK_FALSE(moves(own, other));
 }
 
+TEST_CASE("a drained member keeps the role while its successor has only just recovered") {
+  auto own = digest_with({});
+  own.draining = true;
+  auto other = digest_with({});
+  CHECK(moves(own, other));
+  other.unstable = {part::cluster};
+  CHECK_FALSE(moves(own, other));
+}
+
+TEST_CASE("a lesser actor does not move the role to a release that would not report its own") {
+  auto other = digest_with({});
+  other.version = "0.3.0";
+  CHECK_FALSE(moves(digest_with({part::transfer}, "R1"), other));
+  CHECK(moves(digest_with({part::file_root}, "R13"), other));
+  other.version = "0.4.0";
+  CHECK(moves(digest_with({part::transfer}, "R1"), other));
+}
+
 TEST_CASE("R13: a failed file root is a fault at once, and unstable for 10 s after it returns") {
   judged_member member;
   member.facts.file_root_trouble = "input/output error";
