@@ -86,8 +86,9 @@ msg::actor_status supervisor_impl::status_of(std::size_t at, const std::string& 
     status.condition = group.failed ? actor_condition::failed
                        : blocked    ? actor_condition::blocked
                                     : actor_condition::stuck;
-    status.reason =
-        group.failed ? spec.name + " has used up its restarts" : name + " is not processing messages";
+    status.reason = group.failed
+                        ? spec.name + " has used up its restarts"
+                        : name + (is_suspended(name) ? " is suspended" : " is not processing messages");
     status.waited = group.history.waited(elapsed_);
     status.daemon_restart_refusal = daemon_restart_refusal(at, name);
   }
@@ -102,7 +103,7 @@ std::string supervisor_impl::daemon_restart_refusal(std::size_t at, const std::s
   if (!config_.restart_daemon)
     return "no service manager would start it again";
   if (groups_[at].history.survived_daemon_restart())
-    return "the fault has survived a restart";
+    return "it was restarted for a fault shortly before";
   if (spec.own_threads.contains(name) && progress_.state_of(name) == progress_state::blocked)
     return "it waits for the disk";
   for (const auto& group : config_.groups) {

@@ -49,7 +49,7 @@ def test_every_step(daemon, _):
             expected = [("revive", "cluster", leader)] * 3 + [("restart-daemon", "cluster", leader)]
             expect(repairs(victim) == expected, repairs(victim))
             victim.start(wait=False)
-            wait_for(lambda: "the fault has survived a restart" in journal(victim), 30, "slow retries")
+            wait_for(lambda: "it was restarted for a fault shortly before" in journal(victim), 30, "slow retries")
         expect({step for step, _, _ in repairs(victim)[4:]} == {"revive"}, repairs(victim))
         wait_for(victim.ready, 20, "the member to recover unaided")
         expect(term_of(active) == term, "the repair of a passive member caused an election")

@@ -228,7 +228,7 @@ TEST_CASE("a suspended child that has messages is a fault until it is resumed, a
   CHECK(nodes.faults().empty());
   nodes.world.advance(30s);
   REQUIRE(nodes.health.faults.size() == 1);
-  CHECK(nodes.health.faults[0] == msg::part_fault{msg::part::replay, 2, "replay is not processing messages"});
+  CHECK(nodes.health.faults[0] == msg::part_fault{msg::part::replay, 2, "replay is suspended"});
   CHECK(nodes.row("replay").restarts == 0);
   CHECK(nodes.control(msg::actor_command::resume, "replay").empty());
   nodes.world.advance(500ms);
