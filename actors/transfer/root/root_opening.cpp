@@ -126,7 +126,10 @@ opened_root open_root(const std::string& path, root_history& history,
 opened_root empty_root() {
   auto monitor = std::make_shared<root_monitor>("", nullptr);
   monitor->fail({});
-  return {monitor_disk(std::move(monitor), nullptr), std::make_unique<no_blobs>()};
+  opened_root out;
+  out.disk = monitor_disk(std::move(monitor), nullptr);
+  out.blobs = std::make_unique<no_blobs>();
+  return out;
 }
 
 } // namespace holdfast::transfer

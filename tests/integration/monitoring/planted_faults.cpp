@@ -21,6 +21,11 @@ volatile bool always = true;
 int* volatile null_data = nullptr;
 void (*volatile null_function)() = nullptr;
 
+const char* fault_file() {
+  const char* path = std::getenv("PLANTED_FAULT");
+  return path != nullptr ? path : "";
+}
+
 [[gnu::noinline]] int planted_overflow() {
   volatile int frame[64] = {};
   return always ? planted_overflow() + frame[1] : 0;
@@ -48,7 +53,7 @@ void (*volatile null_function)() = nullptr;
     throw_secret();
   else if (fault == "hang") {
     ::prctl(PR_SET_NAME, "hung");
-    ::unlink(std::getenv("PLANTED_FAULT"));
+    ::unlink(fault_file());
     while (always)
       ::pause();
   }
@@ -72,7 +77,7 @@ extern "C" int fdatasync(int fd) {
   const auto link = "/proc/self/fd/" + std::to_string(fd);
   if (::readlink(link.c_str(), text.data(), text.size() - 1) > 0 &&
       std::string_view(text.data()).find("/wal/") != std::string_view::npos) {
-    if (const int file = ::open(std::getenv("PLANTED_FAULT"), O_RDONLY | O_CLOEXEC); file >= 0) {
+    if (const int file = ::open(fault_file(), O_RDONLY | O_CLOEXEC); file >= 0) {
       const auto size = ::read(file, text.data(), text.size());
       ::close(file);
       planted_fault({text.data(), size < 0 ? 0 : static_cast<std::size_t>(size)});

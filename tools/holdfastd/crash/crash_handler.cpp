@@ -239,8 +239,11 @@ void install_crash_handler() {
 }
 
 void write_crash_report_to(const std::filesystem::path& file) {
-  crash.folder = ::strdup(file.parent_path().c_str());
-  crash.file = ::strdup(file.c_str());
+  // Never freed, because a crash may happen during exit().
+  static const auto* const folder = new std::string(file.parent_path());
+  static const auto* const path = new std::string(file);
+  crash.folder = folder->c_str();
+  crash.file = path->c_str();
 }
 
 } // namespace holdfast::daemon

@@ -75,7 +75,7 @@ table supervision_list(const scene& now) {
   for (const auto& one : now.seen.members())
     members.emplace_back(&one, supervised(now.seen, one));
   const auto leads = [](const auto& one) { return or_empty(one.second).flag("Leads"); };
-  const bool has_leader = std::ranges::stable_partition(members, leads).begin() != members.begin();
+  const bool has_leader = std::stable_partition(members.begin(), members.end(), leads) != members.begin();
   for (const auto& entry : members) {
     const auto& [one, facts] = entry;
     if (facts)
