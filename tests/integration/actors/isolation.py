@@ -142,7 +142,9 @@ def test_control_of_the_other_node(place, _):
     """Each node of a pair knows the other by its host name, which is the same for both here."""
     first = place.node("first", extra=options(extra=("--drp-id", "server-1")))
     active, other = start_pair(first, place.node("second", extra=options(first, ("--drp-id", "server-2"))))
-    done = active.client().call("POST", f"system/actors/rotation/kill?why=a+drill&member={socket.gethostname()}")
+    path = f"system/actors/rotation/kill?why=a+drill&member={socket.gethostname()}"
+    wait_for(lambda: active.client().request("POST", "/api/v3/" + path.replace("kill", "resume"))[0] == 200, 5, "a route to the peer")
+    done = active.client().call("POST", path)
     expect(done["Member"] == own_id(other), done)
 
 
