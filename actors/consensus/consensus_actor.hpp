@@ -245,6 +245,7 @@ private:
   };
   std::deque<pending_drain> pending_drains_; ///< oldest first; each waits at most digest_book::fresh_for
   std::string own_figures_;                  ///< of own_.illness
+  raft::instant ill_since_;                  ///< of own_.illness
   std::string leaving_figures_;              ///< of own_.leaves_for
   raft::instant leaving_until_;
   raft::term_t attempt_term_; ///< of the last hand-over by a rule

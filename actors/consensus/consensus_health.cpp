@@ -75,6 +75,7 @@ void consensus_impl::examine() {
   auto verdict = health_.judge(facts_of_health(at), at);
   if (const auto illness = msg::rule_name(verdict.rule); illness != own_.illness) {
     own_.illness = illness;
+    ill_since_ = at;
     msg::log_line("own_health").with("rule", illness).with("reason", verdict.figures).info();
   }
   own_figures_ = std::move(verdict.figures);
@@ -178,7 +179,7 @@ std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member
 }
 
 std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
-  role_situation present{own_, activated, vip_.managed, {}, has_slow_elections()};
+  role_situation present{own_, activated, vip_.managed, {}, has_slow_elections(), now() - ill_since_};
   for (const auto& one : candidates()) {
     if (!one.voter || one.observer)
       continue;

@@ -16,6 +16,9 @@ constexpr auto role_stays_for = std::chrono::hours(1);
 constexpr auto rule_rests_for = std::chrono::minutes(1);
 constexpr unsigned rule_of_room = 6;
 constexpr unsigned rule_of_reach = 11;
+constexpr unsigned rule_of_file_root = 13;
+/// A request notices a failed file root at once, and an idle member only at its next probe, up to a second later.
+constexpr auto others_probe_roots_within = std::chrono::seconds(2);
 /// No carrier, a dead listener, a failing health check or file root: clients get no service although consensus works.
 constexpr std::array outage_rules{7U, 8U, 12U, 13U};
 /// A check that fails wherever the role goes would move it forever. So many moves in a row, each this soon after the last, show
@@ -131,6 +134,8 @@ std::optional<role_move> role_rules(const role_situation& present, const past_mo
   const bool may_wait = rule != 0 && rule != rule_of_room && !present.own.cannot_serve;
   if (may_wait &&
       (loses_duty(rule) ? past.outage_follows_role(now) : past.too_often(now) || past.lately_by(cause, now)))
+    return std::nullopt;
+  if (may_wait && rule == rule_of_file_root && present.ill_for < others_probe_roots_within)
     return std::nullopt;
   // A member that still serves is better than none for the many slow syncs that a move takes.
   if (may_wait && present.slow_elections && !loses_duty(rule) && rule != rule_of_reach)

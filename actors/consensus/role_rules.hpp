@@ -76,6 +76,7 @@ struct role_situation {
   bool needs_address = false; ///< see standing_of()
   std::vector<role_candidate> others;
   bool slow_elections = false; ///< see elections_are_slow()
+  raft::duration ill_for = raft::duration::max(); ///< since own.illness began
 };
 
 struct role_move {
