@@ -186,8 +186,8 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
     auto digest = digest_of(one.peer.id);
     if (digest && digest->leaves_for == "asked") // a person who names a member that kept ending knows better
       present.activated = true;
-    present.others.push_back(
-        {one.peer.id, std::move(digest), can_take_over(one, config_.limits), one.peer.behind, one.priority});
+    const bool ready = has_acknowledged(one) && can_take_over(one, config_.limits);
+    present.others.push_back({one.peer.id, std::move(digest), ready, one.peer.behind, one.priority});
   }
   return role_rules(present, config_.memory->moves, now());
 }
@@ -359,8 +359,7 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
 
   std::ranges::sort(followers, {}, preference_order);
   for (const auto& one : followers) {
-    // A new leader counts every member as just heard; only an acknowledgement proves it.
-    if (one.peer.match.value > 0 && !one.observer && one.health != standing::useless &&
+    if (has_acknowledged(one) && !one.observer && one.health != standing::useless &&
         can_take_over(one, config_.limits) && peers_.contains(one.peer.id) &&
         objection_to(one.peer.id).empty())
       into.successors.push_back(to_string(one.peer.id));

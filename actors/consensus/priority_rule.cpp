@@ -10,7 +10,7 @@ namespace {
 void rank_by_priority(std::vector<successor_candidate>& candidates, const raft::limits& bounds) {
   std::erase_if(candidates, [&bounds](const successor_candidate& one) {
     auto judged = one;
-    if (one.peer.match.value == 0) // its position is not known yet
+    if (!has_acknowledged(one)) // its position is not known yet
       judged.peer.behind = 0;
     return one.observer || one.health != standing::well || !can_take_over(judged, bounds);
   });
@@ -24,7 +24,7 @@ std::optional<raft::node_id> priority_rule::after_election(std::vector<successor
   elected_at_ = elected_at_.value_or(now);
   rank_by_priority(candidates, bounds);
   for (const auto& one : candidates) {
-    if (one.peer.match.value > 0)
+    if (has_acknowledged(one))
       return one.peer.id;
     if (now - *elected_at_ < bounds.heartbeat_interval)
       return std::nullopt;
@@ -37,7 +37,7 @@ raft::node_id priority_rule::failback(std::vector<successor_candidate> candidate
   rank_by_priority(candidates, bounds);
   auto before = std::exchange(eligible_since_, {});
   for (const auto& one : candidates) {
-    if (one.peer.match.value > 0)
+    if (has_acknowledged(one))
       eligible_since_[one.peer.id] = before.try_emplace(one.peer.id, now).first->second;
   }
   for (const auto& one : candidates) {

@@ -24,6 +24,11 @@ struct successor_candidate {
   msg::duty_set duties = msg::all_duties;
 };
 
+/// A new leader counts every member as just heard, also its dead predecessor. Only an acknowledgement proves it.
+[[nodiscard]] inline bool has_acknowledged(const successor_candidate& one) {
+  return one.peer.match.value > 0;
+}
+
 /// Smaller is better.
 [[nodiscard]] inline auto preference_order(const successor_candidate& one) {
   return std::tuple(one.observer, one.health, ~one.duties.bits, ~one.priority, one.peer.behind);
@@ -49,9 +54,12 @@ struct successor_candidate {
   const successor_candidate* at_once = nullptr;
   const successor_candidate* soon = nullptr;
   bool some_are_worse = false;
+  const auto order = [](const successor_candidate& one) {
+    return std::tuple(one.observer, one.health, !has_acknowledged(one), preference_order(one));
+  };
   for (const auto& one : all) {
     auto& best = can_take_over(one, bounds) ? at_once : soon;
-    if (keeps_up(one, bounds) && (best == nullptr || preference_order(one) < preference_order(*best)))
+    if (keeps_up(one, bounds) && (best == nullptr || order(one) < order(*best)))
       best = &one;
   }
   if (soon != nullptr && !soon->observer) {

@@ -40,6 +40,16 @@ TEST_CASE("a member that has just come back is not named while another one is th
   CHECK(settled_successor({back}, bounds).is_nil());
 }
 
+TEST_CASE("a new leader prefers a member that has acknowledged it to one with a higher priority that may be dead") {
+  auto former_leader = settled(2, 90);
+  former_leader.priority = 200;
+  auto alive = settled(3);
+  alive.peer.match = {90};
+  CHECK(settled_successor({former_leader, alive}, bounds) == node(3));
+  former_leader.peer.match = {1};
+  CHECK(settled_successor({former_leader, alive}, bounds) == node(2));
+}
+
 TEST_CASE("who is less behind is named, observers only when there is nobody else") {
   auto observer = settled(4);
   observer.observer = true;
