@@ -59,14 +59,14 @@ boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_pt
   }
 }
 
-boost::asio::awaitable<net::client_failure> listener_probe::call(std::string host) {
+boost::asio::awaitable<net::client_failure> listener_probe::call(std::string host, std::chrono::milliseconds limit) {
   net::client_request request;
   request.target = "/health/ready";
   request.headers.emplace_back("connection", "close");
   request.cancel = cancel_ = std::make_shared<net::client_cancel>();
   auto where = config_.where;
   where.host = std::move(host);
-  const auto answer = co_await client_.send(where, request, own_call_limit, 4096);
+  const auto answer = co_await client_.send(where, request, limit, 4096);
   co_return answer.failure;
 }
 
@@ -74,7 +74,7 @@ boost::asio::awaitable<void> listener_probe::check(std::string virtual_ip) {
   const auto host = virtual_ip.empty() ? config_.where.host : virtual_ip;
   const auto began = runtime::clock::now();
   const auto accepted = config_.accepted();
-  const auto failure = co_await call(host);
+  const auto failure = co_await call(host, own_call_limit);
   if (closed_)
     co_return;
   // A listener that takes connections and is slow with them is busy, and a call that ends late met a loop that stood still. Another
@@ -83,9 +83,10 @@ boost::asio::awaitable<void> listener_probe::check(std::string virtual_ip) {
   const bool late = ended - began > own_call_every;
   const bool busy = config_.accepted() != accepted || late;
   bool only_virtual = false;
-  if (failure && !late && !virtual_ip.empty()) {
-    const auto at_own_address = co_await call(config_.where.host);
-    only_virtual = !at_own_address && runtime::clock::now() - ended < own_call_limit / 2;
+  // The second call delays the next probe, so it is made only when its result is used.
+  if (failure && !late && !virtual_ip.empty() && (busy || failures_ + 1 >= msg::failures_until_unhealthy)) {
+    const auto at_own_address = co_await call(config_.where.host, own_call_limit / 2);
+    only_virtual = !at_own_address;
   }
   if (closed_)
     co_return;

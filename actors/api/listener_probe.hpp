@@ -37,7 +37,7 @@ public:
 private:
   boost::asio::awaitable<void> run(std::shared_ptr<listener_probe> self);
   boost::asio::awaitable<void> check(std::string virtual_ip);
-  boost::asio::awaitable<net::client_failure> call(std::string host);
+  boost::asio::awaitable<net::client_failure> call(std::string host, std::chrono::milliseconds limit);
 
   listener_probe_config config_;
   runtime::timer timer_;
