@@ -7,6 +7,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace holdfast::transfer {
@@ -86,11 +87,12 @@ void file_service::watch_root() {
   }
   if (mode_ == mode::starting && !state.trouble.empty()) // it failed before the actor restarted
     relay();
-  if (now < state.next_probe || !state.probing.expired())
+  if (now < state.next_probe)
     return;
   // An earlier user of the disk may still have work under way. After a failure, none of its new calls reach the disk.
-  const bool is_free = state.failure_handled ? state.monitor->is_idle() : config_.worker->user.expired();
-  if (mode_ != mode::serving && !is_free)
+  if (mode_ != mode::serving && !(state.failure_handled ? may_reopen() : config_.worker->user.expired()))
+    return;
+  if (!state.probing.expired())
     return;
   const auto probing = std::make_shared<int>();
   state.probing = probing;
@@ -98,6 +100,27 @@ void file_service::watch_root() {
     return opens ? self->try_opening() : self->probe();
   };
   runtime::spawn(config_.executor, "file_service.watch_root", std::move(work));
+}
+
+/// A call to a hung disk may never return, and would change the root unnoticed if it did. So the root is opened only on a file
+/// system that has no such call, and with new threads.
+bool file_service::may_reopen() {
+  auto& state = root();
+  std::erase_if(state.abandoned, [](const auto& use) { return use->is_released(); });
+  const bool released = state.monitor->is_released();
+  if (released && state.abandoned.empty())
+    return true;
+  const auto present = state.history->mounts.file_system(config_.file_root);
+  const auto waits_there = [&present](const auto& use) { return use->file_system() == present; };
+  if (std::ranges::any_of(state.abandoned, waits_there) || (!released && waits_there(state.monitor)))
+    return false;
+  if (!released && std::ranges::count(state.abandoned, state.monitor) == 0) {
+    state.abandoned.push_back(state.monitor);
+    state.history = std::make_shared<root_history>(root_history{state.history->mounts, true});
+    state.probing.reset();
+    config_.worker->replace_threads();
+  }
+  return true;
 }
 
 awaitable<void> file_service::probe() {

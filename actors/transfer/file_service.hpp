@@ -39,6 +39,7 @@ private:
 
   [[nodiscard]] root_state& root();
   void watch_root();
+  [[nodiscard]] bool may_reopen();
   void handle_failure();
   void relay();
   void replace(std::shared_ptr<file_worker> worker, opened_root disk, std::shared_ptr<void> user);

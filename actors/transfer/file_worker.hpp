@@ -16,7 +16,9 @@
 
 #include <exception>
 #include <functional>
+#include <list>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -46,6 +48,9 @@ public:
   /// The same for work that nobody waits for. It must not throw.
   void begin(work_lane lane, std::function<void()> work) { boost::asio::post(pool(lane), std::move(work)); }
 
+  /// Later work runs on new threads, because a hung disk holds the present ones. They finish their work if it responds again.
+  void replace_threads();
+
   /// Held by the life of the room that uses the disk; the next life waits until it is released. Loop thread only.
   std::weak_ptr<void> user;
   std::shared_ptr<root_state> root; ///< null until file_service needs it
@@ -56,16 +61,17 @@ public:
   mount_record isos_mounts;
 
 private:
-  [[nodiscard]] boost::asio::thread_pool& pool(work_lane lane) {
-    if (lane == work_lane::probe)
-      return probe_;
-    return lane == work_lane::urgent ? urgent_ : lane == work_lane::bulk ? bulk_ : syncing_;
-  }
+  struct lanes {
+    boost::asio::thread_pool urgent{1};
+    boost::asio::thread_pool bulk{2};
+    boost::asio::thread_pool syncing{2}; ///< a sync of the log waits behind what these have given the disk
+    boost::asio::thread_pool probe{1};
+  };
 
-  boost::asio::thread_pool urgent_{1};
-  boost::asio::thread_pool bulk_{2};
-  boost::asio::thread_pool syncing_{2}; ///< a sync of the log waits behind what these have given the disk
-  boost::asio::thread_pool probe_{1};
+  [[nodiscard]] boost::asio::thread_pool& pool(work_lane lane);
+
+  std::mutex mutex_;
+  std::list<lanes> lanes_ = std::list<lanes>(1); ///< the last are in use
 };
 
 } // namespace holdfast::transfer

@@ -3,7 +3,48 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <fstream>
+#include <sstream>
+#include <string_view>
+
 namespace holdfast::transfer {
+
+namespace {
+
+/// As the kernel writes a path in mountinfo, with a slash at the end.
+std::string escaped_directory(const std::filesystem::path& path) {
+  std::string out;
+  for (const char letter : (path / "").string()) {
+    if (std::string_view(" \t\n\\").find(letter) == std::string_view::npos)
+      out += letter;
+    else
+      out += {'\\', static_cast<char>('0' + letter / 64), static_cast<char>('0' + letter / 8 % 8),
+              static_cast<char>('0' + letter % 8)};
+  }
+  return out;
+}
+
+} // namespace
+
+std::string file_system_in(std::istream& mountinfo, const std::filesystem::path& path) {
+  const auto wanted = escaped_directory(path);
+  std::string out;
+  std::size_t longest = 0;
+  for (std::string line; std::getline(mountinfo, line);) {
+    std::string unused;
+    std::string device;
+    std::string point;
+    if (!(std::istringstream(line) >> unused >> unused >> device >> unused >> point))
+      continue;
+    if (point != "/")
+      point += '/';
+    if (wanted.starts_with(point) && point.size() >= longest) { // a later mount covers an earlier one
+      longest = point.size();
+      out = device;
+    }
+  }
+  return out;
+}
 
 std::optional<directory_id> directory_id_of(const std::string& path) {
   struct stat found {};
@@ -30,32 +71,39 @@ mount_record::kind mount_record::kind_at(const std::filesystem::path& path) {
 
 void mount_record::record(const std::string& directory) {
   std::error_code error;
-  auto resolved = std::filesystem::canonical(directory, error);
+  snapshot found{std::filesystem::canonical(directory, error), {}, recorded_.load()->first};
   if (error)
     return;
-  resolved_ = std::move(resolved);
-  if (!first_)
-    first_ = directory_id_of(directory);
-  mounts_.clear();
-  for (auto path = resolved_; path.has_relative_path(); path = path.parent_path()) {
-    if (const auto found = kind_at(path); found != kind::none)
-      mounts_.emplace_back(path, found);
+  if (!found.first)
+    found.first = directory_id_of(directory);
+  for (auto path = found.resolved; path.has_relative_path(); path = path.parent_path()) {
+    if (const auto mounted = kind_at(path); mounted != kind::none)
+      found.mounts.emplace_back(path, mounted);
   }
+  recorded_ = std::make_shared<const snapshot>(std::move(found));
 }
 
 std::string mount_record::missing_mount(const std::string& directory) const {
+  const auto known = recorded_.load();
   // The operator may have removed a mount that covered the original directory, or pointed a symbolic link elsewhere.
-  if (mounts_.empty() || (first_ && directory_id_of(directory) == first_))
+  if (known->mounts.empty() || (known->first && directory_id_of(directory) == known->first))
     return {};
   std::error_code error;
   const auto resolved = std::filesystem::weakly_canonical(directory, error);
-  if (error || (resolved != resolved_ && std::filesystem::exists(resolved, error)))
+  if (error || (resolved != known->resolved && std::filesystem::exists(resolved, error)))
     return {};
-  for (const auto& [path, recorded] : mounts_) {
+  for (const auto& [path, recorded] : known->mounts) {
     if (kind_at(path) < recorded)
       return path.string();
   }
   return {};
+}
+
+std::string mount_record::file_system(const std::string& directory) const {
+  const auto known = recorded_.load();
+  std::ifstream mountinfo("/proc/self/mountinfo");
+  return file_system_in(mountinfo,
+                        known->resolved.empty() ? std::filesystem::path(directory) : known->resolved);
 }
 
 } // namespace holdfast::transfer

@@ -33,9 +33,9 @@ std::optional<root_failure> root_monitor::failure() const {
   return failure_;
 }
 
-bool root_monitor::is_idle() const {
+bool root_monitor::is_released() const {
   const std::lock_guard lock(mutex_);
-  return running_ == 0;
+  return closed_ && running_ == 0;
 }
 
 disk_activity root_monitor::activity() const {
@@ -64,9 +64,12 @@ void root_monitor::release(handle kept) {
 }
 
 void root_monitor::close_all() {
-  decltype(resources_) closed; // outside the lock
-  const std::lock_guard lock(mutex_);
-  closed.swap(resources_);
+  std::unique_lock lock(mutex_);
+  auto open = std::exchange(resources_, {});
+  lock.unlock();
+  open.clear();
+  lock.lock();
+  closed_ = true;
 }
 
 std::shared_ptr<void> root_monitor::begin_call() {
@@ -100,6 +103,16 @@ wal::error root_monitor::refusal() const {
 void root_monitor::set_device(std::uint64_t device) {
   const std::lock_guard lock(mutex_);
   device_ = device;
+}
+
+void root_monitor::set_file_system(std::string name) {
+  const std::lock_guard lock(mutex_);
+  file_system_ = std::move(name);
+}
+
+std::string root_monitor::file_system() const {
+  const std::lock_guard lock(mutex_);
+  return file_system_;
 }
 
 void root_monitor::set_probe(std::shared_ptr<root_probe> probe) {

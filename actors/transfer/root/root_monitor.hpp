@@ -44,8 +44,8 @@ public:
   /// The first failure stays.
   void fail(root_failure what);
   [[nodiscard]] std::optional<root_failure> failure() const;
-  /// No call is running.
-  [[nodiscard]] bool is_idle() const;
+  /// close_all() has returned, and no call is running.
+  [[nodiscard]] bool is_released() const;
   [[nodiscard]] disk_activity activity() const;
 
   /// Takes an object that owns descriptors.
@@ -67,6 +67,9 @@ public:
 
   /// The block device whose completed requests count as progress.
   void set_device(std::uint64_t device);
+  /// The file system that the calls go to, as mount_record names it.
+  void set_file_system(std::string name);
+  [[nodiscard]] std::string file_system() const;
   /// From now on, probe() uses this one.
   void set_probe(std::shared_ptr<root_probe> probe);
   /// Fails the root if the probe does. Blocks.
@@ -96,7 +99,9 @@ private:
   std::uint64_t last_number_ = 0; ///< of handles and calls
   std::uint64_t syncs_ = 0;
   std::uint64_t device_ = 0;
+  std::string file_system_;
   handle probe_ = 0;
+  bool closed_ = false;
 };
 
 /// Passes every call to `disk` through the monitor.

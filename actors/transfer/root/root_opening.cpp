@@ -94,6 +94,7 @@ opened_root open_root(const std::string& path, root_history& history,
   opened_root out;
   try {
     auto running = monitor->begin_call();
+    monitor->set_file_system(history.mounts.file_system(path));
     auto root = open_mounted(path, history);
     net::unique_fd copy(::fcntl(root.get(), F_DUPFD_CLOEXEC, 0));
     if (!copy.valid())
@@ -103,7 +104,8 @@ opened_root open_root(const std::string& path, root_history& history,
     auto probe = std::make_shared<root_probe>(path, std::move(copy), mounts);
     if (const auto trouble = probe->run(probe_depth::unprepared); !trouble.empty())
       throw std::runtime_error(trouble);
-    history = {std::move(mounts)};
+    monitor->set_file_system(mounts.file_system(path));
+    history = {mounts};
     out.disk = monitor_disk(monitor, open_file_disk(std::move(root), path));
     monitor->set_device(probe->device());
     running.reset();

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace holdfast::transfer {
 
@@ -16,6 +17,8 @@ struct root_state {
   bool failure_handled = false;          ///< that of `monitor`
   std::string trouble;                   ///< why the root cannot be used; empty: it can, or is not open yet
   bool hung = false;
+  /// Earlier uses whose calls have not returned, and whose threads were replaced.
+  std::vector<std::shared_ptr<root_monitor>> abandoned;
   /// The probe lane owns it while `probing` is held.
   std::shared_ptr<root_history> history = std::make_shared<root_history>();
   std::weak_ptr<void> probing; ///< held while a probe or an attempt to open runs

@@ -9,6 +9,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <sstream>
 #include <vector>
 
 namespace holdfast::transfer {
@@ -70,6 +71,20 @@ TEST_CASE("a pause of the process is not a hung disk") {
   CHECK_FALSE(detector.is_hung());
 }
 
+TEST_CASE("the file system of a path is that of the topmost, longest mount point above it") {
+  const auto at = [](const char* path) {
+    std::istringstream mountinfo("30 20 8:17 / /srv/boot\\040files rw - ext4 /dev/sdb1 rw\n"
+                                 "31 20 8:33 / /srv/tftp rw - ext4 /dev/sdc1 rw\n"
+                                 "20 1 8:1 / / rw - ext4 /dev/sda1 rw\n"
+                                 "32 31 0:52 / /srv/tftp rw - nfs4 nas:/tftp rw\n");
+    return file_system_in(mountinfo, path);
+  };
+  CHECK(at("/srv/boot files/root") == "8:17");
+  CHECK(at("/srv/tftp") == "0:52");
+  CHECK(at("/srv/tftpboot") == "8:1");
+  CHECK(at("relative").empty());
+}
+
 TEST_CASE("a root that keeps failing under requests is opened less and less often") {
   reopen_backoff backoff;
   auto now = reopen_backoff::instant(1h);
@@ -109,7 +124,7 @@ TEST_CASE("after a failed write no call reaches the disk, also of a file that is
   CHECK_FALSE((*file)->sync());
   CHECK_FALSE(root.opened.disk->open("after", wal::open_mode::create));
   CHECK_FALSE(std::filesystem::exists(root.path + "/after"));
-  CHECK(root.monitor->is_idle());
+  CHECK(root.monitor->is_released());
 }
 
 TEST_CASE("content that is missing because the root was emptied fails the root first") {
