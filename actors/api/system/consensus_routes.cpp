@@ -63,7 +63,9 @@ awaitable<bool> pair_is_safe(system_services& with) {
     co_return std::ranges::any_of(pair->streams, [&status](const msg::stream_row& row) {
       return row.electable && row.silent_ms < 1000 && row.on_disk >= status.last_index;
     });
-  if (pair->state != msg::sync_state::in_sync || with.node.ha_state()->observer)
+  const bool lacks_files =
+      status.own.faults.has(msg::part::file_root) || status.own.unstable.has(msg::part::file_root);
+  if (pair->state != msg::sync_state::in_sync || lacks_files || with.node.ha_state()->observer)
     co_return false;
   msg::standby_call call = msg::confirm_position{};
   const auto confirmed = co_await with.node.standby(std::move(call));

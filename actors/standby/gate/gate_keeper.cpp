@@ -436,7 +436,7 @@ void gate_keeper::show(msg::standby_status& into) const {
     if (row.purpose != msg::stream_purpose::standby)
       continue;
     row.state = s.gate ? s.gate->state_of(row.node) : msg::sync_state::connecting;
-    row.electable = row.state == msg::sync_state::in_sync;
+    row.electable = row.state == msg::sync_state::in_sync && row.files > 0; // 0: its file root has failed
   }
   if (const auto why = config_.gate->bar(); into.trouble.empty() && why != msg::write_bar::none)
     into.trouble = "This node does not accept writes: " + std::string(to_string(why));

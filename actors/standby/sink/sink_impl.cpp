@@ -361,8 +361,14 @@ void sink_impl::follow_files() {
     return;
   send(config_.files, msg::holder_atom::value,
        holder_); // repeated, since a new life of transfer knows nobody
-  const auto told = [this](std::uint64_t files) {
+  const auto told = [this](std::uint64_t handled) {
     asking_files_ = false;
+    if (!file_root_trouble_.empty())
+      refill_to_ = applied_;
+    else if (refill_to_ && handled >= *refill_to_)
+      refill_to_.reset();
+    // 0 tells the source that this node is not electable. The first entry of a log never names content.
+    const auto files = refill_to_ ? 0 : std::max<std::uint64_t>(handled, 1);
     const bool more = files > std::exchange(files_, files);
     plan_->on_applied(applied_, files_);
     if (more && link_ && plan_->is_live())
@@ -461,6 +467,8 @@ msg::consensus_status sink_impl::status() const {
   if (!file_root_trouble_.empty())
     out.faults.push_back({msg::part::file_root, 13, file_root_trouble_});
   out.own.faults = msg::parts_of(out.faults);
+  if (refill_to_)
+    out.own.unstable.add(msg::part::file_root);
   if (plan_) {
     const auto& news = plan_->news();
     out.commit_index =

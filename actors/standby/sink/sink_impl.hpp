@@ -120,6 +120,8 @@ private:
   bool disk_full_ = false;
   std::vector<msg::part_fault> actor_faults_;
   std::string file_root_trouble_;
+  /// Set from a failure of the file root until this node again has the content that the log names up to this index.
+  std::optional<std::uint64_t> refill_to_;
 };
 
 /// Starts it on the event loop. Any thread.

@@ -214,16 +214,27 @@ def test_pair(place, _):
     wait_recovered(active, files)
 
 
-def test_standby_root(place, _):
-    """An upload does not wait for a standby whose root has failed, and reaches it when the root returns."""
+def test_standby_root(place, holdfast):
+    """A standby whose root has failed is no safe successor, and no upload waits for it. It catches up when the root returns."""
+    def safe(node):
+        return node.client().call("POST", "system/consensus/failOverSafe")
     (active, standby), files = pair(place), {}
+    operator = Operator(place, holdfast)
+    store(active, files, "files/before", 200_000)
     wait_whole(active, standby)
+    wait_for(lambda: safe(active) and safe(standby), 5, "failOverSafe")
     away = root_of(standby).rename(place.path / "away")
     wait_for(lambda: "file-root" in str(standby.client().call("GET", "system/consensus/health")["Faults"]), 3, "the fault")
+    expect(not safe(standby), "the standby calls a failover safe")
+    wait_for(lambda: not safe(active), 3, "the active node to notice")
+    operator.fails(active, "files", "wait", "--all", "1s", saying="1 files are still missing")
     store(active, files, "files/meanwhile", 200_000)
     wait_for(lambda: "cannot store an upload" in standby.log_text(), 1, "the standby to refuse the upload")
     away.rename(root_of(standby))
+    operator.ok(active, "files", "wait", "--all", "60s")
+    equal(files_status(standby)["Members"][0]["Missing"], 0)
     wait_recovered(standby, files)
+    wait_for(lambda: safe(active) and safe(standby), 5, "failOverSafe")
 
 
 def test_hung_disk(place, _):
@@ -247,8 +258,36 @@ def test_hung_disk(place, _):
         succeeds("umount", "--lazy", root)
 
 
+def test_hung_disk_is_replaced(place, _):
+    """The calls to the frozen file system never return, and they occupy the threads that would open its replacement."""
+    cluster, files = Cluster(place, extra=STEADY), {}
+    victim, root, handle = cluster.nodes[1], root_of(cluster.nodes[1]), place.path / "old"
+    mount_image(new_image(place.path / "old.img"), root)
+    handle.mkdir()
+    subprocess.run(["mount", "--bind", root, handle], check=True)  # for thawing it in the end
+    try:
+        cluster.form()
+        store(victim, files, "files/before", 200_000)
+        subprocess.run(["fsfreeze", "-f", root], check=True)
+        wait_trouble(victim, "does not respond", 15)
+        subprocess.run(["umount", "--lazy", root], check=True)
+        wait_trouble(victim, "is not mounted")
+        mount_image(new_image(place.path / "new.img"), root)
+        wait_recovered(victim, files)
+        succeeds("fsfreeze", "-u", handle)
+        unmount(handle)
+        store(victim, files, "files/after", 200_000)
+        wait_recovered(victim, files)
+        expect_no_damage(cluster.nodes)
+    finally:
+        succeeds("fsfreeze", "-u", handle)
+        for folder in (root, handle):
+            succeeds("umount", "--lazy", folder)
+
+
 if __name__ == "__main__":
     isolate_mounts()
     need_program("mkfs.ext4")
-    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, test_standby_root, *sized((), (test_hung_disk,)))
+    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, test_standby_root, test_hung_disk_is_replaced,
+             *sized((), (test_hung_disk,)))
     run_apart(TESTS, *sys.argv[1:3], chosen=sys.argv[3:])

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <map>
 #include <ostream>
+#include <set>
 
 namespace holdfast::cli {
 
@@ -201,13 +202,14 @@ struct missing_files {
   std::uint64_t bytes = 0;
   std::string unheard; ///< a member that nothing is known of
   std::string lost;    ///< names whose content nobody has: to wait for them is in vain
+  std::set<std::string> listed; ///< the members that have been counted
 };
 
-missing_files count_missing(const value& told, bool all) {
-  missing_files out;
+void count_missing(const value& told, bool all, missing_files& out) {
   for_each_in(told, "Members", [&](const value& row) {
     if (!all && !flag(row, "Self"))
       return;
+    out.listed.insert(text(row, "Id"));
     out.names += number(row, "Missing");
     out.bytes += number(row, "MissingBytes");
     if (!flag(row, "Heard") && !flag(row, "Self"))
@@ -217,7 +219,27 @@ missing_files count_missing(const value& told, bool all) {
     if (name.IsString())
       out.lost += (out.lost.empty() ? "" : ", ") + std::string(name.GetString());
   });
-  return out;
+}
+
+/// The nodes of a pair report only their own files, so each of the others is asked.
+void count_unlisted(context& c, missing_files& out) {
+  document peers{rapidjson::kArrayType};
+  try {
+    peers = c.server().members();
+  } catch (const failure&) { // the list needs another permission
+  }
+  for (const auto& peer : peers.GetArray()) {
+    const auto id = text(peer, "ConsensusID");
+    if (out.listed.contains(id))
+      continue;
+    try {
+      count_missing(session_with(c, peer, std::chrono::seconds(3))->get(files_status_path), false, out);
+    } catch (const failure&) {
+    }
+    // A node behind a balancer cannot be asked. The connected node knows at least whether its file root works.
+    if (!out.listed.contains(id) && (flag(peer, "Offline") || number(peer, "LastArtifactCommitHandled") == 0))
+      out.unheard = id;
+  }
 }
 
 /// Why a member's tree lacks content that it has. Empty if none does, as far as this user can find out.
@@ -248,7 +270,10 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   std::uint64_t most = 0;
   progress_bar bar{c.config.person.show, "files", std::nullopt};
   for (;;) {
-    const auto now = count_missing(c.server().get(files_status_path), all);
+    missing_files now;
+    count_missing(c.server().get(files_status_path), all, now);
+    if (all)
+      count_unlisted(c, now);
     const auto unplaced = now.names == 0 && now.unheard.empty() ? tree_error(c, all) : "";
     if (now.names == 0 && now.unheard.empty() && unplaced.empty())
       return;
