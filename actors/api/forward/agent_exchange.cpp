@@ -1,6 +1,7 @@
 #include "actors/api/forward/agent_exchange.hpp"
 
 #include "actors/api/forward/forward_rules.hpp"
+#include "actors/api/http/amended_exchange.hpp"
 #include "actors/api/model/model.hpp"
 
 #include <algorithm>
@@ -36,49 +37,6 @@ bool agent_should_retry(const net::http_head& head, const net::http_response& re
          says_not_done(response.status, response.headers);
 }
 
-class agent_exchange final : public net::http_exchange {
-public:
-  agent_exchange(std::shared_ptr<net::http_exchange> inner, bool closes)
-      : inner_(std::move(inner)), closes_(closes) {}
-
-  boost::asio::awaitable<void> respond(net::http_response response) override {
-    return inner_->respond(finished(retried_by_agent(head(), std::move(response))));
-  }
-  boost::asio::awaitable<void>
-  respond_stream(net::http_response response, std::optional<std::uint64_t> length,
-                 std::function<boost::asio::awaitable<std::string>()> next) override {
-    return inner_->respond_stream(finished(std::move(response)), length, std::move(next));
-  }
-
-  [[nodiscard]] const net::http_head& head() const override { return inner_->head(); }
-  [[nodiscard]] boost::asio::any_io_executor executor() override { return inner_->executor(); }
-  boost::asio::awaitable<std::optional<std::string>> read_body(std::size_t limit) override {
-    return inner_->read_body(limit);
-  }
-  void guard_body(std::function<bool(std::size_t)> room) override { inner_->guard_body(std::move(room)); }
-  boost::asio::awaitable<std::optional<std::size_t>> read_some(std::span<std::byte> into) override {
-    return inner_->read_some(into);
-  }
-  boost::asio::awaitable<void>
-  respond_interim(unsigned status, std::vector<std::pair<std::string, std::string>> headers) override {
-    return inner_->respond_interim(status, std::move(headers));
-  }
-  boost::asio::awaitable<std::shared_ptr<net::websocket>> upgrade() override { return inner_->upgrade(); }
-  [[nodiscard]] bool belongs_to(const std::string& user) override { return inner_->belongs_to(user); }
-  [[nodiscard]] bool gone() const override { return inner_->gone(); }
-  void on_gone(std::function<void()> callback) override { inner_->on_gone(std::move(callback)); }
-
-private:
-  [[nodiscard]] net::http_response finished(net::http_response response) const {
-    if (closes_)
-      return closing_connection(std::move(response));
-    return response;
-  }
-
-  std::shared_ptr<net::http_exchange> inner_;
-  bool closes_;
-};
-
 } // namespace
 
 net::http_response retried_by_agent(const net::http_head& head, net::http_response response) {
@@ -90,7 +48,15 @@ net::http_response retried_by_agent(const net::http_head& head, net::http_respon
 
 std::shared_ptr<net::http_exchange> adapted_to_agent(std::shared_ptr<net::http_exchange> exchange,
                                                      bool can_fail_over) {
-  return std::make_shared<agent_exchange>(std::move(exchange), can_fail_over);
+  return with_amended_responses(
+      std::move(exchange),
+      [can_fail_over](const net::http_head& request, net::http_response response, bool streamed) {
+        if (!streamed)
+          response = retried_by_agent(request, std::move(response));
+        if (can_fail_over)
+          return closing_connection(std::move(response));
+        return response;
+      });
 }
 
 } // namespace holdfast::api
