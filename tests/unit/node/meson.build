@@ -1,4 +1,5 @@
 test('supervisor', executable('unit_supervisor', 'escalation_test.cpp', 'restart_policy_test.cpp', 'supervisor_test.cpp',
   dependencies: [node_dep, unit_dep], override_options: unit_options), suite: 'unit', timeout: 60)
 test('unit: findings, trends and the journal', executable('unit_health', 'findings_test.cpp', 'health_test.cpp',
-  dependencies: [node_dep, health_dep, unit_dep], override_options: unit_options), suite: ['unit', 'pure'], timeout: 60)
+  'partial_findings_test.cpp', dependencies: [node_dep, health_dep, unit_dep], override_options: unit_options),
+  suite: ['unit', 'pure'], timeout: 60)
