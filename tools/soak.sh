@@ -143,8 +143,8 @@ run_part() {
   echo "== $kind"
   case $kind in
     mutants)
-      mutants 7 subprojects/raft/mutants/run.sh --build "$build/subprojects/raft"
-      mutants 14 subprojects/wal/mutants/run.sh --build "$build/subprojects/wal"
+      mutants 7 subprojects/raft/mutants/run.sh
+      mutants 14 subprojects/wal/mutants/run.sh
       mutants 28 tests/mutants/run.py "$build" ;;
     slopes) slopes ;;
     full-size) suite --no-suite upgrades --no-suite check ;;

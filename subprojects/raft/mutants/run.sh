@@ -8,7 +8,8 @@
 # All mutants, those whose file name contains one of the names, or with --quick the few of quick.txt. N: how many
 # fresh seeds a mutant may live through (default 6000, about 40 CPU-seconds for one that survives).
 # --for: in random order, and none is begun after that time; says which were not reached.
-# --build: take the objects of the unchanged library from this subproject's folder in an up-to-date Meson build.
+# --build: take the objects of the unchanged library from this subproject's folder in an up-to-date Meson build. A unity
+# build has no object for each file, and is ignored.
 # Needs a compiler (CXX, default c++), doctest for the rules and, when there, ccache. JOBS: how many compilers at once
 # (default 2). Exit code 1 when a mutant survives, does not apply or does not build.
 set -u
@@ -88,8 +89,9 @@ take() { # folder of objects, kind
 }
 
 objects=$work/objects
-if [ -n "$prebuilt" ]; then
+if [ -n "$prebuilt" ] && [ ! -e "$prebuilt/libholdfast_raft.a.p/holdfast_raft-unity0.cpp" ]; then
   take libholdfast_raft.a.p src
+  [ ! -d "$prebuilt/libholdfast_raft_apart.a.p" ] || take libholdfast_raft_apart.a.p src
   take sim/raft_sim.p sim
   take tests/libraft_test_cluster.a.p tests
   take tests/scenario_runner.p tests

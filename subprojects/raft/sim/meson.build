@@ -3,7 +3,7 @@ raft_sim = executable('raft_sim',
   'checks.cpp', 'clients.cpp', 'disk.cpp', 'log_image.cpp', 'machine.cpp', 'main.cpp', 'nemesis.cpp',
   'nemesis_lease.cpp', 'nemesis_members.cpp', 'network.cpp', 'options.cpp', 'run.cpp', 'slow_disks.cpp', 'world.cpp', 'world_host.cpp', 'world_servers.cpp',
   include_directories: include_directories('..'),
-  dependencies: [raft_dep, dependency('threads')], override_options: apart)
+  dependencies: [raft_dep, dependency('threads')])
 
 test('raft_sim fixed seeds', raft_sim, suite: 'raft', timeout: 120,
   args: ['--regressions', files('seeds/regressions.txt')])

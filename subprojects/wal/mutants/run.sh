@@ -6,7 +6,8 @@
 #
 # All mutants, or those whose file name contains one of the names.
 # --for: in random order, and none is begun after that time; says which were not reached.
-# --build: take the objects of the unchanged library from this subproject's folder in an up-to-date Meson build.
+# --build: take the objects of the unchanged library from this subproject's folder in an up-to-date Meson build. A unity
+# build has no object for each file, and is ignored.
 # Needs a compiler (CXX, default c++), doctest and, when there, ccache. JOBS: how many compilers at once (default 2).
 # Exit code 1 when a mutant survives, does not apply or does not build.
 set -u
@@ -58,8 +59,9 @@ take() { # folder of objects, kind
   done
 }
 
-if [ -n "$prebuilt" ]; then
+if [ -n "$prebuilt" ] && [ ! -e "$prebuilt/libholdfast_wal.a.p/holdfast_wal-unity0.cpp" ]; then
   take libholdfast_wal.a.p src
+  [ ! -d "$prebuilt/libholdfast_wal_apart.a.p" ] || take libholdfast_wal_apart.a.p src
   take tests/libwal_fake_fs.a.p tests
   take tests/wal_tests.p tests
   $linker objects/*.o -o wal_tests || exit 1

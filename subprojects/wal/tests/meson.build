@@ -5,7 +5,7 @@ fake_fs_dep = declare_dependency(link_with: fake_fs, dependencies: wal_dep,
 wal_tests = executable('wal_tests', 'main.cpp', 'fixture.cpp', 'workload.cpp', # doctest's own code before its first use
   'crash_states_test.cpp', 'format_test.cpp', 'identity_test.cpp', 'install_test.cpp', 'log_test.cpp',
   'meta_test.cpp', 'recovery_rot_test.cpp', 'recovery_torn_test.cpp', 'verify_test.cpp',
-  cpp_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', override_options: ['optimization=1'] + apart,
+  cpp_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', override_options: ['optimization=1'],
   dependencies: fake_fs_dep)
 test('wal', wal_tests, suite: 'wal', timeout: 120)
 
