@@ -5,7 +5,8 @@ add_test_setup('isolated', exe_wrapper: find_program('isolate.sh'), timeout_mult
 doctest_main = static_library('doctest_main', 'unit/doctest_main.cpp', dependencies: doctest_dep)
 # What is under test is built as it ships; the tests' own files are not worth an optimizer's time.
 unit_options = ['optimization=0']
-unit_dep = declare_dependency(link_whole: doctest_main, dependencies: doctest_dep)
+subdir('unit/pch')
+unit_dep = declare_dependency(link_whole: doctest_main, dependencies: [doctest_dep, unit_pch_dep])
 foreach room : ['messages', 'runtime', 'net', 'node', 'cluster', 'daemon', 'consensus', 'replay', 'peer', 'api', 'vip', 'rotation', 'transfer', 'standby', 'cli', 'chaos']
   subdir('unit' / room)
 endforeach

@@ -19,7 +19,7 @@ if get_option('unsafe_faults')
     api_faulty_sources, raft_faulty_sources, replay_faulty_sources, transfer_faulty_sources, vip_faulty_sources, wal_faulty_sources,
     '../holdfastd/start/recording_switch.cpp',
     objects: holdfastd_exe.extract_all_objects(recursive: false),
-    cpp_args: '-DHOLDFAST_UNSAFE_FAULTS', include_directories: root_inc, dependencies: daemon_dep, override_options: 'unity=off')
+    cpp_args: '-DHOLDFAST_UNSAFE_FAULTS', include_directories: root_inc, dependencies: daemon_dep)
 endif
 # Preloaded into members whose clock a scenario or a test moves; holdfast-chaos looks for it beside itself.
 clock_shift = shared_module('clock_shift', 'cluster/clock_shift.cpp', name_prefix: '',

@@ -7,5 +7,14 @@
 
 #include <stdexcept>
 
+namespace holdfast::json {
+
+/// A function, because g++ warns of a throw expression in RapidJSON's noexcept constructors if they come from a precompiled header.
+[[noreturn, gnu::cold]] inline void throw_failed_assertion(const char* text) {
+  throw std::logic_error(text);
+}
+
+} // namespace holdfast::json
+
 #define RAPIDJSON_ASSERT(holds)                                                                              \
-  ((holds) ? static_cast<void>(0) : throw std::logic_error("RapidJSON expected " #holds))
+  ((holds) ? static_cast<void>(0) : ::holdfast::json::throw_failed_assertion("RapidJSON expected " #holds))
