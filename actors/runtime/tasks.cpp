@@ -183,6 +183,24 @@ task cancellation_point() {
   co_return;
 }
 
+task detail::run_blocking(asio::thread_pool::executor_type threads, std::function<void()> work) {
+  auto start = [](auto handler, const asio::thread_pool::executor_type& pool, std::function<void()> job) {
+    asio::post(pool, [handler = std::move(handler), job = std::move(job)]() mutable {
+      std::exception_ptr thrown;
+      try {
+        job();
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+      const auto caller = asio::get_associated_executor(handler);
+      asio::post(caller,
+                 [resume = std::move(handler), error = std::move(thrown)]() mutable { resume(error); });
+    });
+  };
+  return asio::async_initiate<const asio::use_awaitable_t<>, void(std::exception_ptr)>(
+      start, asio::use_awaitable, std::move(threads), std::move(work));
+}
+
 bool is_cancellation(const std::exception& error) {
   const auto* system = dynamic_cast<const boost::system::system_error*>(&error);
   return system != nullptr && system->code() == asio::error::operation_aborted;

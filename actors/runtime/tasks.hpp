@@ -85,29 +85,24 @@ task cancellation_point();
 /// For handlers that catch std::exception.
 void rethrow_cancellation(const std::exception& error);
 
+namespace detail {
+/// The part of offload() that does not depend on the work. Asio's templates would add dozens of functions to each use.
+task run_blocking(boost::asio::thread_pool::executor_type threads, std::function<void()> work);
+} // namespace detail
+
 /// Runs blocking `work` on `threads` and returns or throws what it does. Cancellation takes effect after `work` has ended,
 /// so `work` may refer to the caller's variables.
 template <class Work>
 boost::asio::awaitable<std::invoke_result_t<Work&>> offload(boost::asio::thread_pool::executor_type threads,
                                                             Work work) {
   std::optional<std::invoke_result_t<Work&>> result;
-  auto start = [&](auto handler) {
-    boost::asio::post(
-        threads, [&result, handler = std::move(handler), job = std::optional(std::move(work))]() mutable {
-          std::exception_ptr thrown;
-          try {
-            result.emplace((*job)());
-          } catch (...) {
-            thrown = std::current_exception();
-          }
-          job.reset(); // closing a file may block too
-          const auto caller = boost::asio::get_associated_executor(handler);
-          boost::asio::post(
-              caller, [resume = std::move(handler), error = std::move(thrown)]() mutable { resume(error); });
-        });
+  std::optional<Work> job(std::move(work));
+  auto run = [&] {
+    auto owned = std::move(*job); // destroyed on that thread, because closing a file may block too
+    job.reset();
+    result.emplace(owned());
   };
-  co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(std::exception_ptr)>(
-      start, boost::asio::use_awaitable);
+  co_await detail::run_blocking(std::move(threads), run);
   co_await cancellation_point();
   co_return std::move(*result);
 }
