@@ -36,5 +36,9 @@ test('the configuration reference matches the options', python, suite: 'check',
   args: [files('check/configuration.py'), holdfastd_exe, files('../docs/reference/configuration.md')])
 roots = [meson.project_source_root(), meson.project_build_root()]
 test('the build uses only declared packages', python, args: [files('check/declared_tools.py'), roots], suite: 'check', timeout: 120)
+if uses_pch
+  test('targets use the precompiled header', python, args: [files('check/precompiled_header.py'), meson.project_build_root()],
+    suite: 'check')
+endif
 test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: 'check', timeout: 120)
 test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: 'check', timeout: 1800)
