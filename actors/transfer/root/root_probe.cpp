@@ -33,8 +33,8 @@ int read_from_device(int file) {
 
 } // namespace
 
-root_probe::root_probe(std::string path, net::unique_fd root, mount_record mounts)
-    : path_(std::move(path)), root_(std::move(root)), mounts_(std::move(mounts)) {
+root_probe::root_probe(std::string path, net::unique_fd root, const mount_record& mounts)
+    : path_(std::move(path)), root_(std::move(root)), mounts_(mounts) {
   if (struct stat found{}; ::fstat(root_.get(), &found) == 0)
     id_ = {found.st_dev, found.st_ino};
 }

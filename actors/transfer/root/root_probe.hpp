@@ -18,7 +18,7 @@ enum class probe_depth : std::uint8_t {
 class root_probe {
 public:
   /// `root` is the open directory at `path`, and `mounts` are those that it lies on.
-  root_probe(std::string path, net::unique_fd root, mount_record mounts);
+  root_probe(std::string path, net::unique_fd root, const mount_record& mounts);
 
   /// Returns why the root cannot be used, or an empty string.
   [[nodiscard]] std::string run(probe_depth depth) const;
