@@ -22,6 +22,8 @@ SKIP = 77
 # Versions of clang-format demand contradictory layouts, and each version of clang-tidy adds checks. CI has this one.
 LLVM_VERSION = "14"
 LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
+# clang-tidy reads the files below each of these as one translation unit. The first match counts.
+TIDY_UNITS = ("tools/", "actors/api/", "tests/unit/", "tests/chaos/", "tests/", "")
 # New source may call untyped modules, because those are exempt.
 MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
         "--explicit-package-bases", "--scripts-are-modules", "--cache-dir=/dev/null"]
@@ -55,41 +57,39 @@ def language(path: Path) -> str:
     return LANGUAGES.get(path.suffix, "")
 
 
-def flags_by_source(build: Path) -> dict[Path, list[str]]:
-    """The compilation database lists generated unity files, so clang-tidy cannot look a source up in it."""
-    flags = {}
+def compiler_flags(build: Path) -> list[str]:
+    """The include paths and macros of all targets together."""
+    flags: dict[tuple[str, ...], None] = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        unit = build / entry["file"]
         words = iter(shlex.split(entry["command"]))
-        kept = []
         for word in words:
             if word in ("-include", "-isystem"):
-                kept += [word, str(build / next(words))]
+                flags[word, str(build / next(words))] = None
             elif word.startswith("-I"):
-                kept.append(f"-I{build / word[2:]}")
+                flags[f"-I{build / word[2:]}",] = None
             elif word.startswith(("-D", "-std=", "-isystem")):
-                kept.append(word)
-        sources = re.findall(r"#include<(.+)>", unit.read_text()) if "-unity" in unit.name else [unit]
-        for source in sources:
-            flags[Path(source).resolve()] = kept
-    return flags
+                flags[word,] = None
+    return [word for flag in flags for word in flag]
+
+
+def tidy_command(names: list[str], build: Path) -> list[str]:
+    text = "".join(f'#include "{name}" // NOLINT(bugprone-suspicious-include)\n' for name in names)
+    # Only under this name does the analyzer enter included sources.
+    unit = build / f"lint/UnifiedSource{hashlib.sha256(text.encode()).hexdigest()[:12]}.cpp"
+    unit.parent.mkdir(exist_ok=True)
+    unit.write_text(text)
+    return ["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, names))})$",
+            "--checks=-clang-diagnostic-*", str(unit), "--", "-xc++", "-w", f"-I{Path.cwd()}", *compiler_flags(build),
+            "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
 
 
 def tidy_commands(names: list[str], build: Path) -> Iterator[list[str]]:
-    """One run per library, because most time goes into shared headers. A header belongs to the nearest source."""
-    flags = flags_by_source(build)
-    libraries: dict[tuple[str, ...], list[str]] = {}
+    """Few runs, because each spends half a minute on the headers of the libraries."""
+    units: dict[str, list[str]] = {}
     for name in names:
-        path = Path(name).resolve().with_suffix(".cpp")
-        _, nearest = max((len(os.path.commonpath([source, path])), source) for source in flags)
-        libraries.setdefault(tuple(flags[nearest]), []).append(name)
-    for number, (options, members) in enumerate(libraries.items()):
-        unit = build / f"lint/UnifiedSource{number}.cpp"  # only under this name does the analyzer enter included sources
-        unit.parent.mkdir(exist_ok=True)
-        unit.write_text("".join(f'#include "{name}" // NOLINT(bugprone-suspicious-include)\n' for name in members))
-        yield ["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, members))})$",
-               "--checks=-clang-diagnostic-*", str(unit), "--", "-xc++", "-w", f"-I{Path.cwd()}", *options,
-               "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
+        units.setdefault(next(prefix for prefix in TIDY_UNITS if name.startswith(prefix)), []).append(name)
+    for members in units.values():
+        yield tidy_command(members, build)
 
 
 def skipped_for_version(tool: str) -> bool:
@@ -130,6 +130,13 @@ def tidy_stamp(command: list[str]) -> Path:
     return unit.with_name(digest.hexdigest())
 
 
+def split_unit(command: list[str]) -> list[list[str]]:
+    unit = Path(command[command.index("--") - 1])
+    names = re.findall(r'#include "(.+)"', unit.read_text())
+    middle = len(names) // 2
+    return [tidy_command(half, unit.parents[1]) for half in (names[:middle], names[middle:]) if half]
+
+
 def passes(command: list[str]) -> bool:
     tool = Path(command[0]).name
     try:
@@ -140,6 +147,9 @@ def passes(command: list[str]) -> bool:
     except FileNotFoundError as error:
         print(f"{error.filename} is not installed; run tools/deps.sh")
         return False
+    if stamp and "[clang-diagnostic-error]" in result.stdout and len(halves := split_unit(command)) > 1:
+        print(f"slow: files of different targets use the same name, so clang-tidy reads them apart\n{result.stdout[:500]}")
+        return [passes(half) for half in halves].count(False) == 0
     if result.returncode != 0:
         print(f"== {tool} failed\n{result.stdout}")
     elif stamp:

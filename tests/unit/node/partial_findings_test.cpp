@@ -3,8 +3,7 @@
 
 #include <algorithm>
 
-using namespace holdfast::findings;
-using namespace holdfast::findings::fixture;
+namespace holdfast::findings::fixture {
 
 namespace {
 
@@ -186,3 +185,5 @@ TEST_CASE("a report of release 0.3.0 keeps every field through the codec") {
   kept(kept, before, after);
   CHECK_FALSE(health.able.duties.has_value());
 }
+
+} // namespace holdfast::findings::fixture
