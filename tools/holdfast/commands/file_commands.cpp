@@ -272,7 +272,7 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   for (;;) {
     missing_files now;
     count_missing(c.server().get(files_status_path), all, now);
-    if (all)
+    if (all && now.listed.size() == 1)
       count_unlisted(c, now);
     const auto unplaced = now.names == 0 && now.unheard.empty() ? tree_error(c, all) : "";
     if (now.names == 0 && now.unheard.empty() && unplaced.empty())
