@@ -22,6 +22,8 @@ constexpr std::size_t longest_event_key = 64;
 constexpr auto event_limit = 5s;
 constexpr auto event_pause = 10s; ///< after an active that did not answer
 constexpr auto shown_for = 1h;
+/// The links and the API learn a member's new key a moment after this actor, and refuse it until then.
+constexpr auto new_key_is_known_after = 3s;
 constexpr std::string_view told_actions[] = {"refused", "renewed", "late"};
 
 std::uint64_t epoch_seconds(std::chrono::system_clock::time_point at) {
@@ -53,7 +55,17 @@ void trust_watch::look() {
   look_at_certificate(now);
 }
 
+void trust_watch::note_new_keys(std::chrono::steady_clock::time_point now) {
+  std::erase_if(keys_, [this](const auto& row) { return !known_.records.members.contains(row.first); });
+  for (const auto& [member, record] : known_.records.members) {
+    auto& key = keys_.try_emplace(member, member_key{record.public_key, {}}).first->second;
+    if (key.public_key != record.public_key)
+      key = {record.public_key, now + new_key_is_known_after};
+  }
+}
+
 void trust_watch::look_at_refusals(std::chrono::steady_clock::time_point now) {
+  note_new_keys(now);
   std::erase_if(refused_, [now](const auto& row) { return now - row.second.last > shown_for; });
   // A refusal is settled when its root opens nothing any more, or its member was enrolled anew.
   std::set<std::string> settled;
@@ -72,6 +84,8 @@ void trust_watch::look_at_refusals(std::chrono::steady_clock::time_point now) {
     const auto key = of_member ? member : std::to_string(seen.root);
     const auto why = plain_text(seen.reason);
     const auto cause = cause_of_refusal(known_, member, seen.root);
+    if (const auto found = keys_.find(member); found != keys_.end() && now < found->second.new_until)
+      settled.insert(member);
     // What was noted since the last look may be from before it was settled.
     if (!settled.contains(member) && (refused_.contains(cause) || refused_.size() < most_refused))
       refused_[cause] = {member, why, now};

@@ -39,6 +39,11 @@ private:
     std::string why;
     std::chrono::steady_clock::time_point last;
   };
+  struct member_key {
+    std::string public_key;
+    std::chrono::steady_clock::time_point new_until;
+  };
+  void note_new_keys(std::chrono::steady_clock::time_point now);
   void look_at_refusals(std::chrono::steady_clock::time_point now);
   void look_at_certificate(std::chrono::steady_clock::time_point now);
   void tell(event what);
@@ -49,6 +54,7 @@ private:
   std::chrono::steady_clock::time_point next_try_;
   net::log_limiter told_{std::chrono::minutes(10)};
   std::map<std::string, refused_one> refused_; ///< by its cause
+  std::map<std::string, member_key> keys_;     ///< by ConsensusID
   std::uint64_t renewed_ = 0;
 };
 

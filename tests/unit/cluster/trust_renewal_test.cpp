@@ -1,5 +1,6 @@
 // A member requests newer roots from another one over loopback, while its own identity may change.
 #include "actors/cluster/trust_exchange.hpp"
+#include "actors/cluster/upkeep/trust_watch.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
@@ -121,6 +122,27 @@ TEST_CASE("TLS-07 a restart of consensus ends the exchange at any step") {
     CHECK_FALSE(
         trust_renewal(request, [](trust_member& one) { one.known.set_members(nullptr); }).adopts_roots());
   }
+}
+
+TEST_CASE("a refusal just after a member got a new key is not held against the new key") {
+  const auto refusals_shown = [](const char* key) {
+    boost::asio::io_context io;
+    trust_member self(io, outdated_id, 1);
+    auto& record = self.known.records.members["other"];
+    record.consensus_id = "other";
+    record.raft_id = to_string(current_id);
+    record.public_key = "first";
+    trust_watch watch(self.tools);
+    watch.look();
+    record.public_key = key;
+    self.known.refusals->note({net::refusal::wrong_key, record.raft_id, 1, "wrong key"});
+    watch.look();
+    msg::member_health health;
+    watch.write_health(health);
+    return health.refused.size();
+  };
+  CHECK(refusals_shown("first") == 1);
+  CHECK(refusals_shown("second") == 0);
 }
 
 } // namespace holdfast::cluster
