@@ -4,6 +4,7 @@ import json
 import os
 import socket
 import struct
+import time
 
 from harness import BASIC, client_context
 from timing import DEADLINE
@@ -73,6 +74,7 @@ class WebSocket:
     def receive(self, timeout=DEADLINE):
         """The next text frame decoded from JSON; None when the server closed."""
         self.connection.settimeout(timeout)
+        began = time.monotonic()
         for opcode, payload in iter(self.next_frame, None):
             if opcode == CLOSE:
                 break
@@ -80,6 +82,8 @@ class WebSocket:
                 return json.loads(payload)
             if opcode == PING:
                 self.frame(payload, opcode=10)
+                if timeout is not None and time.monotonic() - began > timeout:  # each ping starts the socket's timeout again
+                    raise TimeoutError("only pings arrived")
         return None
 
     def event(self):
