@@ -26,6 +26,15 @@ std::chrono::seconds slow_disk_allowance(const msg::consensus_status& status) {
   return status.own.shows(4) || std::ranges::any_of(status.digests, stalls) ? 25s : 0s;
 }
 
+/// The successor may lose its election to a third member. Releases before 0.4.0 report that as a success.
+msg::cluster_answer require_successor(msg::cluster_answer response, const std::string& wanted) {
+  const auto* active = response.get<std::string>();
+  if (active == nullptr || wanted.empty() || *active == wanted)
+    return response;
+  return refused(outcome::conflict, "Leadership was not transferred to " + wanted + ": " + *active +
+                                        " became active instead: see holdfast status, then repeat the command");
+}
+
 } // namespace
 
 awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target) {
@@ -56,7 +65,7 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   const msg::hand_over_role call{to};
   const auto allowance = slow_disk_allowance(raw);
   if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay(call, transfer_relay_wait + 2 * allowance);
+    co_return require_successor(co_await others_.relay(call, transfer_relay_wait + 2 * allowance), to);
   const auto could_follow = [&raw](const auto& one) {
     return !one.second.observer && one.second.raft_id != raw.node_id;
   };
@@ -101,7 +110,10 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
     co_return refused(outcome::unknown, "Leadership was transferred, but no node became active within " +
                                             std::to_string(activation_wait.count()) +
                                             " s: see ha active and ha doctor");
-  co_return msg::cluster_answer::of(known_.to_consensus_id(after.active_id));
+  if (after.active_id == raw.node_id)
+    co_return refused(outcome::conflict, "Leadership was not transferred: the successor did not take over, and " +
+                                             config_.name + " is active again: see holdfast status, then repeat the command");
+  co_return require_successor(msg::cluster_answer::of(known_.to_consensus_id(after.active_id)), to);
 }
 
 awaitable<msg::cluster_answer> hand_over::take_role() {
