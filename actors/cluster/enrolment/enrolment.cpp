@@ -365,7 +365,7 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   local.observer = next.observer;
   local.roots = next.roots; // the log has their keys sealed, for whoever holds one of them
   if (const auto error = co_await files_.keep_state(std::move(local)); !error.empty())
-    co_return refused(outcome::failed, "The settings of this node could not be saved: " + error);
+    co_return refused(outcome::unavailable, "The settings of this node could not be saved: " + error);
   auto tx =
       founding_transaction(next, to_string(cluster_id), config_.hostname, record_of(next, known_, config_));
   const auto& global = known_.records.global;
@@ -392,9 +392,11 @@ awaitable<msg::cluster_answer> enrolment::settle_founding(msg::ha_state next, ra
   change.address = next.consensus_addr;
   const auto moved = co_await node_.change_members(change);
   if (const auto error = co_await files_.keep_state(std::move(next)); !error.empty())
-    co_return refused(outcome::failed, "The new state could not be saved: " + error);
+    co_return refused(outcome::unknown, "The cluster exists, but this node could not save its state: " + error +
+                                            ": repair the disk and restart the daemon");
   if (const auto error = co_await links_.set_up(); !error.empty())
-    co_return refused(outcome::failed, "The consensus address cannot be listened on: " + error);
+    co_return refused(outcome::unknown, "The cluster exists, but may not listen on its consensus address: " + error +
+                                            ": see holdfast status");
   if (!moved.done)
     msg::log_line("own_address_not_set").with("reason", moved.reason).warn();
   msg::log_line("cluster_founded")

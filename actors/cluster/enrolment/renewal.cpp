@@ -40,11 +40,11 @@ awaitable<msg::cluster_answer> join::renew(msg::ha_state posted) {
   next.token = posted.token;
   const auto unsaved = co_await files_.keep_state(std::move(next));
   if (!unsaved.empty())
-    co_return refused(outcome::failed, "The new trust roots could not be saved: " + unsaved);
+    co_return refused(outcome::unavailable, "The new trust roots could not be saved: " + unsaved);
   known_.told_out = false;
   const auto unlinked = co_await links_.set_up();
   if (!unlinked.empty())
-    co_return refused(outcome::failed, "The links to the other members could not be set up: " + unlinked);
+    co_return refused(outcome::unknown, "The links to the other members could not be set up: " + unlinked);
   msg::log_line("member_renewed").with("raft_id", who.raft_id).info();
   co_return told;
 }

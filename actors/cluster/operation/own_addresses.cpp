@@ -36,9 +36,10 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
     if (applied && !here.host.has_address(net::without_port(before.local_addr())))
       co_return refused(outcome::unknown, error + ". The new address is saved, because the old one is gone");
     const auto undone = co_await apply(before);
-    co_return refused(undone.empty() ? outcome::invalid : outcome::failed,
+    co_return refused(undone.empty() ? outcome::invalid : outcome::unknown,
                       error + (undone.empty() ? ". The old address is in use again"
-                                              : ". The old address failed too: " + undone));
+                                              : ". The old address failed too: " + undone +
+                                                    ": check ha state, then repeat the command"));
   }
   msg::log_line("renumbered")
       .with("from", before.consensus_addr)

@@ -210,7 +210,8 @@ awaitable<msg::standby_answer> role_keeper::give_up(bool force, bool dry_run, st
   const bool kept = co_await keep(std::move(next), "yielded");
   if (!kept) {
     serve();
-    co_return refused(outcome::failed, "The role could not be written to the disk: this node remains active");
+    co_return refused(outcome::unavailable,
+                      "The role could not be written to the disk: this node remains active");
   }
   const auto end = co_await config_.ask->ask(config_.log_writer, answers_limit, msg::digests_atom::value,
                                              std::uint64_t{0});
@@ -365,8 +366,10 @@ awaitable<std::string> role_keeper::fetch_the_rest() {
 
 awaitable<msg::standby_answer> role_keeper::take_over(bool force, std::string warning) {
   auto error = co_await promote(force);
+  if (!error.empty() && facts_.role.role == standby_role::promoting)
+    co_return refused(outcome::unknown, error + ". This node keeps trying: see `holdfast system standby`");
   if (!error.empty())
-    co_return refused(outcome::failed, error);
+    co_return refused(overtaken(facts_.role.own, newest_epoch()) ? outcome::conflict : outcome::unavailable, error);
   if (!warning.empty())
     msg::log_line("standby_promoted_warning").with("text", warning).warn();
   co_return done(std::move(warning));

@@ -191,7 +191,7 @@ awaitable<msg::standby_answer> contact_host::take_in(std::string node,
   if (!read)
     co_return refused(outcome::malformed, "The record of the other node cannot be read");
   if (const auto error = co_await found_trust(); !error.empty())
-    co_return refused(outcome::failed, "The roots of the pair could not be saved: " + error);
+    co_return refused(outcome::unavailable, "The roots of the pair could not be saved: " + error);
   poke_(); // the newcomer comes back at once, and wants to be shown a certificate of these roots
   auto tx = std::make_shared<msg::transaction>();
   tx->time = msg::log_time{msg::wall_ms()};
