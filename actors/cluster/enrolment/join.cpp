@@ -160,12 +160,12 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const m
   intent.backup_dir = new_backup_dir(config_.base_root, config_.wal, std::time(nullptr));
   if (const auto error = co_await enter(intent); !error.empty()) {
     co_await tell_active(client, intent, msg::admission_phase::cancel);
-    co_return refused(outcome::failed, error);
+    co_return refused(outcome::unknown, error + ": check ha state, then repeat the command");
   }
   const auto added = co_await tell_active(client, intent, msg::admission_phase::add);
   if (!added.ok() && added.status != outcome::unknown) {
     const auto back = co_await go_back(intent);
-    co_return back.empty() ? added : refused(outcome::failed, back);
+    co_return back.empty() ? added : refused(outcome::unknown, back + ": check ha state, then repeat the command");
   }
   co_return co_await await_vote(intent);
 }
@@ -311,7 +311,7 @@ awaitable<bool> join::settle(const msg::consensus_status& status) {
   const bool may_be_out = seems_out();
   const bool recorded = known_.records.members.contains(known_.state->consensus_id);
   const bool busy = known_.enrolment.busy();
-  if (inside && self->votes && recorded)
+  if (inside && self->votes && recorded && !members->joint) // until then, the former voters still need a majority
     co_return co_await finish();
   if (!busy && (members->removed || known_.was_told_removed()))
     co_await undo(*known_.enrolment.join()); // taken in, and out again before it had its vote
