@@ -316,10 +316,13 @@ std::uint64_t consensus_impl::unheard_members() const {
   std::uint64_t out = 0;
   for (std::size_t at = 0; at < members.size(); ++at) {
     const auto id = members[at].id;
-    // Release 0.1.0 may send no digests, so only their end counts.
-    const bool fell_silent =
-        digests_.of(id, now()) == nullptr && digests_.of(id, now(), std::chrono::minutes(1)) != nullptr;
-    if (id != core_->self() && (fell_silent || !peers_.contains(id)))
+    const auto peer = peers_.find(id);
+    const auto linked = linked_at_.find(id);
+    // Release 0.1.0, with version 1, may send no digests, so only their end counts.
+    const bool owes_digest = (config_.digests && peer != peers_.end() && peer->second.version > 1 &&
+                              linked != linked_at_.end() && now() - linked->second > digest_book::fresh_for) ||
+                             digests_.of(id, now(), std::chrono::minutes(1)) != nullptr;
+    if (id != core_->self() && (peer == peers_.end() || (owes_digest && digests_.of(id, now()) == nullptr)))
       out |= std::uint64_t{1} << at;
   }
   return out;
