@@ -290,13 +290,14 @@ fork_healer::failure_t fork_healer::cut(std::uint64_t common, const msg::log_dig
   next.cut_after = common;
   next.aside = config_.base_root + "/wal.diverged-" + state_->file->name();
   config_.begin_life(std::move(next));
-  // Cut is what does not end as this node's own line did: the active's entries may be there already.
+  // The active node's entries may have arrived already, and may even equal those that were cut. Then only the new sink
+  // shows that the cut is done: it reports no fork.
   while (!facts_.closed) {
     co_await pause();
     const auto asked = co_await config_.ask->ask(config_.log_writer, log_answer_limit,
                                                  msg::digests_atom::value, own.asked_index);
     const bool answers = asked && asked.value->asked_index == own.asked_index;
-    if (answers && (!asked.value->error.empty() || asked.value->chain != own.chain))
+    if (answers && (!asked.value->error.empty() || asked.value->chain != own.chain || !facts_.sink.forked))
       break;
   }
   if (facts_.closed)
