@@ -56,7 +56,7 @@ TABLE = {
     "subprojects/crypto/": ["peer links_*", "secrets at rest"],
     "subprojects/nodefiles/": ["start-up*", "joins cut short*"],
     "subprojects/findings/": ["console_ every remedy*"],
-    "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*"],
+    "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*", "simulation_ *"],
     "tools/holdfast/": ["the CLI against a daemon", "the ha verbs*", "content packs*"],
     "tools/holdfastd/": ["start-up*"],
 }

@@ -27,7 +27,7 @@ FORBIDDEN = [
     (r"actors/(api|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'/rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
                   r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in actors/api/rebar"),
-    (r"(actors|net|tools)/", r"\bposix_spawnp?\(", "use util::spawn_process"),
+    (r"(actors|net|tools)/(?!chaos/simulation/preload/)", r"\bposix_spawnp?\(", "use util::spawn_process"),
 ]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
 CAF_OR_ASIO = re.compile(r"^(caf/|boost/asio|boost/beast)")

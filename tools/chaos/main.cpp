@@ -4,8 +4,12 @@
 #include "tools/chaos/report/report.hpp"
 #include "tools/chaos/scenario/scenario_parser.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
+#include "tools/chaos/simulation/fingerprint.hpp"
+#include "tools/chaos/simulation/sandbox.hpp"
+#include "tools/chaos/simulation/scheduler.hpp"
 
 #include <CLI/CLI.hpp>
+#include <boost/algorithm/string/replace.hpp>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -37,6 +41,10 @@ struct arguments {
   bool follow = false;
   bool keep_all = false;
   bool report_times = false;
+  bool simulate = false;
+  std::uint64_t seeds = 1;
+  std::string replay; ///< set inside a simulation: the command that repeats it
+  std::string text;   ///< of the scenario that is being run
 };
 
 std::string read_file(const std::string& name) {
@@ -62,8 +70,20 @@ std::string beside(const char* name) {
   return name;
 }
 
+/// A name without a slash is looked up in PATH.
+fs::path program_path(const std::string& name) {
+  const char* variable = std::getenv("PATH");
+  std::istringstream folders(variable == nullptr || name.find('/') != std::string::npos ? "" : variable);
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    if (fs::exists(fs::path(folder) / name))
+      return fs::absolute(fs::path(folder) / name);
+  }
+  return fs::absolute(name);
+}
+
 abilities abilities_here(const arguments& given) {
   abilities out;
+  out.simulation = given.simulate;
   out.root = ::geteuid() == 0;
   out.unsafe_daemon = fs::exists(given.unsafe_daemon);
   out.strace = program_exists("strace");
@@ -72,8 +92,17 @@ abilities abilities_here(const arguments& given) {
   return out;
 }
 
+std::string replay_command(const arguments& given, const scenario& what) {
+  const auto disk = given.disk_program.empty() ? "" : " --disk " + given.disk_program;
+  const auto others = " --cli " + given.cli + (what.cluster.unsafe.empty() ? "" : " --unsafe-daemon " + given.unsafe_daemon);
+  return fs::read_symlink("/proc/self/exe").string() + " run" + (given.simulate ? " --simulate" : "") + " --seed " +
+         std::to_string(given.seed) + " --daemon " + given.daemon + others + disk +
+         (given.report_times ? " --report-times " : " ") + fs::absolute(what.file).string();
+}
+
 int run_one(const arguments& given, const scenario& what, const fs::path& folder) {
   run_options options;
+  options.simulated = given.replay.empty() ? nullptr : simulation::map_world();
   options.daemon = given.daemon;
   options.cli = given.cli;
   options.unsafe_daemon = given.unsafe_daemon;
@@ -88,18 +117,53 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
     std::cerr << "skipped: " << what.file << ": " << run.missing << "\n";
     return skipped;
   }
-  const auto disk = given.disk_program.empty() ? "" : " --disk " + given.disk_program;
-  const auto repeat = "holdfast-chaos run --seed " + std::to_string(given.seed) + " --daemon " +
-                      given.daemon + disk + (given.report_times ? " --report-times " : " ") +
-                      fs::absolute(what.file).string();
-  std::cout << summary_text(run, repeat) << std::flush;
+  const auto repeat = given.replay.empty() ? replay_command(given, what) : given.replay;
+  auto summary = summary_text(run, repeat);
+  if (options.simulated != nullptr) // the folder is copied there after the run
+    boost::replace_all(summary, simulation::run_path, given.keep);
+  std::cout << summary;
+  if (options.simulated != nullptr) {
+    const auto history = json_lines(run); // its last line has the path of the scenario
+    std::cout << simulation::fingerprint(*options.simulated, history.substr(0, history.rfind("{\"kind\":\"verdict\"")), folder);
+  }
+  std::cout << std::flush;
   if (!run.passed() || given.keep_all) {
     write_file(folder / "run.jsonl", json_lines(run));
     write_file(folder / "report.html", html_page(run, repeat));
-    write_file(folder / "summary.txt", summary_text(run, repeat));
-    std::cout << "  kept: " << folder.string() << "\n";
+    write_file(folder / "summary.txt", summary);
+    if (options.simulated == nullptr)
+      std::cout << "  kept: " << folder.string() << "\n";
   }
   return run.passed() ? 0 : failed;
+}
+
+/// Starts this program again inside a simulation, where it finds the other programs under fixed names.
+int simulate(const arguments& given, const scenario& what, const fs::path& folder) {
+  const auto home = std::string(simulation::home_path) + "/";
+  simulation::sandbox box;
+  box.seed = given.seed;
+  box.scenario = given.text;
+  box.output = fs::absolute(folder);
+  box.keeps_passed_run = given.keep_all;
+  box.links = {{"simulation.so", beside("simulation.so")}, {"holdfast-chaos", fs::read_symlink("/proc/self/exe")},
+               {"holdfastd", program_path(given.daemon)}, {"holdfast", program_path(given.cli)}};
+  if (!what.cluster.unsafe.empty())
+    box.links["holdfastd-unsafe"] = program_path(given.unsafe_daemon);
+  for (const auto& [name, path] : box.links) {
+    const bool hidden = fs::weakly_canonical(path).string().starts_with("/run/");
+    if (hidden || !fs::is_regular_file(path)) {
+      std::cerr << "cannot simulate without " << name << ": " << path.string()
+                << (hidden ? " is below /run, which the simulation replaces\n" : " does not exist\n");
+      return wrong_use;
+    }
+  }
+  box.command = {home + "holdfast-chaos", "run", "--seed", std::to_string(given.seed), "--daemon", home + "holdfastd", "--cli", home + "holdfast",
+                 "--unsafe-daemon", home + "holdfastd-unsafe", "--keep", box.output.string(), "--replay-command", replay_command(given, what), what.file};
+  for (const auto& [flag, set] : {std::pair("--follow", given.follow), {"--keep-all", given.keep_all}, {"--report-times", given.report_times}}) {
+    if (set)
+      box.command.emplace_back(flag);
+  }
+  return simulation::run_in_sandbox(box);
 }
 
 /// Each run is a process of its own, because it enters namespaces.
@@ -114,7 +178,7 @@ int run_apart(const arguments& given, const scenario& what) {
   const pid_t child = ::fork();
   if (child == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    const int code = run_one(given, what, folder);
+    const int code = given.simulate ? simulate(given, what, folder) : run_one(given, what, folder);
     std::cout << std::flush;
     std::_Exit(code);
   }
@@ -124,26 +188,33 @@ int run_apart(const arguments& given, const scenario& what) {
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : failed;
   if (!WIFEXITED(status))
     std::cout << "FAILED  " << what.file << ": the runner ended by signal " << WTERMSIG(status) << "\n";
-  if ((code == 0 || code == skipped) && !given.keep_all)
+  if (code == wrong_use || ((code == 0 || code == skipped) && !given.keep_all))
     fs::remove_all(folder);
   return code;
 }
 
-int run_files(const arguments& given) {
+int run_files(arguments given) {
   std::size_t passed = 0;
   std::size_t passed_over = 0;
   std::size_t bad = 0;
   for (const auto& file : given.files) {
-    const auto what = parse_scenario(read_file(file), file);
+    given.text = read_file(given.replay.empty() ? file : simulation::scenario_path);
+    const auto what = parse_scenario(given.text, file);
+    if (!given.replay.empty())
+      return run_one(given, what, simulation::run_path);
     if (const auto why = missing_for(what, abilities_here(given)); !why.empty()) {
       std::cerr << "skipped: " << file << ": " << why << "\n";
       ++passed_over;
       continue;
     }
-    const int code = run_apart(given, what);
-    ++(code == 0 ? passed : code == skipped ? passed_over : bad);
+    for (auto one = given; one.seed - given.seed < given.seeds; ++one.seed) {
+      const int code = run_apart(one, what);
+      if (code == wrong_use)
+        return code;
+      ++(code == 0 ? passed : code == skipped ? passed_over : bad);
+    }
   }
-  if (given.files.size() > 1)
+  if (given.files.size() > 1 || given.seeds > 1)
     std::cout << passed << " passed, " << bad << " failed, " << passed_over << " skipped\n";
   return bad > 0 ? failed : passed == 0 ? skipped : 0;
 }
@@ -188,6 +259,10 @@ int main(int count, char** values) {
                   "volatile cache, and SIGTERM simulates a power failure (docs/internals/chaos.md)")
       ->check(CLI::ExistingFile);
   run->add_option("--seed", given.seed, "random seed")->capture_default_str();
+  run->add_option("--seeds", given.seeds, "run each scenario with this many seeds, counting up from --seed")
+      ->check(CLI::PositiveNumber);
+  run->add_flag("--simulate", given.simulate, "run one thread at a time on virtual time, so that a seed repeats the run exactly");
+  run->add_option("--replay-command", given.replay)->group(""); // hidden
   run->add_option("--keep", given.keep, "directory for the output of runs")->capture_default_str();
   run->add_flag("--keep-all", given.keep_all,
                 "also keep the directory and write the reports when a run passes");

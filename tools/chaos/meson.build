@@ -2,6 +2,7 @@
 chaos_pure_lib = static_library('holdfast_chaos_pure',
   'workload/added.cpp', 'checks/files.cpp', 'cluster/frame_rule.cpp', 'checks/health.cpp', 'checks/holders.cpp', 'cluster/json_edit.cpp', 'checks/judge.cpp', 'checks/leader_log.cpp', 'faults/link_actions.cpp', 'checks/linearizability.cpp', 'client/outcome.cpp', 'scenario/plan.cpp', 'report/report_html.cpp', 'report/report_json.cpp',
   'report/report_text.cpp', 'scenario/scenario_lexer.cpp', 'scenario/scenario_parser.cpp', 'scenario/scenario_words.cpp', 'checks/secrets.cpp', 'checks/status_report.cpp', 'workload/timeline.cpp', 'workload/writers.cpp',
+  'checks/administration.cpp', 'simulation/unsynced_writes.cpp',
   include_directories: root_inc, dependencies: util_dep)
 chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
@@ -11,6 +12,8 @@ chaos_exe = executable('holdfast-chaos',
   'client/api.cpp', 'checks/held_files.cpp', 'cluster/cgroup.cpp', 'cluster/child_process.cpp', 'cluster/cluster.cpp', 'faults/disk_faults.cpp', 'faults/file_faults.cpp', 'faults/guard_faults.cpp', 'cluster/link_proxy.cpp', 'main.cpp',
   'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp',
   'runner.cpp', 'workload/file_clients.cpp', 'workload/key_registers.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
+  'simulation/fingerprint.cpp', 'simulation/sandbox.cpp', 'simulation/scheduler.cpp', 'workload/admin_commands.cpp',
+  'workload/administrators.cpp', 'checks/logged_terms.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')
@@ -24,4 +27,11 @@ endif
 # Preloaded into members whose clock a scenario or a test moves; holdfast-chaos looks for it beside itself.
 clock_shift = shared_module('clock_shift', 'cluster/clock_shift.cpp', name_prefix: '',
   cpp_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all') # also loaded into programs without a sanitizer runtime
-alias_target('chaos', chaos_exe, clock_shift, holdfast_exe)
+# Preloaded into every process of a simulation; holdfast-chaos looks for it beside itself. Its constructor must run first.
+simulation_lib = shared_module('simulation', 'simulation/preload/clocks.cpp', 'simulation/preload/current_thread.cpp',
+  'simulation/preload/descriptors.cpp', 'simulation/preload/files.cpp', 'simulation/preload/processes.cpp',
+  'simulation/preload/sockets.cpp', 'simulation/preload/threads.cpp', 'simulation/scheduler.cpp',
+  name_prefix: '', include_directories: root_inc, override_options: 'optimization=2',
+  cpp_args: ['-fno-sanitize=all', '-U_FORTIFY_SOURCE', '-fno-threadsafe-statics', '-fvisibility-inlines-hidden', '-fno-semantic-interposition'],
+  link_args: ['-fno-sanitize=all', '-Wl,-z,initfirst', '-Wl,-z,now'])
+alias_target('chaos', chaos_exe, clock_shift, simulation_lib, holdfast_exe)

@@ -1,10 +1,11 @@
 #include "tools/chaos/runner.hpp"
 
 #include "tools/chaos/checks/held_files.hpp"
-#include "tools/chaos/checks/leader_log.hpp"
+#include "tools/chaos/checks/logged_terms.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
+#include "tools/chaos/workload/administrators.hpp"
 #include "tools/chaos/workload/file_clients.hpp"
 #include "tools/chaos/workload/samplers.hpp"
 #include "tools/chaos/workload/status_sampler.hpp"
@@ -16,8 +17,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 
 namespace holdfast::chaos {
@@ -27,14 +26,20 @@ namespace {
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
+bool moves_clocks(const scenario& what) {
+  return acts(what.steps, [](action_kind one) { return one == action_kind::clock; });
+}
+
 cluster_config config_of(const scenario& what, const run_options& options) {
   cluster_config out;
   out.spec = what.cluster;
   out.daemon = what.cluster.unsafe.empty() ? options.daemon : options.unsafe_daemon;
   out.disk_program = options.disk_program;
   out.folder = options.folder;
-  if (acts(what.steps, [](action_kind one) { return one == action_kind::clock; }))
+  if (moves_clocks(what) && options.simulated == nullptr)
     out.clock_shift = options.clock_shift;
+  out.simulated = options.simulated;
+  out.renumbers = std::ranges::count(what.admin.commands, admin_command::renumber) > 0;
   out.own_switch = what.cluster.place == place_kind::namespaces && acts(what.steps, needs_switch);
   out.link_faults = acts(what.steps, is_network_fault);
   out.fronts = acts(what.steps, [](action_kind one) { return one == action_kind::unplug_api; });
@@ -56,7 +61,8 @@ public:
         workload_(cluster_, what, out.record, options.seed),
         file_clients_(cluster_, what, out.record, options.seed),
         samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }),
-        status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder) {}
+        status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder),
+        admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }) {}
 
   asio::awaitable<void> run() {
     expect_success(true);
@@ -68,10 +74,12 @@ public:
     samplers_.start(io_.get_executor());
     workload_.start(io_.get_executor());
     status_.start(io_.get_executor());
-    status_.begin_phase("start", settling_time());
+    check_status_after("start");
     file_clients_.start(io_.get_executor());
+    admins_.start(io_.get_executor());
     for (const auto& one : make_plan(what_, options_.seed))
       co_await carry_out(one);
+    admins_.stop();
     expect_success(!meant_to_break());
     const bool checks_progress = reports_times() && !meant_to_break();
     if (checks_progress)
@@ -82,13 +90,16 @@ public:
     say("the load is off, everything is healed");
     status_.end_phase();
     co_await nemesis_.recover();
+    if (auto unsettled = co_await admins_.finish(); !unsettled.empty())
+      troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
     co_await settle();
     co_await samplers_.stop();
     troubles_.insert(troubles_.end(), samplers_.failures().begin(), samplers_.failures().end());
-    out_.record.true_clocks = config_of(what_, options_).clock_shift.empty();
-    read_terms();
+    out_.record.true_clocks = !moves_clocks(what_);
+    note_errors();
+    read_terms(cluster_, first_active_, out_.record);
     for (const auto& failure : {workload_.failure(), file_clients_.failure()}) {
       if (!failure.empty())
         troubles_.push_back("a client failed: " + failure);
@@ -109,6 +120,21 @@ private:
 
   /// Long enough for an election.
   [[nodiscard]] milliseconds settling_time() const { return 2 * what_.cluster.election + 500ms; }
+
+  /// While administrators change the membership, the true failure tolerance is not known.
+  void check_status_after(const std::string& event) {
+    if (what_.admin.clients == 0)
+      status_.begin_phase(event, settling_time());
+  }
+
+  void note_errors() {
+    out_.record.internal_errors = cluster_.client().internal_errors();
+    for (auto& one : cluster_.members()) {
+      note_crash(*one);
+      for (const auto& how : one->crashes)
+        out_.record.crashes.push_back("member " + std::to_string(one->number) + " ended with " + how + "; see " + one->log.filename().string());
+    }
+  }
 
   /// Steps that are allowed to fail keep their short limits, or each would take the whole deadline.
   void expect_success(bool expected) {
@@ -176,7 +202,7 @@ private:
       expect_success(!what.drawn);
       status_.end_phase();
       const auto event = co_await nemesis_.perform(what);
-      status_.begin_phase(event.what, settling_time());
+      check_status_after(event.what);
       out_.record.events.push_back(event);
       tell(event);
       if (!event.failure.empty() && !what.drawn)
@@ -289,38 +315,6 @@ private:
     }
   }
 
-  /// Reads the terms from the members' logs. The offset between their wall clock and the run's steady one is
-  /// taken now, so jumps of the clock in a scenario are not seen.
-  void read_terms() {
-    const auto wall = std::chrono::system_clock::now().time_since_epoch();
-    const auto ahead = std::chrono::duration_cast<std::chrono::nanoseconds>(wall).count() - now_ns();
-    auto& terms = out_.record.terms;
-    for (const auto& one : cluster_.members()) {
-      std::ifstream in(one->log, std::ios::binary);
-      const std::string log{std::istreambuf_iterator<char>(in), {}};
-      for (const auto& led : leaderships(log))
-        terms.push_back({led.unix_ns - ahead, one->number, led.term, led.cluster});
-    }
-    std::sort(terms.begin(), terms.end(), [](const auto& a, const auto& b) { return a.at < b.at; });
-    if (out_.record.true_clocks)
-      forget_lives_alone();
-  }
-
-  /// Before it joined, each member led a cluster of its own. Of that time only the leader under which the
-  /// load began counts.
-  void forget_lives_alone() {
-    auto& terms = out_.record.terms;
-    const auto during = std::find_if(terms.begin(), terms.end(),
-                                     [this](const auto& one) { return one.at >= out_.record.load_from; });
-    const auto last = std::find_if(std::make_reverse_iterator(during), terms.rend(),
-                                   [this](const auto& one) { return one.member == first_active_; });
-    const auto kept = last == terms.rend() ? during : last.base() - 1;
-    std::erase_if(terms, [&, load = out_.record.load_from,
-                          start = kept == terms.end() ? term_start{} : *kept](const auto& one) {
-      return one.at < load && (one.member != start.member || one.term != start.term);
-    });
-  }
-
   /// True when all members are at the same index as in the last look.
   asio::awaitable<bool> at_rest(std::string& index) {
     std::set<std::string> seen;
@@ -423,6 +417,7 @@ private:
   file_clients file_clients_;
   samplers samplers_;
   status_sampler status_;
+  administrators admins_;
   std::vector<member_state> states_;
   std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/chaos/checks/judge.hpp"
+#include "tools/chaos/simulation/world.hpp"
 
 #include <filesystem>
 #include <string>
@@ -18,6 +19,7 @@ struct run_options {
   bool follow = false;          ///< print events as they happen
   time_bounds times = time_bounds::enforced;
   std::string cli{}; ///< the holdfast whose `status` is checked; empty: none
+  simulation::world* simulated = nullptr; ///< null in a real run
 };
 
 struct run_outcome {

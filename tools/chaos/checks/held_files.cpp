@@ -119,14 +119,19 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
   const auto end = now_ns() + patience.count() * 1'000'000;
   for (;;) {
     bool at_rest = co_await all_have_files(on);
+    for (auto* one : on.enrolled())
+      at_rest = at_rest && !has_young_files(one->root / "tftpboot" / ".holdfast");
+    if (!at_rest && now_ns() <= end) { // hashing the trees is the main cost of a run
+      co_await sleep_for(500ms);
+      continue;
+    }
     std::vector<member_files> out;
     for (auto* one : on.enrolled()) {
       const auto root = one->root / "tftpboot";
-      at_rest = at_rest && !has_young_files(root / ".holdfast");
       out.push_back(
           {one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast"), one->torn_files});
     }
-    if ((at_rest && check_equal_trees(out).empty()) || now_ns() > end) {
+    if (check_equal_trees(out).empty() || now_ns() > end) {
       co_await sleep_for(1s); // for what is written to the log last
       std::size_t at = 0;
       for (auto* one : on.enrolled()) {

@@ -335,7 +335,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
                 judge_leaders(run),   judge_secrets(members)};
   // Who promotes by force accepts that two serve until they hear of each other. What two disks had is there all
   // the same.
-  if (forces_promotion(what.steps))
+  if (forces_promotion(what.steps) || run.unfenced_promotion)
     std::erase_if(out.checks, [](const check_result& one) {
       return one.name == "linearizable" || one.name == "one-writer" || one.name == "one-leader";
     });
@@ -351,6 +351,14 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   }
   if (what.files.clients > 0)
     judge_uploads(run, members, out.checks);
+  out.checks.push_back(finish("no-crash", "of any daemon", run.crashes));
+  if (what.admin.clients > 0) {
+    const auto done = std::ranges::count_if(run.administration, &admin_operation::succeeded);
+    out.checks.push_back(finish("no-500", "of any request", run.internal_errors));
+    out.checks.push_back(finish("really-done",
+                                std::to_string(done) + " of " + std::to_string(run.administration.size()) + " commands succeeded",
+                                check_administration(run.administration)));
+  }
   // A must-fail scenario has to break one of the checks up to here. A cluster that only stops breaks none.
   const auto promises = out.checks.size();
   out.checks.push_back(

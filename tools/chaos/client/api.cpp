@@ -52,6 +52,8 @@ asio::awaitable<api_answer> api::call(place_of_api where, api_call what) {
   out.etag = std::string(got.header("etag"));
   out.body = std::move(got.body);
   out.trouble = got.failure.message;
+  if (constexpr std::size_t most = 20; got.status == 500 && internal_errors_.size() < most)
+    internal_errors_.push_back(what.method + " " + what.target + " at " + where.address + ": " + out.text());
   co_return out;
 }
 

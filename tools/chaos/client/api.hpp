@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 namespace holdfast::chaos {
 
@@ -45,8 +46,11 @@ class api {
 public:
   explicit api(asio::any_io_executor executor);
   asio::awaitable<api_answer> call(place_of_api where, api_call what);
+  /// The first responses with the status 500.
+  [[nodiscard]] const std::vector<std::string>& internal_errors() const { return internal_errors_; }
 
 private:
+  std::vector<std::string> internal_errors_;
   net::http_client client_;
 };
 

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <sys/types.h>
@@ -34,6 +35,8 @@ public:
   void kill_and_wait();
   /// What waitpid said when it ended.
   [[nodiscard]] std::optional<int> status() const { return status_; }
+  /// The same, but only once for each end.
+  std::optional<int> take_status() { return std::exchange(status_, std::nullopt); }
 
 private:
   pid_t pid_ = -1;

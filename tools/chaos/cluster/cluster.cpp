@@ -1,8 +1,10 @@
 #include "tools/chaos/cluster/cluster.hpp"
 
 #include "tools/chaos/cluster/json_edit.hpp"
+#include "tools/chaos/simulation/unsynced_writes.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
+#include <sys/wait.h>
 
 #include <csignal>
 #include <fstream>
@@ -51,11 +53,31 @@ void wake(member& one) {
   one.stopped_helpers.clear();
 }
 
+void note_crash(member& one) {
+  constexpr int internal_error = 70;
+  constexpr int corrupt_state = 71;
+  const auto status = one.process.running() ? 0 : one.process.take_status().value_or(0);
+  if (WIFSIGNALED(status) && WTERMSIG(status) != SIGKILL && WTERMSIG(status) != SIGTERM)
+    one.crashes.push_back("signal " + std::to_string(WTERMSIG(status)));
+  else if (WIFEXITED(status) && (WEXITSTATUS(status) == internal_error || (WEXITSTATUS(status) == corrupt_state && !one.corrupted)))
+    one.crashes.push_back("exit code " + std::to_string(WEXITSTATUS(status)));
+}
+
 cluster::cluster(asio::any_io_executor executor, cluster_config config)
     : executor_(executor), config_(std::move(config)), api_(executor) {
+  if (config_.simulated != nullptr) {
+    config_.simulated->records_writes = config_.spec.disk == disk_kind::image;
+    if (config_.simulated->records_writes)
+      config_.spec.disk = disk_kind::plain;
+    config_.simulated->proxied = config_.link_faults;
+  }
   if (config_.spec.disk != disk_kind::plain)
     own_mounts();
-  if (config_.spec.place == place_kind::namespaces) {
+  if (config_.simulated != nullptr) {
+    prefix_ = simulation::address_prefix;
+    if (config_.link_faults)
+      make_proxy();
+  } else if (config_.spec.place == place_kind::namespaces) {
     if (config_.spec.virtual_ip)
       watch_ = std::make_unique<holder_watch>(
           virtual_address(), config_.spec.several_ips ? network::extra_ips : std::vector<std::string>());
@@ -87,6 +109,9 @@ cluster::~cluster() {
 void cluster::make_proxy() {
   proxy_ = std::make_unique<link_proxy>(executor_, prefix_,
                                         std::vector<std::uint16_t>{api_port_, consensus_port_}, config_.seed);
+  // Clients have no latency, so their next request can overtake a message between members.
+  if (config_.simulated != nullptr)
+    proxy_->set_latency(std::chrono::microseconds(64 << config_.simulated->schedule.below(6)));
   std::ofstream(dial_map()) << proxy_->dial_map();
   links_ = std::make_unique<noted_links>(*proxy_);
 }
@@ -119,6 +144,11 @@ member& cluster::make_member(bool observer) {
   auto& one = *members_.emplace_back(std::make_unique<member>());
   one.number = static_cast<unsigned>(members_.size());
   one.address = network_ ? network_->add(one.number) : prefix_ + std::to_string(one.number);
+  one.first_address = one.address;
+  if ((config_.renumbers || config_.simulated != nullptr) && one.number >= simulation::most_hosts)
+    throw std::runtime_error("a simulation, or a run that renumbers, has at most 49 members");
+  if (config_.renumbers)
+    one.other_address = prefix_ + std::to_string(100 - one.number);
   if (config_.spec.several_ips)
     network_->add_extra_subnets(one.number);
   one.root = config_.folder / ("n" + std::to_string(one.number));
@@ -131,7 +161,9 @@ member& cluster::make_member(bool observer) {
   if (watch_)
     watch_->add(one.number, network_->space(one.number));
   if (proxy_)
-    proxy_->add(one.number);
+    proxy_->add(one.number, one.number);
+  if (proxy_ && config_.renumbers)
+    proxy_->add(one.number, 100 - one.number);
   return one;
 }
 
@@ -139,6 +171,13 @@ void cluster::cut_power(const std::vector<member*>& whom) {
   // All die before any disk is touched: in a power cut no member sees another one fall.
   for (auto* one : whom)
     one->process.signal(SIGKILL);
+  if (config_.simulated != nullptr) {
+    for (auto* one : whom) {
+      one->process.kill_and_wait();
+      simulation::lose_unsynced_writes(simulation::writes_path, one->number, one->root, config_.simulated->schedule.next());
+    }
+    return;
+  }
   for (auto* one : whom)
     one->disk->cut();
   for (auto* one : whom)
@@ -148,6 +187,8 @@ void cluster::cut_power(const std::vector<member*>& whom) {
 }
 
 void cluster::empty_disk(member& one) {
+  if (one.address != one.first_address) // the renumbering was stored on this disk
+    std::swap(one.address, one.other_address);
   for (const auto& entry : fs::directory_iterator(one.root))
     fs::remove_all(entry.path());
 }
@@ -159,7 +200,7 @@ void cluster::start(member& one) {
                   "--base-root",
                   one.root.string(),
                   "--static-ip",
-                  one.address,
+                  one.first_address,
                   "--api-port",
                   std::to_string(api_port_),
                   "--consensus-port",
@@ -176,7 +217,10 @@ void cluster::start(member& one) {
     what.command.emplace_back("--log-limit");
     what.command.push_back(std::to_string(spec.log_limit_kib) + "KiB");
   }
-  if (proxy_)
+  if (auto* host = simulated_host(one)) {
+    what.environment.push_back(std::string(simulation::host_setting) + std::to_string(one.number));
+    *host = {.clock_offset = host->clock_offset}; // the other faults act on a process, as in a real run
+  } else if (proxy_)
     what.command.insert(what.command.end(), {"--dial-map", dial_map()});
   if (config_.health_checks)
     what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
@@ -199,6 +243,9 @@ void cluster::start(member& one) {
   one.weak = false;
   one.paused = false;
   one.leaving = false;
+  ++one.starts;
+  one.process.kill_and_wait();
+  note_crash(one);
   one.process.start(what);
 }
 
@@ -209,7 +256,15 @@ asio::awaitable<api_answer> cluster::ask(member& one, std::string method, std::s
   what.target = std::move(path);
   what.body = std::move(body);
   what.time = time.value_or(limit(5s));
-  auto got = co_await api_.call(place(one), std::move(what));
+  const auto asked = place(one);
+  auto got = co_await api_.call(asked, what);
+  if (!got.seen.answered && !got.seen.sent && !one.other_address.empty()) { // a renumbering may have finished or been undone
+    auto other = asked;
+    other.address = one.address == asked.address ? one.other_address : one.address;
+    got = co_await api_.call(other, what);
+    if (got.seen.answered && one.address != other.address)
+      std::swap(one.address, one.other_address);
+  }
   one.answered = one.answered || got.seen.answered;
   co_return got;
 }

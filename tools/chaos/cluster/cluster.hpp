@@ -11,6 +11,7 @@
 #include "tools/chaos/cluster/network.hpp"
 #include "tools/chaos/cluster/noted_links.hpp"
 #include "tools/chaos/scenario/scenario.hpp"
+#include "tools/chaos/simulation/world.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -48,7 +49,15 @@ struct member {
   std::string id;                      ///< ConsensusID
   bool file_rotted = false;            ///< by the scenario
   std::vector<std::string> torn_files; ///< that a power cut left under the name of another content
+  std::string other_address{};         ///< to which a renumbering moves it, or has moved it from
+  std::string first_address{};         ///< in its options
+  unsigned starts = 0;
+  bool corrupted = false;              ///< by the scenario, so that its daemon may refuse to start
+  std::vector<std::string> crashes{};  ///< how its daemon ended when nobody had asked for it
 };
+
+/// Adds the last end of its daemon to member::crashes, unless that was an orderly one or a SIGKILL.
+void note_crash(member& one);
 
 /// The daemon and whatever was stopped of its guard go on.
 void wake(member& one);
@@ -66,6 +75,8 @@ struct cluster_config {
   bool fronts = false;          ///< see network
   bool health_checks = false;   ///< members are started with one
   std::uint64_t seed = 1;
+  bool renumbers = false;
+  simulation::world* simulated = nullptr; ///< null in a real run
 };
 
 class cluster {
@@ -123,6 +134,10 @@ public:
   [[nodiscard]] place_of_api place(const member& one) const { return {one.address, api_port_}; }
   /// Where it meets the other members.
   [[nodiscard]] place_of_api members_place(const member& one) const { return {one.address, consensus_port_}; }
+  /// Null in a real run.
+  [[nodiscard]] simulation::host_faults* simulated_host(const member& one) const {
+    return config_.simulated != nullptr ? &config_.simulated->hosts.at(one.number) : nullptr;
+  }
   /// Null on loopback.
   [[nodiscard]] network* net() { return network_.get(); }
   /// Null where no fault of the network is possible.

@@ -62,6 +62,7 @@ struct connection {
         up(near.get_executor()), down(near.get_executor()) {}
   unsigned from; ///< who dialled; 0: no member
   unsigned to;
+  asio::ip::address source; ///< of the dialler
   tcp::socket near;
   tcp::socket far;
   stream up;   ///< from → to
@@ -88,19 +89,21 @@ struct link_proxy::state : std::enable_shared_from_this<link_proxy::state> {
   std::list<tcp::acceptor> acceptors;
   std::list<std::weak_ptr<connection>> connections;
   std::set<std::pair<unsigned, unsigned>> blocked;
+  std::map<unsigned, unsigned> members; ///< by the last octet of an address
   std::set<unsigned> resetting;
   std::map<unsigned, unsigned> losing;
   std::map<unsigned, unsigned> caps;
   std::map<unsigned, clock::time_point> free_at; ///< when a capped member may send again
   std::map<unsigned, frame_rule> rules;
+  std::chrono::microseconds latency{0};
   bool over = false;
 
   [[nodiscard]] std::string face(unsigned number) const { return prefix + std::to_string(100 + number); }
   [[nodiscard]] bool is_blocked(unsigned a, unsigned b) const { return blocked.contains({a, b}); }
   [[nodiscard]] unsigned number_of(const tcp::endpoint& remote) const;
   void wake_all();
-  asio::awaitable<void> accept_loop(tcp::acceptor& acceptor, unsigned to, std::uint16_t port);
-  asio::awaitable<void> serve(std::shared_ptr<connection> link, std::uint16_t port);
+  asio::awaitable<void> accept_loop(tcp::acceptor& acceptor, unsigned to, tcp::endpoint target);
+  asio::awaitable<void> serve(std::shared_ptr<connection> link, tcp::endpoint target);
   asio::awaitable<void> read_side(std::shared_ptr<connection> link, bool up);
   asio::awaitable<void> write_side(std::shared_ptr<connection> link, bool up);
   [[nodiscard]] clock::time_point due(unsigned from, unsigned to);
@@ -109,7 +112,8 @@ struct link_proxy::state : std::enable_shared_from_this<link_proxy::state> {
 
 unsigned link_proxy::state::number_of(const tcp::endpoint& remote) const {
   const auto text = remote.address().to_string();
-  return text.starts_with(prefix) ? remote.address().to_v4().to_bytes()[3] : 0;
+  const auto found = text.starts_with(prefix) ? members.find(remote.address().to_v4().to_bytes()[3]) : members.end();
+  return found == members.end() ? 0 : found->second;
 }
 
 void link_proxy::state::wake_all() {
@@ -122,7 +126,7 @@ void link_proxy::state::wake_all() {
 }
 
 asio::awaitable<void> link_proxy::state::accept_loop(tcp::acceptor& acceptor, unsigned to,
-                                                     std::uint16_t port) {
+                                                     tcp::endpoint target) {
   const auto self = shared_from_this();
   while (!over) {
     error_code ec;
@@ -134,13 +138,14 @@ asio::awaitable<void> link_proxy::state::accept_loop(tcp::acceptor& acceptor, un
     if (ec)
       continue;
     auto link = std::make_shared<connection>(std::move(socket), number_of(remote), to);
+    link->source = remote.address();
     std::erase_if(connections, [](const auto& weak) { return weak.expired(); });
     connections.push_back(link);
-    asio::co_spawn(executor, serve(std::move(link), port), asio::detached);
+    asio::co_spawn(executor, serve(std::move(link), target), asio::detached);
   }
 }
 
-asio::awaitable<void> link_proxy::state::serve(std::shared_ptr<connection> link, std::uint16_t port) {
+asio::awaitable<void> link_proxy::state::serve(std::shared_ptr<connection> link, tcp::endpoint target) {
   const auto self = shared_from_this();
   error_code ec;
   // A connection through a blocked link waits, as the kernel's retransmissions would.
@@ -152,8 +157,7 @@ asio::awaitable<void> link_proxy::state::serve(std::shared_ptr<connection> link,
   }
   link->far.open(tcp::v4(), ec);
   if (link->from != 0)
-    link->far.bind({asio::ip::make_address(prefix + std::to_string(link->from)), 0}, ec);
-  const tcp::endpoint target(asio::ip::make_address(prefix + std::to_string(link->to)), port);
+    link->far.bind({link->source, 0}, ec);
   if (!ec)
     co_await link->far.async_connect(target, redirect_error(use_awaitable, ec));
   if (ec || over) {
@@ -223,6 +227,8 @@ asio::awaitable<void> link_proxy::state::write_side(std::shared_ptr<connection> 
 
 clock::time_point link_proxy::state::due(unsigned from, unsigned to) {
   auto at = clock::now();
+  if (latency > 0us)
+    at += std::chrono::microseconds(dice() % static_cast<std::uint64_t>(latency.count()));
   if (const auto rule = rules.find(from); rule != rules.end()) {
     const auto copies = arrivals(rule->second, dice);
     at += copies.empty() ? 0us : copies.front();
@@ -259,13 +265,15 @@ link_proxy::~link_proxy() {
   state_->wake_all();
 }
 
-void link_proxy::add(unsigned number) {
-  if (number > most_members)
+void link_proxy::add(unsigned number, unsigned octet) {
+  if (octet > most_members)
     throw std::runtime_error("a run on loopback has at most 99 members");
+  state_->members[octet] = number;
   for (const auto port : state_->ports) {
     auto& acceptor = state_->acceptors.emplace_back(
-        state_->executor, tcp::endpoint(asio::ip::make_address(state_->face(number)), port));
-    asio::co_spawn(state_->executor, state_->accept_loop(acceptor, number, port), asio::detached);
+        state_->executor, tcp::endpoint(asio::ip::make_address(state_->face(octet)), port));
+    const tcp::endpoint target(asio::ip::make_address(state_->prefix + std::to_string(octet)), port);
+    asio::co_spawn(state_->executor, state_->accept_loop(acceptor, number, target), asio::detached);
   }
 }
 
@@ -278,6 +286,10 @@ std::string link_proxy::dial_map() const {
     }
   }
   return out;
+}
+
+void link_proxy::set_latency(std::chrono::microseconds longest) {
+  state_->latency = longest;
 }
 
 void link_proxy::block(unsigned from, unsigned to) {

@@ -33,10 +33,13 @@ public:
              std::uint64_t seed);
   ~link_proxy() override;
 
-  /// Listens for a member. Throws boost::system::system_error.
-  void add(unsigned number);
+  /// Listens for the address prefix + `octet` of a member, which may have several. Throws boost::system::system_error.
+  void add(unsigned number, unsigned octet);
   /// What the members' --dial-map has to say, for as many as a run may ever have.
   [[nodiscard]] std::string dial_map() const;
+
+  /// Each piece between members takes a random time up to this, also without a fault.
+  void set_latency(std::chrono::microseconds longest);
 
   void block(unsigned from, unsigned to) override;
   void lose(unsigned at, unsigned percent) override;

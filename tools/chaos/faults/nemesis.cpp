@@ -5,6 +5,7 @@
 #include "tools/chaos/faults/guard_faults.hpp"
 #include "tools/chaos/faults/health_faults.hpp"
 #include "tools/chaos/faults/link_actions.hpp"
+#include "tools/chaos/faults/simulated_faults.hpp"
 #include "tools/chaos/faults/trust_faults.hpp"
 #include "tools/chaos/faults/vip_faults.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
@@ -148,7 +149,7 @@ asio::awaitable<std::string> nemesis::halt(member& one) {
   one.process.signal(SIGSTOP);
   one.paused = true;
   const auto end = cluster_.deadline(5s);
-  while (!one.process.stopped()) {
+  while (cluster_.simulated_host(one) == nullptr && !one.process.stopped()) {
     if (now_ns() > end)
       co_return "it does not stop";
     co_await sleep_for(1ms);
@@ -312,7 +313,6 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
   default:
     why = act_on_process(what, one);
   }
-  one.weak = weakness_after(what).value_or(one.weak);
   co_return why;
 }
 
@@ -385,6 +385,10 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
     break;
   default:
     for (auto* one : whom) {
+      one->weak = weakness_after(what).value_or(one->weak);
+      one->corrupted = one->corrupted || what.what == rot || what.what == forget;
+      if (auto* host = cluster_.simulated_host(*one); host != nullptr && act_on_simulated_host(what, *host))
+        continue;
       const auto failed = co_await act_on(what, *one);
       if (!failed.empty())
         why += (why.empty() ? "" : "; ") + std::to_string(one->number) + ": " + failed;
@@ -427,6 +431,8 @@ asio::awaitable<void> nemesis::recover() {
     cluster_.links()->heal();
   for (auto* one : cluster_.enrolled()) {
     one->meddler.kill_and_wait();
+    if (auto* host = cluster_.simulated_host(*one))
+      *host = {.clock_offset = host->clock_offset};
     unfreeze(*one);
     wake(*one);
     one->paused = false;

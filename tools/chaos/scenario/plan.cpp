@@ -9,6 +9,8 @@ namespace holdfast::chaos {
 namespace {
 
 constexpr std::size_t most_steps = 100'000;
+/// Short of the lifetimes of join tokens and idempotency keys, whose expiry the clients would take for a fault.
+constexpr milliseconds clock_jump{90'000};
 
 /// SplitMix64 (Steele, Lea, Flood 2014): the same on every machine, unlike the distributions of <random>.
 class dice {
@@ -103,6 +105,8 @@ private:
       spent += hold;
       act(from.line, {.what = action_kind::heal});
       act(from.line, {.what = action_kind::resume, .who = {.kind = target_kind::all}});
+      if (std::ranges::count(swarm.faults, "slow-disk") + std::ranges::count(swarm.faults, "fail-disk") > 0)
+        act(from.line, {.what = action_kind::mend_disk, .who = {.kind = target_kind::all}});
       if (dice_.below(4) != 0)
         act(from.line, {.what = action_kind::start, .who = {.kind = target_kind::down}});
       const auto rest = dice_.between(swarm.shortest, swarm.longest);
@@ -115,7 +119,7 @@ private:
   void start_fault(unsigned line, const std::string& fault) {
     static constexpr const char* shapes[] = {"halves", "ring", "bridge"};
     const auto who = draw_target();
-    if (fault == "kill" || fault == "term" || fault == "pause" || fault == "isolate" ||
+    if (fault == "kill" || fault == "term" || fault == "pause" || fault == "isolate" || fault == "power-cut" ||
         harms_guard(find_swarm_action(fault)))
       act(line, {.what = find_action(fault)->what,
                  .who = dice_.below(16) == 0 ? target{.kind = target_kind::all} : who});
@@ -126,6 +130,14 @@ private:
     else if (fault == "lose")
       act(line,
           {.what = action_kind::lose, .who = who, .amount = static_cast<unsigned>(10 + dice_.below(40))});
+    else if (fault == "reset" || fault == "fail-disk")
+      act(line, {.what = find_action(fault)->what, .who = who});
+    else if (fault == "delay" || fault == "stall" || fault == "slow-disk") // from 1 ms to 4 s, each scale as often
+      act(line, {.what = find_action(fault)->what,
+                 .who = who,
+                 .time = dice_.between(milliseconds{1}, milliseconds{8 << dice_.below(fault == "delay" ? 6 : 10)})});
+    else if (fault == "clock")
+      act(line, {.what = action_kind::clock, .who = who, .time = dice_.between(-clock_jump, clock_jump)});
     else if (fault == "transfer")
       act(line, {.what = action_kind::transfer});
     else if (grown_ == 0) {
@@ -181,10 +193,31 @@ milliseconds shortest_time(const std::vector<step>& plan) {
   return out;
 }
 
+std::string obstacle_to_simulation(const scenario& what) {
+  if (what.cluster.virtual_ip)
+    return "a virtual IP needs the kernel's interfaces and timing";
+  for (const auto& row : action_words()) {
+    if (!acts(what.steps, row.what))
+      continue;
+    const auto word = "'" + std::string(row.word) + "' ";
+    if (needs_frames(row.what))
+      return word + "acts on packets, and the simulated network has only streams";
+    if (row.what == action_kind::freeze || row.what == action_kind::starve)
+      return word + "needs the kernel's scheduler; use 'pause' or 'stall'";
+  }
+  return {};
+}
+
 std::string missing_for(const scenario& what, const abilities& have) {
   const auto& steps = what.steps;
   if (!what.cluster.unsafe.empty() && !have.unsafe_daemon)
     return "needs the daemon with injected bugs (meson option unsafe_faults; --unsafe-daemon)";
+  if (have.simulation) {
+    const auto obstacle = obstacle_to_simulation(what);
+    return obstacle.empty() ? "" : "cannot be simulated: " + obstacle;
+  }
+  if (acts(steps, action_kind::stall))
+    return "'stall' needs --simulate";
   if (!have.root) {
     if (what.cluster.place == place_kind::namespaces)
       return "network namespaces need root";

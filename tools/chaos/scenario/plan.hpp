@@ -30,7 +30,10 @@ struct abilities {
   bool strace = false;
   bool clock_shift = false;
   bool cgroups = false;
+  bool simulation = false; ///< it replaces root, strace and clock_shift
 };
+/// Empty if the scenario can be simulated.
+[[nodiscard]] std::string obstacle_to_simulation(const scenario& what);
 [[nodiscard]] std::string missing_for(const scenario& what, const abilities& have);
 
 } // namespace holdfast::chaos

@@ -69,6 +69,28 @@ struct adders_spec {
   unsigned rate = 0;
 };
 
+enum class admin_command : std::uint8_t {
+  join,
+  leave,
+  remove,
+  replace,
+  transfer,
+  drain,
+  priority,
+  rotate,
+  renumber,
+  promote,
+  yield,
+  kill_actor,
+};
+
+/// Clients that administer the cluster at the same time as each other and as the faults.
+struct admin_spec {
+  unsigned clients = 0;
+  milliseconds longest_pause{500}; ///< between two commands of a client
+  std::vector<admin_command> commands;
+};
+
 enum class target_kind : std::uint8_t { member, active, passive, observer, any, all, down, minority };
 struct target {
   target_kind kind = target_kind::all;
@@ -133,6 +155,7 @@ enum class action_kind : std::uint8_t {
   unplug_api,
   fail_check,
   mend_check,
+  stall,
 };
 
 struct action {
@@ -208,6 +231,7 @@ struct scenario {
   milliseconds patience{2000}; ///< of a client for one request
   std::vector<step> steps;
   std::vector<expectation> expectations;
+  admin_spec admin{};
 };
 
 /// "file:line:column: expected X, found Y".

@@ -1,5 +1,6 @@
 #include "tools/chaos/scenario/scenario_parser.hpp"
 
+#include "tools/chaos/scenario/plan.hpp"
 #include "tools/chaos/scenario/scenario_lexer.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 
@@ -71,6 +72,8 @@ private:
             return needs_address(find_swarm_action(fault));
           }))
         refuse(one.line, "'cluster … address virtual' for faults of its guard");
+      if (std::ranges::count(drawn, "power-cut") > 0 && c.disk != disk_kind::image)
+        refuse(one.line, "'cluster … disk image' for 'power-cut'");
       if (one.kind != step_kind::act)
         continue;
       if ((one.act.what == action_kind::fill || one.act.what == action_kind::fill_files ||
@@ -90,10 +93,9 @@ private:
     const bool waits = one.kind == step_kind::until && one.condition == condition_kind::in_sync;
     if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
       refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
-    if (c.standby && one.kind == step_kind::swarm)
+    if (c.standby && one.kind == step_kind::swarm && out_.admin.clients == 0)
       refuse(one.line, "no swarm: 'cluster standby' has no elections");
-    if (c.standby && c.place == place_kind::loopback && one.kind == step_kind::act &&
-        is_network_fault(one.act.what))
+    if (c.standby && c.place == place_kind::loopback && acts({one}, is_network_fault))
       refuse(one.line, "'cluster standby … place namespaces' for faults of the network");
   }
 
@@ -114,7 +116,7 @@ private:
         {"let", &parser::take_let},           {"at", &parser::take_at},
         {"wait", &parser::take_wait},         {"repeat", &parser::take_repeat},
         {"end", &parser::take_end},           {"swarm", &parser::take_swarm},
-        {"expect", &parser::take_expect}};
+        {"expect", &parser::take_expect},     {"admin", &parser::take_admin}};
     for (const auto& [word, take] : directives) {
       if (words.next_is(word)) {
         words.take_exactly(word);
@@ -242,6 +244,33 @@ private:
       words.fail("a share of small or large uploads");
   }
 
+  void take_admin(line_reader& words) {
+    auto& admin = out_.admin;
+    words.take_exactly("clients");
+    admin.clients = words.take_number(1, 8);
+    words.take_exactly("pause");
+    admin.longest_pause = words.take_time();
+    words.take_exactly("of");
+    const auto all = admin_commands();
+    do {
+      const auto word = words.take_one_of(alternatives(all));
+      const auto command = static_cast<admin_command>(std::ranges::find(all, word) - all.begin());
+      const bool of_pairs = command == admin_command::promote || command == admin_command::yield;
+      if (command != admin_command::kill_actor && of_pairs != out_.cluster.standby)
+        words.fail_at_last(of_pairs ? "'cluster standby …' in a line before" : "promote, yield or kill-actor in a pair");
+      if (command == admin_command::renumber && out_.cluster.place != place_kind::loopback)
+        words.fail_at_last("'cluster … place loopback' for renumber");
+      admin.commands.push_back(command);
+    } while (!words.done());
+  }
+
+  static std::string alternatives(std::span<const std::string_view> words) {
+    std::string out;
+    for (const auto word : words)
+      out += (out.empty() ? "" : "|") + std::string(word);
+    return out;
+  }
+
   void take_patience(line_reader& words) { out_.patience = words.take_time(); }
 
   void take_let(line_reader& words) {
@@ -302,11 +331,8 @@ private:
     if (fresh.swarm.longest < fresh.swarm.shortest || fresh.swarm.longest < milliseconds{10})
       words.fail_at_last("a longest time of 10ms at least and not below the shortest");
     words.take_exactly("of");
-    std::string choices;
-    for (const auto fault : swarm_faults())
-      choices += (choices.empty() ? "" : "|") + std::string(fault);
     do
-      fresh.swarm.faults.push_back(words.take_one_of(choices));
+      fresh.swarm.faults.push_back(words.take_one_of(alternatives(swarm_faults())));
     while (!words.done());
   }
 

@@ -82,6 +82,7 @@ constexpr auto table = std::to_array<action_word>({
      "the interface with the address of its API loses its carrier: clients lose it, members do not"},
     {"fail-check", fail_check, "WHO", false, "its --health-check exits with 1 from now on"},
     {"mend-check", mend_check, "WHO", false, "end of fail-check"},
+    {"stall", stall, "WHO by TIME", false, "one of its threads does not run for TIME (needs --simulate)"},
 });
 
 struct condition_word {
@@ -102,7 +103,12 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
 
 constexpr auto faults = std::to_array<std::string_view>(
     {"kill", "term", "pause", "cut", "block", "isolate", "partition", "lose", "transfer", "member",
-     "kill-guard", "pause-guard", "kill-keeper", "pause-keeper"});
+     "kill-guard", "pause-guard", "kill-keeper", "pause-keeper", "delay", "reset", "stall", "slow-disk", "fail-disk",
+     "power-cut", "clock"});
+
+/// In the order of admin_command.
+constexpr auto admin_words = std::to_array<std::string_view>({"join", "leave", "remove", "replace", "transfer", "drain",
+                                                              "priority", "rotate", "renumber", "promote", "yield", "kill-actor"});
 
 } // namespace
 
@@ -127,6 +133,14 @@ std::span<const std::string_view> swarm_faults() {
 action_kind find_swarm_action(std::string_view fault) {
   const auto* row = find_action(fault);
   return row ? row->what : add;
+}
+
+std::span<const std::string_view> admin_commands() {
+  return admin_words;
+}
+
+std::string_view word_of(admin_command what) {
+  return admin_words.at(static_cast<std::size_t>(what));
 }
 
 std::string_view condition_words() {

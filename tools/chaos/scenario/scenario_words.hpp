@@ -38,6 +38,10 @@ struct action_word {
 /// True for an action that needs a switch of our own between namespaces.
 [[nodiscard]] bool needs_switch(action_kind what);
 
+/// In the order of admin_command.
+[[nodiscard]] std::span<const std::string_view> admin_commands();
+[[nodiscard]] std::string_view word_of(admin_command what);
+
 /// What a step may wait for, separated by '|', and each alone.
 [[nodiscard]] std::string_view condition_words();
 [[nodiscard]] condition_kind find_condition(std::string_view word);

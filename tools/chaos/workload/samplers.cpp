@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 namespace holdfast::chaos {
 
@@ -40,13 +41,22 @@ asio::awaitable<void> samplers::stop() {
 }
 
 asio::awaitable<void> samplers::sample_roles() {
+  std::set<unsigned> claiming;
   while (sampling_) {
     for (std::size_t i = 0; i < cluster_.members().size() && sampling_; ++i) {
       auto& one = *cluster_.members()[i];
-      if (!one.enrolled || one.paused || !one.process.running())
-        continue;
       role_sample sample;
       sample.member = one.number;
+      // A member that is active before and after a gap may have lost the role in between. After a pause, only an
+      // administrator can hand it back before the next sample.
+      const bool interrupted =
+          !one.enrolled || !one.process.running() || (one.paused && !record_.administration.empty());
+      if (interrupted && claiming.erase(one.number) > 0) {
+        sample.asked = sample.answered = record_.roles.back().answered;
+        record_.roles.push_back(sample);
+      }
+      if (interrupted || one.paused)
+        continue;
       sample.asked = now_ns();
       const auto got = co_await cluster_.ask(one, "GET", "/health/active", "", 300ms);
       sample.answered = now_ns();
@@ -54,6 +64,7 @@ asio::awaitable<void> samplers::sample_roles() {
       sample.active = got.ok();
       record_.roles.push_back(sample);
       if (sample.active) {
+        claiming.insert(one.number);
         active_ = sample.member;
         on_active_(active_);
       }

@@ -2,6 +2,7 @@
 // and the reports read it. Values only; times are nanoseconds of the run's steady clock.
 #pragma once
 
+#include "tools/chaos/checks/administration.hpp"
 #include "tools/chaos/checks/files.hpp"
 #include "tools/chaos/checks/holders.hpp"
 #include "tools/chaos/checks/status_report.hpp"
@@ -56,6 +57,10 @@ struct run_record {
   std::int64_t load_from = 0;
   std::int64_t load_until = 0;
   status_record status;
+  std::vector<admin_operation> administration;
+  bool unfenced_promotion = false; ///< by an administrator, while the other node of the pair may have been running
+  std::vector<std::string> crashes;
+  std::vector<std::string> internal_errors; ///< responses with the status 500
 };
 
 struct latency_summary {
