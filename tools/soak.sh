@@ -29,6 +29,7 @@ presets         10  the simulator, and every fault around the virtual IP, with t
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
 simulator       -   randomised: the consensus simulator
+simulation      -   randomised: whole clusters in the deterministic simulation
 kill9           -   randomised: kill -9 under load
 power-cuts      -   randomised: power cuts of three members
 joins           -   randomised: interrupted joins
@@ -113,6 +114,13 @@ scenarios() {
   [ "${#missed[@]}" -eq 0 ] || echo "-- not begun in round $round, for want of time: ${missed[*]}"
 }
 
+simulations() {
+  local seeds=$(($(share 8 86400) / 40)) # each takes 40 s for all scenarios
+  if [ "$seeds" -gt 0 ] || by_name; then
+    step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds "$((seeds + 1))" tests/chaos/simulated/*.chaos
+  fi
+}
+
 integration() { step python3 "tests/integration/$1" "$daemon" "${@:2}"; } # script, arguments…
 
 # One that begins no further trial after its share of the time, which --for tells it.
@@ -175,6 +183,7 @@ run_part() {
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
     simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" --timing default ;;
+    simulation) simulations ;;
     kill9) integration storage/kill9.py --rounds 200 --for "$(share 5 86400)" --seed "$seed" ;;
     power-cuts) hunt storage/power_cuts.py "$build/subprojects/wal/tests/volatile_disk" --members 3 --cuts 1000 ;;
     joins) hunt cluster/join_crash.py 1000 ;;

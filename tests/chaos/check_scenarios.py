@@ -11,7 +11,7 @@ import sys
 
 
 def main():
-    files = sorted(pathlib.Path(sys.argv[2]).glob("*.chaos"))
+    files = sorted(pathlib.Path(sys.argv[2]).rglob("*.chaos"))
     done = subprocess.run([sys.argv[1], "check", *map(str, files)], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     assert len(files) >= 25, f"{len(files)} scenarios"

@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""Tests the simulation itself: runs repeat exactly, each fault has its effect, and planted bugs are found.
+
+usage: simulation.py HOLDFAST_CHAOS [TEST...]
+"""
+
+import concurrent.futures
+import datetime
+import hashlib
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
+import _paths  # noqa: E402, F401
+from cluster_tools import expect, run_tests  # noqa: E402
+from harness import SKIP, skip  # noqa: E402
+from timing import figure, sized  # noqa: E402
+
+HERE = pathlib.Path(__file__).resolve().parent
+CLIENTS = "workload clients 2 keys 2 rate 20 put 1 get 1\n"
+
+
+class Run:
+    """One run of the tool, and the folder that it kept."""
+
+    def __init__(self, command, **options):
+        keep = pathlib.Path(tempfile.mkdtemp())
+        done = subprocess.run([*command, "--keep-all", "--keep", keep], capture_output=True, text=True, **options)
+        if done.returncode == SKIP and "the simulation cannot" in done.stderr:
+            skip(done.stderr)
+        self.status, self.output = done.returncode, done.stdout + done.stderr
+        self.folder = next(keep.iterdir(), None)
+
+    def passed(self):
+        expect(self.status == 0, self.output)
+        return self
+
+    def log(self, member):
+        return (self.folder / f"n{member}.log").read_text()
+
+    def digests(self):
+        """Of the history and of each file in a wal/, computed here so that a constant fingerprint cannot pass."""
+        files = {str(path.relative_to(self.folder)): path.read_bytes() for path in self.folder.glob("n*/wal/*")}
+        expect(len(files) > 4, f"too few files in {self.folder}")
+        files["history"] = (self.folder / "run.jsonl").read_bytes().split(b'{"kind":"verdict"')[0]  # that names the scenario's file
+        return {name: hashlib.sha256(content).hexdigest() for name, content in files.items()}
+
+    def slowest_request_ms(self):
+        return max(map(int, re.findall(r"done, .* longest (\d+) ms", self.output)))
+
+
+def statements_of(name):
+    return re.sub(r"^scenario .*", "", (HERE / f"simulated/{name}.chaos").read_text(), flags=re.M)
+
+
+def simulate(tool, scenario, seed=1, **options):
+    """`scenario` is a file, or the statements of one."""
+    if isinstance(scenario, str):
+        file = pathlib.Path(tempfile.mkdtemp()) / "test.chaos"
+        file.write_text('scenario "test"\n' + scenario)
+        scenario = file
+    return Run([tool, "run", "--simulate", "--seed", str(seed), scenario], **options)
+
+
+def repeats(tool):
+    """The runs compete with each other for the processors, and differ in their surroundings."""
+    scenario = re.sub(r"swarm for \S+", sized("swarm for 4s", "swarm for 12s"), statements_of("administration"))
+
+    def run(number):
+        return simulate(tool, scenario, env={**os.environ, "TZ": f"UTC+{number % 12}", "PADDING": "x" * 100 * number})
+
+    with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
+        first, *others = [one.passed().digests() for one in pool.map(run, range(sized(3, 20)))]
+    expect(all(other == first for other in others), f"{sum(other != first for other in others)} runs differ from the first")
+
+
+def replays_a_failure(tool):
+    scenario = CLIENTS + "wait 500ms\nexpect acknowledged at-least 100000\n"
+    failed = simulate(tool, scenario, seed=7)
+    expect(failed.status == 1, failed.output)
+    again = Run(shlex.split(re.search(r"repeat: (.*)", failed.output)[1]), cwd="/")
+    expect(again.status == 1 and again.digests() == failed.digests(), again.output)
+    other = simulate(tool, scenario, seed=8)
+    expect(all(other.digests()[name] != failed.digests()[name] for name in ("history", "n1/wal/log.0")), "the seed has no effect")
+
+
+def refuses(tool):
+    for scenario, reason in [("cluster place namespaces address virtual\n", "virtual IP"),
+                             ("cluster place namespaces\nreorder 5% at 1\n", "'reorder'"),
+                             ("freeze 1\n", "'freeze'")]:
+        run = simulate(tool, scenario)
+        expect(run.status == SKIP and "cannot be simulated" in run.output and reason in run.output, run.output)
+
+
+def faults_take_effect(tool):
+    def run(steps):
+        return simulate(tool, f"cluster members 2\n{CLIENTS}patience 10s\nwait 1s\n{steps}").passed()
+
+    expect(run("wait 1s\n").slowest_request_ms() < 100, "requests are slow without a fault")
+    for fault in ("slow-disk all by 300ms", "delay all by 150ms", "repeat 20\nstall all by 300ms\nwait 20ms\nend",
+                  "pause all\nwait 400ms\ncontinue all"):
+        slowed = run(f"{fault}\nwait 1s\n")
+        expect(slowed.slowest_request_ms() >= 250, f"{fault} delays no request:\n{slowed.output}")
+
+    broken = run("clock 2 +60min\nfail-disk 2\nwait for down within 20s\n")
+    expect("Input/output error" in broken.log(2) and "Input/output error" not in broken.log(1), "the failed sync")
+    first, second = (datetime.datetime.fromisoformat(re.findall(r"^time=(\S+)Z", broken.log(member), re.M)[-1]) for member in (1, 2))
+    expect(3500 < (second - first).total_seconds() < 3700, f"the clocks show {first} and {second}")
+
+
+def finds_planted_bugs(tool):
+    """In the log, the replay of reads and the file transfer. The scenario is not made for any of them."""
+    general = statements_of("faults")
+    for bug, checker in [("skip-fsync", "no-lost-write"), ("stale-read", "linearizable"), ("skip-file-sync", "whole-files")]:
+        scenario = re.sub(r"^cluster .*", rf"\g<0> unsafe {bug}", general, flags=re.M) + f"expect violation of {checker}\n"
+        seed = next((seed for seed in range(1, 201) if simulate(tool, scenario, seed).status == 0), None)
+        expect(seed, f"200 seeds do not reveal {bug}")
+        figure(f"seeds until {bug} is found", seed, at_most=200, unit="seeds")
+
+
+if __name__ == "__main__":
+    run_tests([repeats, replays_a_failure, refuses, faults_take_effect, finds_planted_bugs], os.path.abspath(sys.argv[1]),
+              chosen=sys.argv[2:])
