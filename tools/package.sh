@@ -23,7 +23,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-for program in ${built:+holdfastd/holdfastd holdfast/holdfast chaos/holdfast-chaos chaos/clock_shift.so}; do
+for program in ${built:+holdfastd/holdfastd holdfast/holdfast chaos/holdfast-chaos chaos/clock_shift.so chaos/simulation.so}; do
   [ -f "$built/tools/$program" ] ||
     { echo "package.sh: $built lacks tools/$program: run meson compile -C $built holdfastd holdfast chaos" >&2; exit 1; }
 done
