@@ -2,7 +2,7 @@
 # Runs one test with its own HOME and TMPDIR, which are kept only if it fails. Meson starts every test through this script.
 #
 # The folder is on tmpfs where possible, so that one test's fsync calls cannot stall another test's cluster.
-# HOLDFAST_TEST_DISK=1 selects the ordinary temporary folder instead.
+# HOLDFAST_TEST_DISK=1 selects the ordinary temporary folder instead. HOLDFAST_TEST_NETWORK=host is for soak tests that download.
 set -eu
 needed_kb=4000000
 
@@ -26,6 +26,11 @@ done
 
 # Tests use OpenSSL's defaults. A host policy that prefers P-384 would spend much of their CPU time on handshakes.
 export OPENSSL_CONF=/dev/null
+
+if [ "${HOLDFAST_TEST_NETWORK:-}" != host ]; then
+  export RES_OPTIONS=attempts:0 # glibc then sends no DNS query
+  set -- "$(dirname "$0")/own_network.sh" "$@"
+fi
 
 status=0
 HOME=$folder/home TMPDIR=$folder "$@" || status=$?

@@ -9,7 +9,7 @@ foreach t : [
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: 'integration', timeout: 150)
 endforeach
 test('clients: a day with the Python client', python, suite: ['integration', 'soak'], timeout: 150,
-  args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'])
+  args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'], env: {'HOLDFAST_TEST_NETWORK': 'host'})
 test('clients: jobs of the real agent survive failovers', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_agent.py'), holdfastd_exe], is_parallel: false)
 test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
