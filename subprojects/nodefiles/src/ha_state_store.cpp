@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string_view>
 
 namespace holdfast::cluster {
@@ -106,8 +107,59 @@ std::string missing_network(const msg::ha_state& state, const ha_options& from, 
   return {};
 }
 
-/// A valid file stands against options, and each of them is named (CFG-17). But a server that was installed as usual, and
-/// stood alone, becomes one of a pair by them (SYN-01).
+/// No other node relies on these settings yet. The first node of a pair serves, and may hold its address, from the start.
+bool is_open_to_options(const msg::ha_state& state) {
+  return state.roots.empty() && (!msg::synchronous(state) || state.passive);
+}
+
+/// The options that would produce `state`, overridden by those that were given. `applied` gets the flags of the latter.
+ha_options merge_options(const msg::ha_state& state, const ha_options& from, std::set<std::string>& applied) {
+  ha_options out;
+  const auto merge = [&]<class Value>(Value ha_options::*option, const char* flag, const Value& stored,
+                                      bool applies = true) {
+    const bool given = applies && std::ranges::count(from.given, flag, &given_option::flag) > 0;
+    out.*option = given ? from.*option : stored;
+    if (given)
+      applied.insert(flag);
+  };
+  merge(&ha_options::ha_id, "--ha-id", state.ha_id);
+  merge(&ha_options::ha_address, "--ha-address", state.virt_addr);
+  merge(&ha_options::ha_load_balanced, "--ha-load-balanced", state.load_balanced);
+  merge(&ha_options::ha_interface, "--ha-interface", state.virt_interface);
+  merge(&ha_options::ha_interface_script, "--ha-interface-script", state.virt_interface_script);
+  merge(&ha_options::ha_observer, "--ha-observer", state.observer);
+  // These two never turn a standby into something else, and only begins_pair() starts a pair.
+  const bool standby = msg::synchronous(state);
+  merge(&ha_options::ha_consensus_addr, "--ha-consensus-addr", state.consensus_addr, !standby);
+  merge(&ha_options::ha_enabled, "--ha-enabled", state.enabled, !standby);
+  out.ha_passive = state.passive; // SYN-14
+  return out;
+}
+
+/// Installing the package is the first start, so options count until the node has joined. Returns the flags that did.
+std::set<std::string> apply_options(msg::ha_state& state, const ha_options& from, const host_facts& host,
+                                    ha_state_load& out) {
+  std::set<std::string> applied;
+  const auto merged = merge_options(state, from, applied);
+  if (applied.empty())
+    return applied;
+  const auto wanted = state_from_settings(merged, out.refusal, out.warnings);
+  auto next = with_pair(state, wanted);
+  next.active_uri = state.active_uri;
+  if (next.consensus_addr != wanted.consensus_addr) {
+    next.consensus_addr = wanted.consensus_addr;
+    next.bind_addr.clear();
+  }
+  if (next == state)
+    out.refusal.clear();
+  else
+    check_options(next, host, out);
+  state = std::move(next);
+  return applied;
+}
+
+/// Once a node has joined, a valid file stands against options, and each of them is named (CFG-17). A server that stood alone
+/// becomes one of a pair by them (SYN-01).
 void heed_options(msg::ha_state& state, const ha_options& from, const host_facts& host, ha_state_load& out) {
   if (begins_pair(state, from)) {
     state = with_pair(std::move(state), state_from_settings(from, out.refusal, out.warnings));
@@ -115,8 +167,10 @@ void heed_options(msg::ha_state& state, const ha_options& from, const host_facts
     out.begins_pair = true;
     return;
   }
+  const auto applied =
+      is_open_to_options(state) ? apply_options(state, from, host, out) : std::set<std::string>();
   for (const auto& option : from.given) {
-    if (stands_in_file(option.flag))
+    if (stands_in_file(option.flag) && !applied.contains(option.flag))
       out.warnings.push_back(option.spelled + " has no effect: " + std::string(state_name) +
                              " is valid and takes precedence");
   }

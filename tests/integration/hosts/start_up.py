@@ -134,19 +134,20 @@ def one_process(place, node):
 
 
 def precedence(node):
-    """HST-02, HST-12, CFG-15, CFG-17: a valid file stands against flags and environment, with one warning each."""
-    before = stop_and(node, lambda path: None)
+    """HST-02, HST-12, CFG-15, CFG-17: a member's file stands against flags and environment, with one warning each."""
+    before = node.state_file()
     node.extra = ["--ha-id", "other", "--ha-observer"]
     os.environ["RS_HA_ADDRESS"] = "192.0.2.77/24"
     try:
         node.start()
     finally:
         del os.environ["RS_HA_ADDRESS"]
-    assert node.state_file() == before
+    after = node.state_file()
+    assert all(after[key] == before[key] for key in ("HaID", "Observer", "VirtAddr")), after
     log = node.log_text()
     for name in ("--ha-id", "--ha-observer", "RS_HA_ADDRESS"):
         assert sum(name in line and "no effect" in line for line in log.splitlines()) == 1, name
-    node.extra = []
+    assert node.terminate() == 0
 
 
 def prepared(place, cli):
@@ -170,6 +171,7 @@ def prepared(place, cli):
     assert state["HaID"] == "site" and state["ConsensusEnabled"] and state["Enabled"] and len(state["Roots"]) == 1, state
     assert state["ConsensusAddr"] == address and state["VirtAddr"] == "192.0.2.9" and state["LoadBalanced"] is True, state
     assert node.terminate() == 0
+    precedence(node)
     watcher = place.node("watcher", extra=["--ha-observer"]).start()
     watcher.client().call("POST", "profiles", {"Name": "by-a-lone-observer"})
     url = f"https://{watcher.address}:{watcher.api_port}"
@@ -414,7 +416,6 @@ def main():
         help_touches_nothing(place, daemon)
         node = fresh(place)
         one_process(place, node)
-        precedence(node)
         known_password(node)
         first_password(place)
         prepared(place, cli)

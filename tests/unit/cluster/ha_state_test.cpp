@@ -82,11 +82,14 @@ TEST_CASE(
   CHECK(text.find("ActiveUrl") == std::string::npos);
 }
 
-TEST_CASE("HST-02, HST-03, CFG-17 a valid file beats every flag, and each ignored one is named once") {
+TEST_CASE("HST-02, HST-03, CFG-17 a member's file beats every flag, and each ignored one is named once") {
   fake_files files;
   ha_options first;
   first.ha_id = "mine";
-  const auto made = load(files, first);
+  auto made = load(files, first);
+  made.state = enrolled(made.state);
+  REQUIRE(ha_state_store(files, root).save(made.state).empty());
+  made = load(files, {}, {made.state.consensus_id, false});
   ha_options other;
   other.ha_id = "other";
   other.ha_passive = true;
