@@ -128,7 +128,8 @@ download_plan plan_download(const net::http_head& request, const msg::file_recor
   out.head.headers = {{"ETag", tag},
                       {"X-DRP-SHA256SUM", to_string(file.content.id)},
                       {"Last-Modified", changed},
-                      {"Accept-Ranges", "bytes"}};
+                      {"Accept-Ranges", "bytes"},
+                      {"X-Content-Type-Options", "nosniff"}}; // a stored file is no script of the web UI
   if (const auto status = judge_conditions(request, tag, file.time.ms / ms_a_second); status != 0) {
     out.head.status = status;
     out.length = 0;

@@ -14,25 +14,42 @@ constexpr char after_slash = '/' + 1;
 
 class name_list {
 public:
-  void add(std::string_view name) {
+  name_list(std::string_view prefix, std::string_view directory,
+            const std::function<bool(std::string_view)>& readable)
+      : prefix_(prefix), directory_(directory), readable_(readable) {}
+
+  /// `stored` is the record of `path`, unless that is a directory.
+  void add(std::string_view path, const msg::object_ref& stored) {
+    const auto name = path.substr(directory_.size());
     text_ += text_.size() > 1 ? "," : "";
-    text_ += json::quoted(name);
+    if (!readable_) {
+      text_ += json::quoted(name);
+      return;
+    }
+    msg::json_object entry;
+    entry.text("Name", name);
+    const bool described = !path.ends_with('/') && readable_(shown_key(prefix_, path));
+    if (const auto file = described ? msg::parse_file_record(stored->json) : std::nullopt)
+      entry.number("Size", file->content.size).raw("ModifiedMs", std::to_string(file->time.ms));
+    text_ += entry.take();
   }
   [[nodiscard]] std::string take() { return std::move(text_) + "]"; }
 
 private:
+  std::string_view prefix_;
+  std::string_view directory_;
+  const std::function<bool(std::string_view)>& readable_;
   std::string text_ = "[";
 };
 
 std::string list_below(const msg::object_view& view, std::string_view prefix, std::string_view directory,
-                       const std::function<bool(std::string_view)>& visible) {
-  name_list out;
-  view.scan(msg::store_prefix(prefix), directory, [&](std::string_view key, const msg::object_ref&) {
+                       const std::function<bool(std::string_view)>& visible, name_list& out) {
+  view.scan(msg::store_prefix(prefix), directory, [&](std::string_view key, const msg::object_ref& stored) {
     msg::work_meter::spend();
     if (!key.starts_with(directory))
       return false;
     if (key != directory && visible(shown_key(prefix, key)))
-      out.add(key.substr(directory.size()));
+      out.add(key, stored);
     return true;
   });
   return out.take();
@@ -41,20 +58,21 @@ std::string list_below(const msg::object_view& view, std::string_view prefix, st
 } // namespace
 
 std::string list_files(const msg::object_view& view, std::string_view prefix, std::string_view directory,
-                       bool all, const std::function<bool(std::string_view key)>& visible) {
+                       bool all, const std::function<bool(std::string_view key)>& visible,
+                       const std::function<bool(std::string_view key)>& readable) {
+  name_list out(prefix, directory, readable);
   if (all)
-    return list_below(view, prefix, directory, visible);
-  name_list out;
+    return list_below(view, prefix, directory, visible, out);
   const auto store = msg::store_prefix(prefix);
   for (std::string from(directory), next;; from = std::exchange(next, {})) {
-    view.scan(store, from, [&](std::string_view key, const msg::object_ref&) {
+    view.scan(store, from, [&](std::string_view key, const msg::object_ref& stored) {
       msg::work_meter::spend();
       if (!key.starts_with(directory))
         return false;
       const auto slash = key.find('/', directory.size());
       const auto entry = key.substr(0, slash == std::string_view::npos ? slash : slash + 1);
       if (key != directory && visible(shown_key(prefix, entry)))
-        out.add(entry.substr(directory.size()));
+        out.add(entry, stored);
       if (slash == std::string_view::npos)
         return true;
       next.assign(entry); // what is below a directory is passed over, however much it is

@@ -12,10 +12,12 @@
 namespace holdfast::api {
 
 /// JSON array of the names in `directory` ("" or "a/b/"), sorted; directories end in a slash. With `all` those below it
-/// too, as paths. `visible` gets the key of an object as rights name it ("/a/b").
+/// too, as paths. `visible` gets the key of an object as rights name it ("/a/b"). With `readable`, the entries are
+/// objects with Name, and with Size and ModifiedMs for the files that it accepts.
 [[nodiscard]] std::string list_files(const msg::object_view& view, std::string_view prefix,
                                      std::string_view directory, bool all,
-                                     const std::function<bool(std::string_view key)>& visible);
+                                     const std::function<bool(std::string_view key)>& visible,
+                                     const std::function<bool(std::string_view key)>& readable);
 
 /// Nothing when there is none, or a directory.
 [[nodiscard]] std::optional<msg::file_record> find_file(const msg::object_view& view, std::string_view prefix,

@@ -52,7 +52,10 @@ awaitable<http_response> get_file_list(request_context& ctx) {
   const auto visible = [&ctx, &prefix](std::string_view key) {
     return ctx.may(prefix, "list", key) && !ctx.who->hidden(prefix, key);
   };
-  auto list = [&] { return list_files(*view, prefix, directory, all, visible); };
+  std::function<bool(std::string_view)> readable;
+  if (ctx.query_flag("details"))
+    readable = [&ctx, &prefix](std::string_view key) { return ctx.may(prefix, "get", key); };
+  auto list = [&] { return list_files(*view, prefix, directory, all, visible, readable); };
   co_return json_response(co_await ctx.made(std::move(list)));
 }
 
