@@ -59,6 +59,7 @@ components:
         Faults: {$ref: "#/components/schemas/Faults"}
         Duties: {$ref: "#/components/schemas/Duties"}
         Unresponsive: {type: array, items: {type: string}}
+        Settings: {type: array, items: {type: object, properties: {Option: {type: string}, Value: {type: string}}}}
         Members:
           type: array
           items: {type: object, properties: {Faults: {$ref: "#/components/schemas/Faults"}, Duties: {$ref: "#/components/schemas/Duties"}}}

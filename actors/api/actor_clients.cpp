@@ -216,7 +216,12 @@ awaitable<std::string> actor_node_client::control(msg::actor_command verb, std::
 }
 
 awaitable<std::string> actor_node_client::drain(std::uint32_t seconds) {
+  // Saved first, because the response must not wait for the disk while the virtual IP moves. A member whose disk fails is
+  // drained all the same.
+  const auto unsaved = co_await parts_.save_drain(seconds);
   auto asked = co_await ask_.ask(parts_.consensus, read_limit, msg::drain_atom::value, seconds);
+  if (asked && !unsaved.empty())
+    co_return "the change applies, but a restart may undo it (" + unsaved + ")";
   if (asked)
     co_return std::move(asked.value->reason);
   co_return "the consensus actor does not respond: " + asked.error;

@@ -68,6 +68,8 @@ public:
     std::function<node_figures()> figures; ///< may be empty
     certificate_files files;
     std::shared_ptr<net::served_certificates> certificates;
+    /// Makes a drain of that many seconds outlast a restart. Completes in the order of the calls, with an error or nothing.
+    std::function<boost::asio::awaitable<std::string>(std::uint32_t)> save_drain;
   };
   /// `listener` is borrowed for its counters .
   actor_node_client(runtime::asker& ask, api_listener& listener, parts from);

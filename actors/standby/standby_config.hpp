@@ -56,6 +56,7 @@ struct standby_config {
   std::shared_ptr<void> life;
   /// `head` behind a door (actors/runtime/door.hpp): this loop runs it on the spot while the core is idle. May be null.
   msg::group_head_actor head_door;
+  std::string name; ///< what people call this node: --drp-id, else the host name
   std::string file_root{};
   std::string
       former_url{}; ///< this node's API before its address changed; if it is a clone, the original runs there

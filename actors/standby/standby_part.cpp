@@ -7,8 +7,6 @@
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
-#include <boost/asio/ip/host_name.hpp>
-
 #include <utility>
 
 namespace holdfast::standby {
@@ -22,8 +20,7 @@ void standby_part::begin(const char* what, std::function<boost::asio::awaitable<
 
 msg::standby_record standby_part::own_record() const {
   const auto key = config_.member_key.public_raw();
-  return {boost::asio::ip::host_name(), config_.ha_state()->api_url, net::to_base64(key),
-          msg::stream_purpose::standby};
+  return {config_.name, config_.ha_state()->api_url, net::to_base64(key), msg::stream_purpose::standby};
 }
 
 void standby_part::tell(const std::string& action, const std::string& node, msg::notice_fields object) const {

@@ -13,6 +13,7 @@
 #include "tools/holdfastd/settings.hpp"
 #include "util/fatal.hpp"
 
+#include <chrono>
 #include <optional>
 
 namespace holdfast::daemon {
@@ -34,6 +35,8 @@ struct prepared {
   std::optional<std::string> first_password; ///< of the first user; none: its file cannot be read any more
   std::optional<net::public_key> issuer;     ///< of entitlements, see actors/cluster/entitlement.hpp
   api::crash_reports crashes;                ///< of earlier runs
+  std::string node_id;                       ///< --drp-id, else as in nodefiles/node_id.hpp
+  std::chrono::steady_clock::time_point drained_until{};
 };
 
 /// Fills `out`, or says why this start is refused. Blocking; main thread. Throws net::tls_error.

@@ -3,6 +3,7 @@
 #include "fatal_exit.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
+#include "tools/holdfastd/start/node_facts.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -162,6 +163,7 @@ node::child_group service::standby_child() {
     config.base_root = with_.layout.root;
     config.file_root = with_.layout.tftpboot;
     config.former_url = with_.former_url;
+    config.name = node_name(settings_, with_.host);
     config.api_port = settings_.api_port;
     config.options = {settings_.active_url(), settings_.ha_token, settings_.ha_sync_wait,
                       settings_.ha_sync_strict};

@@ -3,6 +3,7 @@
 #include "nodefiles/damaged_log.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/service.hpp"
+#include "tools/holdfastd/start/node_facts.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/log_line.hpp"
 
@@ -48,8 +49,8 @@ cluster::cluster_config service::make_cluster_config() {
   if (settings_.supervised)
     config.restart = [this] { signals_.put(restart_asked); };
   config.base_root = with_.layout.root;
-  config.drp_id = settings_.drp_id.empty() ? with_.host.lowest_mac() : settings_.drp_id;
-  config.name = settings_.drp_id.empty() ? with_.host.hostname : settings_.drp_id;
+  config.drp_id = with_.node_id;
+  config.name = node_name(settings_, with_.host);
   config.hostname = with_.host.hostname;
   config.api_port = settings_.api_port;
   config.has_static_ip = !settings_.static_ip.empty();

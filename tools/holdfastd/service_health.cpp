@@ -3,6 +3,7 @@
 #include "service.hpp"
 #include "tools/holdfastd/fatal_exit.hpp"
 #include "tools/holdfastd/own_ends.hpp"
+#include "tools/holdfastd/start/node_facts.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/ip_text.hpp"
 
@@ -38,7 +39,7 @@ void service::configure_repairs(node::supervisor_config& config) {
         return member.name;
     }
     const bool own = raft_id == to_string(group_.snapshot()->role.get().self);
-    return !own ? raft_id : settings_.drp_id.empty() ? with_.host.hostname : settings_.drp_id;
+    return own ? node_name(settings_, with_.host) : raft_id;
   };
   config.program_defect = [this]() -> std::string {
     const auto program = installed_.look();

@@ -233,7 +233,7 @@ constexpr auto rows = std::to_array<option_row>({
     {"--files-limit", "", "RS_FILES_LIMIT", kind::text, "SIZE", "0", "Node",
      "maximum total size of files on this node; 0: limited only by disk space",
      take_large_size<&settings::files_limit>},
-    {"--drp-id", "", "RS_DRP_ID", kind::text, "ID", "lowest MAC address", "Node",
+    {"--drp-id", "", "RS_DRP_ID", kind::text, "ID", "lowest MAC address and a suffix", "Node",
      "id of this server; must differ from every other server's and from the cluster's",
      take_id<&settings::drp_id>},
     {"--static-ip", "", "RS_STATIC_IP", kind::text, "IP", "", "Node", "address advertised to clients",

@@ -186,11 +186,20 @@ awaitable<net::http_response> post_enroll(request_context& ctx, system_services&
                     R"(cluster: change it now with `holdfast users password rocketskates`"])");
   co_return render(ctx, "enroll", answer);
 }
+struct health_response {
+  msg::member_health health;
+  msg::shared_settings settings;
+  static void fields(auto& self, auto&& map) {
+    msg::member_health::fields(self.health, map);
+    msg::shared_settings::fields(self.settings, map);
+  }
+};
+
 awaitable<net::http_response> get_health(request_context&, system_services& with) {
   const auto gathered = co_await with.node.member_health();
-  auto health = *gathered;
-  health.api = co_await health_of_api(with);
-  co_return json_response(json::encode(health));
+  health_response body{*gathered, with.node.facts().settings};
+  body.health.api = co_await health_of_api(with);
+  co_return json_response(json::encode(body));
 }
 awaitable<net::http_response> post_prove(request_context& ctx, system_services& with) {
   auto call = parse_call<msg::prove_cluster>(ctx, co_await ctx.json_body(member_body));
@@ -288,7 +297,10 @@ awaitable<net::http_response> post_fail_over_safe(request_context& ctx, system_s
 awaitable<net::http_response> post_finish_upgrade(request_context& ctx, system_services& with) {
   co_await ctx.json_body(operator_body); // nothing in it is asked for
   msg::finish_upgrade call{caller_of(ctx)};
-  co_return co_await ask_cluster(ctx, with, std::move(call));
+  auto response = co_await ask_cluster(ctx, with, std::move(call));
+  if (msg::synchronous(*with.node.ha_state()))
+    add_warning(response, "a pair has nothing to finish: it is upgraded once both nodes run the new version");
+  co_return response;
 }
 
 awaitable<net::http_response> post_restart(request_context& ctx, system_services& with) {

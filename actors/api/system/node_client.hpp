@@ -16,6 +16,7 @@
 #include "net/tls/tls_context.hpp"
 #include "store/ha_state.hpp"
 #include "store/object_view.hpp"
+#include "store/shared_settings.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -28,7 +29,7 @@ namespace holdfast::api {
 
 /// Facts that do not change while the process lives. They are set when the daemon starts.
 struct node_facts {
-  std::string id;       ///< --drp-id, else the lowest MAC
+  std::string id;       ///< --drp-id, else as in nodefiles/node_id.hpp
   std::string local_id; ///< MAC of the first link, contract §7.1
   std::string address;  ///< IP under which clients reach this server
   std::string hostname;
@@ -36,6 +37,7 @@ struct node_facts {
   std::uint16_t api_port = 0;
   bool remote_default_password = true;
   bool joins_unattended = false; ///< it is not active until it has joined
+  msg::shared_settings settings{};
 };
 
 class node_client {

@@ -54,6 +54,7 @@ struct member {
   unsigned starts = 0;
   bool corrupted = false;              ///< by the scenario, so that its daemon may refuse to start
   std::vector<std::string> crashes{};  ///< how its daemon ended when nobody had asked for it
+  unsigned clock_jumps = 0;
 };
 
 /// Adds the last end of its daemon to member::crashes, unless that was an orderly one or a SIGKILL.

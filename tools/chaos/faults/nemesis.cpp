@@ -387,6 +387,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
     for (auto* one : whom) {
       one->weak = weakness_after(what).value_or(one->weak);
       one->corrupted = one->corrupted || what.what == rot || what.what == forget;
+      one->clock_jumps += what.what == clock ? 1 : 0;
       if (auto* host = cluster_.simulated_host(*one); host != nullptr && act_on_simulated_host(what, *host))
         continue;
       const auto failed = co_await act_on(what, *one);

@@ -159,9 +159,11 @@ asio::awaitable<command_outcome> admin_commands_client::transfer(member& subject
   co_return out;
 }
 
-/// A drain is kept in memory, so a restart ends it.
+/// Across a restart a drain goes by the wall clock, so only a restart together with a clock jump may end it early.
 asio::awaitable<command_outcome> admin_commands_client::drain(member& subject) {
   const auto starts = subject.starts;
+  const auto clock_jumps = subject.clock_jumps;
+  const auto id = subject.id;
   const auto ends = now_ns() + drain_time / 1ns;
   command_outcome out;
   out.response = co_await post(subject, "drain", R"({"Seconds":)" + std::to_string(drain_time.count()) + "}");
@@ -170,8 +172,9 @@ asio::awaitable<command_outcome> admin_commands_client::drain(member& subject) {
   auto* active = co_await cluster_.find_active(0ms);
   if (active == nullptr || active == &subject) // it may stay active while no other member can be
     co_return out;
-  const auto moved = co_await post(*active, "consensus/transfer/" + subject.id);
-  if (moved.ok() && moved.answered_by.empty() && subject.starts == starts && now_ns() < ends)
+  const auto moved = co_await post(*active, "consensus/transfer/" + id);
+  const bool may_end_early = subject.starts != starts && subject.clock_jumps != clock_jumps;
+  if (moved.ok() && moved.answered_by.empty() && !may_end_early && now_ns() < ends)
     out.contradiction = "the next switchover gave it the role";
   co_return out;
 }
