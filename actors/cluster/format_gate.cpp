@@ -1,5 +1,7 @@
 #include "actors/cluster/format_gate.hpp"
 
+#include "store/enrolment_state.hpp"
+#include "store/entry_kinds.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -44,6 +46,8 @@ std::shared_ptr<void> format_gate::keep_newcomers_out() {
 }
 
 awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
+  if (msg::synchronous(*known_.state)) // its log stays at one format, so there is nothing to finish
+    co_return msg::cluster_answer::of(msg::finished_upgrade{msg::pair_format});
   if (!known_.records.global || !known_.members())
     co_return refused(
         outcome::conflict,

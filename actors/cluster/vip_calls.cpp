@@ -35,7 +35,7 @@ void vip_calls::tell() {
     }
     out.root_keys = keys_for_tickets(state.roots, known_.records.trust.cut_below);
     if (!state.load_balanced) {
-      out.managed = !state.virt_interface.empty() && (!pair || pair->carries);
+      out.managed = !state.virt_interface.empty() && (pair ? pair->carries : !state.observer);
       out.cidr = state.virt_addr;
       out.interface = link_of_label(state.virt_interface);
       out.script = state.virt_interface_script;

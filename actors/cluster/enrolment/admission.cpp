@@ -180,7 +180,8 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   auto cluster = members_only(msg::read_cluster_facts(*read.value->view), *known_.members());
   cluster.members.erase(who.replaces);
   const auto reasons =
-      refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members);
+      refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members,
+                       [this](const std::string& raft_id) { return known_.is_linked(raft_id); });
   if (!reasons.empty())
     co_return refused(outcome::invalid, reasons);
   auto allowed = co_await entitlement_.allowed(known_.state->ha_id, who.record); // ENR-06

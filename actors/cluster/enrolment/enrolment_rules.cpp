@@ -3,7 +3,9 @@
 #include "crypto/digest.hpp"
 #include "nodefiles/address_choice.hpp"
 #include "nodefiles/ha_state_store.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "store/entry_kinds.hpp"
+#include "store/shared_settings.hpp"
 #include "util/ip_text.hpp"
 
 #include <algorithm>
@@ -83,6 +85,8 @@ void check_virtual_address(const msg::ha_state& posted, const enrolment_ground& 
     if (!posted.virt_interface_script.empty())
       out.emplace_back(
           "VirtInterfaceScript is set though LoadBalanced is true: omit it, the balancer owns the address");
+  } else if (posted.observer) {
+    return; // it never holds the address, and may be at another site
   } else if (posted.virt_interface.empty()) {
     out.emplace_back(
         "VirtInterface is missing: name the network interface for VirtAddr, or set LoadBalanced true");
@@ -122,6 +126,37 @@ void check_virt_addr(const msg::ha_state& posted, texts& out) {
     out.push_back("VirtAddr '" + posted.virt_addr +
                   "' must be an address with its prefix, such as 10.0.0.9/24, when LoadBalanced is false");
   }
+}
+
+/// Why this member could not hold `address` on its VirtInterface.
+texts refuse_held_address(const std::string& address, const enrolment_ground& ground) {
+  auto wanted = ground.current;
+  wanted.virt_addr = address;
+  texts out;
+  check_virt_addr(wanted, out);
+  if (!out.empty())
+    return out;
+  const auto ip = net::without_prefix(address);
+  const bool carried = std::ranges::any_of(msg::all_virt_addrs(ground.current), [ip](const std::string& one) {
+    return net::same_ip(ip, net::without_prefix(one));
+  });
+  if ((ground.host.has_address(ip) && !carried && !wanted.load_balanced) ||
+      net::same_ip(ip, net::without_port(wanted.consensus_addr)))
+    out.push_back(std::string(ip) + " is an address of its host, which would lose it: choose a free one");
+  else if (auto defect = check_addresses(wanted, ground.host); !defect.empty())
+    out.push_back(std::move(defect));
+  else
+    check_virtual_address(wanted, ground, out);
+  return out;
+}
+
+/// Clients reach the virtual IP at the API port of whichever member holds it.
+void check_api_port(const msg::member_record& joining, const msg::member_record& active, texts& out) {
+  const auto port = msg::port_of_url(joining.api_url);
+  const auto expected = msg::port_of_url(active.api_url);
+  if (!joining.observer && !port.empty() && !expected.empty() && port != expected)
+    out.push_back("The node's API port is " + port + ", but clients reach the virtual IP at port " + expected +
+                  ": set RS_API_PORT=" + expected + " (--api-port) on the node and restart it");
 }
 
 void check_extra_addresses(const msg::ha_state& posted, enrolment_ground ground, texts& out) {
@@ -196,23 +231,21 @@ std::vector<std::string> refuse_address_form(const std::string& address, bool lo
 }
 
 std::vector<std::string> refuse_address(const std::string& address, const enrolment_ground& ground) {
-  auto wanted = ground.current;
-  wanted.virt_addr = address;
-  auto out = refuse_address_form(address, wanted.load_balanced);
+  const auto vip = msg::virtual_ip::parse(address);
+  auto out = refuse_address_form(ground.current.load_balanced ? address : vip.cidr, ground.current.load_balanced);
   if (!out.empty())
     return out;
-  const auto ip = net::without_prefix(address);
-  const bool carried = std::ranges::any_of(msg::all_virt_addrs(ground.current), [ip](const std::string& one) {
-    return net::same_ip(ip, net::without_prefix(one));
-  });
-  if ((ground.host.has_address(ip) && !carried && !wanted.load_balanced) ||
-      net::same_ip(ip, net::without_port(wanted.consensus_addr)))
-    out.push_back(std::string(ip) + " is an address of its host, which would lose it: choose a free one");
-  else if (auto defect = check_addresses(wanted, ground.host); !defect.empty())
-    out.push_back(std::move(defect));
-  else if (!wanted.observer)
-    check_virtual_address(wanted, ground, out);
-  return out;
+  if (ground.current.load_balanced || ground.current.observer)
+    return refuse_held_address(vip.cidr, ground);
+  const auto link = interface_of_first(ground.host, ground.current, vip.cidr);
+  if (!link)
+    return {link.error()};
+  if (!vip.interface.empty() && link_of_label(vip.interface) != link_of_label(*link))
+    return {"it would hold " + vip.cidr + " on " + *link + ", not on " + vip.interface + ": omit @" +
+            vip.interface + ", or choose the interface with holdfast ha renumber --interface"};
+  auto moved = ground;
+  moved.current.virt_interface = *link;
+  return refuse_held_address(vip.cidr, moved);
 }
 
 std::vector<std::string> refuse_extra_address(const std::string& address, enrolment_ground ground) {
@@ -220,7 +253,7 @@ std::vector<std::string> refuse_extra_address(const std::string& address, enrolm
   const auto link = choose_interface(ground.host, vip, net::without_port(ground.current.local_addr()));
   if (link)
     ground.current.virt_interface = *link;
-  return link || ground.current.observer ? refuse_address(vip.cidr, ground) : texts{link.error()};
+  return link || ground.current.observer ? refuse_held_address(vip.cidr, ground) : texts{link.error()};
 }
 
 std::vector<std::string> refuse_address_list(const std::vector<std::string>& addresses, bool load_balanced) {
@@ -303,7 +336,8 @@ bool begins_alike(const log_end& theirs, const msg::log_digest& own) {
 }
 
 std::vector<std::string> refuse_candidate(const candidate& who, const msg::cluster_facts& cluster,
-                                          const msg::member_record& own, std::size_t most_members) {
+                                          const msg::member_record& own, std::size_t most_members,
+                                          const std::function<bool(const std::string&)>& linked) {
   texts out;
   const auto& record = who.record;
   if (who.protocol < net::oldest_protocol || who.oldest_protocol > net::newest_protocol) // VER-03
@@ -330,21 +364,25 @@ std::vector<std::string> refuse_candidate(const candidate& who, const msg::clust
     if (!net::same_address(who.virt_addr, global.virt_addr))
       out.push_back("VirtAddr " + who.virt_addr + " is not the cluster's, which is " + global.virt_addr +
                     ": it is set once, on the first node; omit it");
+    if (!global.load_balanced)
+      check_api_port(record, own, out);
     if (!record.drp_id.empty() && record.drp_id == global.ha_id)
       out.push_back("The node's id " + record.drp_id +
                     " is also the cluster's HaID: give the node another --drp-id"); // CFG-04
   }
   for (const auto& [id, member] : cluster.members) {
     // A reinstalled server comes back with a new ConsensusID and everything else as before.
+    const bool runs = id == own.consensus_id || (linked && linked(member.raft_id));
     const auto taken_by =
         member_label(id, member) +
-        ": if this node replaces that member, remove the member first (holdfast ha remove " + id +
-        ") or join with --replace; otherwise ";
+        (runs ? ", which is running: "
+              : ": if this node replaces that member, remove the member first (holdfast ha remove " + id +
+                    ") or join with --replace; otherwise ");
     if (id == record.consensus_id)
       out.push_back("ConsensusID " + id + " is already a member: remove it first (holdfast ha remove)");
     if (!record.drp_id.empty() && member.drp_id == record.drp_id)
       out.push_back("The node's id " + record.drp_id + " is also the id of member " + taken_by +
-                    "give each node its own --drp-id"); // ENR-09
+                    "give each node its own --drp-id (RS_DRP_ID) and restart it"); // ENR-09
     if (net::same_address(member.consensus_addr, record.consensus_addr))
       out.push_back("ConsensusAddr " + record.consensus_addr + " is already the address of member " +
                     taken_by + "use another address");

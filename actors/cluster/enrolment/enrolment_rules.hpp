@@ -39,7 +39,7 @@ struct enrolment_ground {
 
 /// Why that text is no VirtAddr of such a cluster.
 [[nodiscard]] std::vector<std::string> refuse_address_form(const std::string& address, bool load_balanced);
-/// Why this member could not go on with that VirtAddr in place of its present one (C-18).
+/// Why this member could not go on with that VirtAddr, "ip/prefix[@interface]", in place of its present one (C-18).
 [[nodiscard]] std::vector<std::string> refuse_address(const std::string& address,
                                                       const enrolment_ground& ground);
 
@@ -81,10 +81,10 @@ struct candidate {
   log_end log{};
   std::string replaces{}; ///< see msg::token_join
 };
-[[nodiscard]] std::vector<std::string> refuse_candidate(const candidate& who,
-                                                        const msg::cluster_facts& cluster,
-                                                        const msg::member_record& own,
-                                                        std::size_t most_members);
+/// `own` is the active member's record. `linked`: raft ids whose links with it are up.
+[[nodiscard]] std::vector<std::string>
+refuse_candidate(const candidate& who, const msg::cluster_facts& cluster, const msg::member_record& own,
+                 std::size_t most_members, const std::function<bool(const std::string&)>& linked = {});
 
 /// A member writes its own record and no other one: `caller` is the raft id that its certificate names,
 /// `stored` what stands under the ConsensusID of `told`, null where nothing does; `format` is the cluster's.

@@ -1,6 +1,7 @@
 #include "actors/cluster/operation/address_change.hpp"
 
 #include "actors/cluster/own_record.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -36,6 +37,13 @@ std::vector<std::string> addresses_after(msg::global_record global, const msg::c
   return out;
 }
 
+/// VirtAddr names no interface, because each member keeps that in its own VirtInterface.
+std::vector<std::string> as_stored(std::vector<std::string> addresses, bool load_balanced) {
+  if (!addresses.empty() && !load_balanced)
+    addresses.front() = msg::virtual_ip::parse(addresses.front()).cidr;
+  return addresses;
+}
+
 std::vector<std::string> refuse_address_call(const msg::global_record& global,
                                              const msg::change_address& call) {
   if (call.address.empty() && !call.extra && !call.add && !call.remove)
@@ -47,7 +55,8 @@ std::vector<std::string> refuse_address_call(const msg::global_record& global,
     if (std::ranges::none_of(msg::all_virt_addrs(global), is_it))
       return {"'" + address + "' is not a virtual IP of this cluster: holdfast vip status lists them"};
   }
-  return refuse_address_list(addresses_after(global, call), global.load_balanced);
+  return refuse_address_list(as_stored(addresses_after(global, call), global.load_balanced),
+                             global.load_balanced);
 }
 
 } // namespace
@@ -82,10 +91,15 @@ awaitable<std::vector<std::string>> address_change::objections(std::string addre
   const bool same_host = std::ranges::any_of(msg::all_virt_addrs(wanted), [&address](const std::string& one) {
     return net::same_ip(net::without_prefix(one), net::without_prefix(address));
   });
-  if (!extra)
-    wanted.virt_addr = address;
   if (!out.empty() || force || same_host)
     co_return out;
+  if (!extra) {
+    address = msg::virtual_ip::parse(address).cidr;
+    const auto here = co_await enrols_.ground();
+    if (const auto link = interface_of_first(here.host, wanted, address))
+      wanted.virt_interface = *link;
+    wanted.virt_addr = address;
+  }
   const auto used = co_await enrols_.in_use(wanted, address);
   if (!used.empty())
     out.push_back(used + ". Choose a free address, or repeat with ?force=true to use it anyway");
@@ -116,10 +130,11 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
                       "The cluster's settings cannot be read now: try again in a moment");
   auto reasons = refuse_address_call(*present, call);
   const auto before = addresses_after(*present, {});
-  const auto after = addresses_after(*present, call);
+  const auto asked = addresses_after(*present, call);
+  const auto after = as_stored(asked, present->load_balanced);
   for (std::size_t i = 0; i < after.size() && reasons.empty(); ++i) {
-    if (i == 0 ? after[0] != before[0] : std::ranges::count(present->extra_virt_addrs, after[i]) == 0)
-      reasons = co_await objections(after[i], i > 0, call.force);
+    if (i == 0 ? asked[0] != before[0] : std::ranges::count(present->extra_virt_addrs, asked[i]) == 0)
+      reasons = co_await objections(asked[i], i > 0, call.force);
   }
   if (!reasons.empty())
     co_return refused(outcome::invalid, std::move(reasons));

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "util/error_table.hpp"
 #include "util/log_line.hpp"
 
@@ -117,6 +118,25 @@ void own_addresses::map_records() {
   }
 }
 
+awaitable<void> own_addresses::follow_first_vip() {
+  const auto state = known_.state;
+  const bool holds = state->consensus_enabled && !state->load_balanced && !state->observer;
+  if (!holds || changing_ || known_.enrolment.busy() ||
+      (first_vip_ == state->virt_addr && runtime::clock::now() < next_first_search_))
+    co_return;
+  const auto here = co_await enrols_.ground();
+  if (known_.closed || known_.state != state)
+    co_return;
+  const auto link = interface_of_first(here.host, *state, state->virt_addr);
+  first_vip_ = state->virt_addr;
+  next_first_search_ = link ? runtime::clock::time_point::max() : runtime::clock::now() + 2s;
+  if (!link || *link == state->virt_interface)
+    co_return;
+  auto next = *state;
+  next.virt_interface = *link;
+  co_await files_.keep_state(next); // upkeep repeats a write that fails
+}
+
 awaitable<void> own_addresses::find_interfaces() {
   const auto state = known_.state;
   const auto is_due = [this](const std::string& address) {
@@ -139,6 +159,7 @@ awaitable<void> own_addresses::find_interfaces() {
 awaitable<void> own_addresses::follow(const msg::consensus_status& status) {
   if (!known_.enrolment.busy())
     msg::log_line("api_not_bound").track(config_.listen_for(*known_.state));
+  co_await follow_first_vip();
   co_await find_interfaces();
   const auto rules = known_.state->renumbering;
   // An active member is known only once the log is applied up to the current term.

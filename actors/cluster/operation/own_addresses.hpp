@@ -26,6 +26,8 @@ private:
   boost::asio::awaitable<std::string> await_record(std::chrono::seconds limit);
   boost::asio::awaitable<std::string> check_reachable();
   [[nodiscard]] bool is_recorded() const;
+  /// Moves VirtInterface to the subnet of the first virtual IP.
+  boost::asio::awaitable<void> follow_first_vip();
   boost::asio::awaitable<void> find_interfaces();
 
   enrolment& enrols_;
@@ -34,6 +36,8 @@ private:
   bool old_urls_ = true; ///< the stored records have some
   bool changing_ = false;
   std::chrono::steady_clock::time_point next_search_;
+  std::string first_vip_; ///< for which follow_first_vip() last searched
+  std::chrono::steady_clock::time_point next_first_search_;
 };
 
 } // namespace holdfast::cluster

@@ -54,9 +54,9 @@ msg::result<void> node_setup::place(msg::ha_state& state, const msg::node_option
   const auto link = choose_interface(
       host, {state.virt_addr, options.interface.empty() ? own.virt_interface : options.interface},
       local->address);
-  if (!link)
+  if (!link && !state.observer)
     return msg::failure(link.error());
-  state.virt_interface = *link;
+  state.virt_interface = link ? *link : std::string();
   if (options.script.empty())
     state.virt_interface_script = own.virt_interface_script;
   return {};

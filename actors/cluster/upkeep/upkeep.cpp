@@ -5,6 +5,7 @@
 #include "actors/runtime/clock.hpp"
 #include "crypto/trust_roots.hpp"
 #include "nodefiles/damaged_log.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "store/backup_record.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
@@ -171,6 +172,7 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
   next.consensus_enabled = true;
   next.ha_id = global.ha_id;
   next.load_balanced = global.load_balanced;
+  next.virt_interface = named_interface(next, global.virt_addr);
   next.virt_addr = global.virt_addr;
   next.extra_virt_addrs = global.extra_virt_addrs;
   next.active_uri = net::https_url(net::without_prefix(global.virt_addr), config_.api_port);

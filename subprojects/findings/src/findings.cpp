@@ -112,6 +112,7 @@ public:
     look_at_password();
     look_at_job_logs();
     look_at_timing();
+    examine_settings(members_, out_);
     examine_duties(members_, out_);
     examine_vip(members_, out_);
     examine_trust(members_, now_s_, out_);

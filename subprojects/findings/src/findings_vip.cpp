@@ -123,7 +123,7 @@ void examine_vip(const std::vector<examined_member>& members, std::vector<findin
   std::vector<std::string> holders;
   for (const auto& member : members) {
     const auto& vip = member.health.vip;
-    if (!member.error.empty() || !guarded(vip) ||
+    if (!member.error.empty() || member.observer || !guarded(vip) ||
         (vip.mode == "unknown" && has_actor_finding(member.health, msg::part::vip)))
       continue;
     vip_examination{member, vip, out}.run();

@@ -79,8 +79,10 @@ std::vector<examined_member> seen_from(msg::member_health health, msg::pair_repo
   std::vector<examined_member> out(1);
   std::vector<std::int64_t> clocks_ms{0};
   for (const auto& row : health.members) {
-    if (row.consensus_id == health.consensus_id)
+    if (row.consensus_id == health.consensus_id) {
+      out.front().observer = row.observer;
       continue;
+    }
     out.push_back(known_of(row, health));
     if (row.clock_error_us.value_or(-1) >= 0)
       clocks_ms.push_back(row.clock_offset_us.value_or(0) / 1000);

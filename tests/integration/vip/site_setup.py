@@ -5,6 +5,7 @@
 """
 import concurrent.futures
 import contextlib
+import json
 import os
 import shutil
 import ssl
@@ -258,8 +259,98 @@ def several_addresses(site):
     wait_for(lambda: not second.ask("vip status")["Trouble"], 20, "the member without that link to be fit")
 
 
+def rules_found(server):
+    """The findings of `ha doctor`, without notes."""
+    report = json.loads(server.run("ha doctor -F json").stdout)
+    return {one["Rule"] for one in report["Findings"] if one["Severity"] != "note"}
+
+
+def remote_observer(site):
+    """The third server is behind a router, and gets its options after the installation has started it."""
+    one, two, three = site.servers
+    three.net("ip link del c0")
+    three.net("ip route add default via 10.88.0.10")
+    site.rig.plug(site.rig.client, 0, "r0", "brR", "10.88.0.10/24")
+    sh("sysctl -qw net.ipv4.ip_forward=1")
+    for server in (one, two):
+        server.net("ip link del r0")
+        server.net("ip route add 10.88.0.0/24 via 10.77.0.10")
+    site.init()
+    two.ask(f"ha join {site.token}")
+    three.refuses(f"ha join {site.token}", "no other address in the subnet")
+    three.kill()
+    three.options |= {"RS_HA_OBSERVER": "true", "RS_HA_JOIN_TOKEN_FILE": three.put_file("join-token", site.token)}
+    three.start()
+    site.check_whole()
+    expect(three.state()["Observer"], "it joined as an ordinary member")
+    wait_for(lambda: not rules_found(three), 20, "doctor to find nothing", step=0.3)
+    first = site.holder()
+    first.kill()
+    site.holder(other_than=first)
+    site.write()
+
+
+def enrolled_observer(site):
+    """Like drpcli, with an interface outside the subnet and with none."""
+    one, two, three = site.servers
+    site.init()
+    for server, interface in ((two, "VirtInterface r0"), (three, "")):
+        server.kill()
+        server.options |= {"RS_STATIC_IP": f"10.77.0.1{server.k}", "RS_REMOTE_DEFAULT_PASSWORD": "true"}
+        server.start()
+        one.ask(f"ha enroll https://10.77.0.1{server.k}:8092 rocketskates {PASSWORD} ConsensusAddr 10.77.0.1{server.k}:8093 "
+                f"Observer true {interface}")
+    wait_for(lambda: not rules_found(one) & {"address-unfit", "member-unhealthy", "member-joining"}, 20, "fit observers", step=0.3)
+    site.write()
+
+
+def api_ports(site):
+    one, two, three = site.servers
+
+    def use_port(server, port):
+        server.kill()
+        server.options["RS_API_PORT"] = str(port)
+        server.launch()
+
+    site.init()
+    two.ask(f"ha join {site.token}")
+    use_port(three, 8443)
+    join = f"-x -P {PASSWORD} -E https://127.0.0.1:8443 ha join {site.token}"
+    wait_for(lambda: "RS_API_PORT=8092" in three.run(join).stderr, 20, "the refusal", step=0.3)
+    expect(len(site.addresses()) == 2, "it joined")
+    use_port(two, 8443)
+    wait_for(lambda: "api-port-mixed" in one.run("status -F json").stdout, 30, "status to report the port", step=0.3)
+    expect("api-port-mixed" in rules_found(one), "doctor does not report the port")
+    use_port(two, 8092)
+    wait_for(lambda: "api-port-mixed" not in rules_found(one), 30, "the finding to end", step=0.3)
+
+
+def first_address_moves(site):
+    """The first virtual IP changes its interface twice. One member has two interfaces in the second subnet."""
+    one, two, _ = site.servers
+    rig = site.rig
+    rig.plug(rig.client, 0, "r0", "brR", "10.88.0.10/24")
+    rig.plug(rig.ns(2), 2, "s0", "brR", "10.88.0.22/24")
+    site.form()
+    one.refuses("ha address 10.88.0.200/24", "server-2", "several interfaces")
+    one.refuses("ha address 10.77.0.201/24@r0", "on c0, not on r0")
+    one.ask("ha address --add 10.88.0.200/24@r0")
+    expect(one.ask(f"ha address --remove {rig.vip}")["VirtAddr"] == "10.88.0.200/24", "the second address is not the first now")
+    site.write("10.88.0.200")
+    two.kill()
+    two.start()
+    site.check_whole()
+    wait_for(lambda: all(server.state()["VirtInterface"] == "r0" for server in site.servers), 10, "every member to use r0")
+    wait_for(lambda: one.run("ha transfer server-2").returncode == 0, 20, "a switchover", step=0.5)
+    wait_for(lambda: "10.88.0.200" in two.net("ip addr show r0"), 10, "the address on r0")
+    one.refuses("ha address 10.77.0.10/24", "in use")
+    one.ask(f"ha address {rig.cidr}")
+    site.write()
+    wait_for(lambda: rig.vip in two.net("ip addr show c0") and two.net("ip addr").count(".0.200/") == 1, 10, "the address on c0 alone")
+
+
 TESTS = [three_commands, blocked_paths, unattended_and_replaced, killed_once, killed_at_each_step, member_moves, site_moves,
-         names_and_nat, several_addresses]
+         names_and_nat, several_addresses, remote_observer, enrolled_observer, api_ports, first_address_moves]
 
 
 @contextlib.contextmanager

@@ -148,7 +148,7 @@ export const address = {
     const vip = (activeMember() ?? model.members.find(answers))?.vip;
     if (!vip?.VirtAddr) return section('Virtual IP', null, empty(vip ? MODES.none : 'Loading…'));
     const carried = vip.Mode !== 'load-balanced';
-    const ofVip = cell => member => (answers(member) && member.vip?.Guard ? cell(member.vip) : NONE);
+    const ofVip = cell => member => (answers(member) && !member.observer && member.vip?.Guard ? cell(member.vip) : NONE);
     return [
       findingList(findings().filter(one => one.Rule.startsWith('address'))),
       section('Virtual IP', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([

@@ -7,6 +7,7 @@
 #include "findings/rules.hpp"
 #include "store/member_health.hpp"
 #include "store/pair_report.hpp"
+#include "store/shared_settings.hpp"
 
 #include <rapidjson/document.h>
 
@@ -30,6 +31,7 @@ struct examined_member {
   bool second_hand = false; ///< `health` has only what another member knows of it
   bool heard = false;       ///< it did not respond to the client, but another member receives its digests
   bool own_view = false;    ///< it is the member that examines
+  msg::shared_settings settings{};
 };
 
 enum class severity : std::uint8_t { note, warning, error };

@@ -29,6 +29,8 @@ void examine_trust(const std::vector<examined_member>& members, std::uint64_t no
                    std::vector<finding>& out);
 void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out);
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out);
+/// Settings that must be equal on all members, and names that must differ.
+void examine_settings(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// A synchronous pair. Finds nothing where there is none.
 void examine_standby(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// True when one of them is a node of a synchronous pair: it has no majority that could be judged.

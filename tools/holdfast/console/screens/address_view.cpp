@@ -40,6 +40,10 @@ table address_list(const scene& now) {
                        0, tone::faint});
       continue;
     }
+    if (one.observer) {
+      cells.push_back({"an observer never holds it", 0, tone::faint});
+      continue;
+    }
     const double conflicts = vip.number("Vip.Conflicts.Count");
     cells.insert(cells.end(), {vip.flag("Vip.Holding") ? cell{"yes", 0, tone::good} : cell{"no"},
                                {vip.text("Vip.VirtInterface")},
