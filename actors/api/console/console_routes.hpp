@@ -28,7 +28,8 @@ struct console_services {
 /// system/console and system/console/probe.
 void add_console_routes(router& into, console_services& with);
 
-/// True for a control with `?member=`. Those of an actor, drain and restart take it; others refuse it, and do not act on the wrong member.
+/// True for a request with `?member=` that can be relayed, and for any other POST below system/ with it. That one is refused,
+/// so that it does not act on the wrong member.
 [[nodiscard]] bool names_a_member(const net::http_head& head);
 /// Has that member answer, which judges the client's credential by itself. False, with nothing answered, when it is this one.
 [[nodiscard]] boost::asio::awaitable<bool> answered_by_member(console_services& with,

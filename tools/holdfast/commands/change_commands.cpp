@@ -14,6 +14,8 @@ constexpr std::chrono::seconds change_call_limit{60};
 void post_change(context& c, const std::string& member, const std::string& verb, const std::string& body) {
   const document peers = c.server().members();
   const auto& peer = member_among(c, peers, member);
+  if (verb == "leave" && peers.Size() > 1)
+    prepare_to_leave(c, peer);
   const document answer =
       session_with(c, peer, change_call_limit)->send("POST", "system/consensus/" + verb, body);
   if (verb != "address") { // it shows its own certificate from now on

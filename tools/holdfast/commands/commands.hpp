@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <atomic>
 #include <functional>
 #include <iosfwd>
 #include <memory>
@@ -22,6 +23,8 @@ struct context {
   std::unique_ptr<session> remote;
   environment env;
   int exit_code = 0; ///< of a command that has not failed
+  /// The last member was reached only through the named server, so session_with() tries that route first.
+  std::shared_ptr<std::atomic<bool>> prefers_relay = std::make_shared<std::atomic<bool>>(false);
 
   session& server() {
     if (!remote)

@@ -303,8 +303,8 @@ std::string order_text(const std::string& verb, const std::string& path) {
 
 /// Has one member do it. One that is still at work after ten minutes says so, which is no error.
 void send_file_order(context& c, const value& peer, const std::string& verb, const std::string& path) {
-  session there{c.server().settings_for(peer), c.make_transport()};
-  const document answer = there.send("POST", files_status_path, order_text(verb, path));
+  const document answer =
+      session_with(c, peer, std::chrono::seconds(0))->send("POST", files_status_path, order_text(verb, path));
   if (answer.IsString())
     *c.out << text(peer, "ConsensusID") << ": " << answer.GetString() << "\n";
 }

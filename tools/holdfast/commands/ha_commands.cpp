@@ -63,14 +63,11 @@ void add_fail_over_safe(CLI::App& ha, context& c) {
 
 /// The digest of one member, asked of the member itself. When it cannot be had, the row says why.
 document digest_of(context& c, const value& member, std::uint64_t index) {
-  settings there = c.server().settings_for(member);
-  there.time_limit = std::chrono::seconds(3);
   try {
     query q;
     if (index != 0)
       q.emplace_back("index", std::to_string(index));
-    session other{std::move(there), c.make_transport()};
-    return other.get("system/consensus/verify", std::move(q));
+    return session_with(c, member, std::chrono::seconds(3))->get("system/consensus/verify", std::move(q));
   } catch (const failure& error) {
     document row{rapidjson::kObjectType};
     row.AddMember("ConsensusID", value{text(member, "ConsensusID").c_str(), row.GetAllocator()},

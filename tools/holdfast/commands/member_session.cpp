@@ -1,10 +1,135 @@
 #include "tools/holdfast/commands/member_session.hpp"
 
+#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 
 #include <utility>
 
 namespace holdfast::cli {
+
+namespace {
+
+/// How to reach a member through the server that the user named.
+struct member_relay {
+  std::string member_id;
+  socket_target server; ///< its address, the check of its certificate, and a request for its ConsensusID
+  std::function<std::shared_ptr<transport>()> make_transport;
+  std::shared_ptr<std::atomic<bool>> preferred; ///< context::prefers_relay
+  std::string direct_error;                     ///< why the member's address has failed already; may be empty
+};
+
+/// Sends each request to the member's own address or through the relay, and tries the other route if the first fails.
+/// A change takes the second route only if nothing was sent on the first.
+class member_transport final : public transport {
+public:
+  explicit member_transport(member_relay relay) : relay_{std::move(relay)}, direct_{relay_.make_transport()} {}
+
+  void check_servers(const std::string& ca_file, judge says) override {
+    direct_->check_servers(
+        ca_file, [this, says = std::move(says)](const std::string& shown, const std::string& authority) {
+          auto why = says(shown, authority);
+          wrong_certificate_ = !why.empty();
+          return why;
+        });
+  }
+  void be_brief(std::chrono::milliseconds limit) override {
+    limit_ = limit;
+    direct_->be_brief(limit);
+  }
+  void pause(std::chrono::milliseconds span) override { direct_->pause(span); }
+
+  reply perform(const std::string& endpoint, const request& what) override {
+    const bool relay_first = *relay_.preferred;
+    std::string first_error;
+    try {
+      return relay_first ? relayed(what) : direct(endpoint, what);
+    } catch (const no_answer& lost) {
+      // A member that accepted a read and hangs is not asked twice. A wrong certificate must be reported.
+      if (wrong_certificate_ || (lost.sent && !(relay_first && what.method == "GET")))
+        throw;
+      first_error = lost.what();
+    }
+    try {
+      return relay_first ? direct(endpoint, what) : relayed(what);
+    } catch (const no_answer& lost) {
+      const std::string second_error = lost.what();
+      throw no_answer{(relay_first ? second_error : first_error) + "; nor through " + relay_.server.endpoint +
+                          ": " + (relay_first ? first_error : second_error),
+                      lost.sent};
+    }
+  }
+
+  /// The console stream of any member serves all members.
+  void watch(const std::string& endpoint, const request& what, const std::string& first,
+             const std::function<bool(const std::string&)>& each) override {
+    if (last_was_relayed_ && what.path.ends_with("/system/console"))
+      return server().watch(relay_.server.endpoint, what, first, each);
+    direct_->watch(endpoint, what, first, each);
+  }
+  reply download(const std::string& endpoint, const request& what, const answer_sink& sink) override {
+    return direct_->download(endpoint, what, sink);
+  }
+  reply upload(const std::string& endpoint, const request& what, const body_source& body) override {
+    return direct_->upload(endpoint, what, body);
+  }
+
+private:
+  transport& server() {
+    if (!server_) {
+      server_ = relay_.make_transport();
+      server_->check_servers(relay_.server.ca_file, relay_.server.says);
+      if (limit_.count() != 0)
+        server_->be_brief(limit_);
+    }
+    return *server_;
+  }
+
+  reply direct(const std::string& endpoint, const request& what) {
+    if (!relay_.direct_error.empty())
+      throw no_answer{relay_.direct_error, false};
+    reply answer = direct_->perform(endpoint, what);
+    *relay_.preferred = last_was_relayed_ = false;
+    return answer;
+  }
+
+  reply relayed(request what) {
+    if (what.path.ends_with("/token")) // every member accepts the token of any other
+      return server().perform(relay_.server.endpoint, what);
+    what.parameters.emplace_back("member", relay_.member_id);
+    if (!relay_.direct_error.empty() && !last_was_relayed_) // the command has waited for this member already
+      what.limit = std::chrono::milliseconds(600);
+    reply answer = server().perform(relay_.server.endpoint, what);
+    if (answer.header("x-holdfast-answered-by") != relay_.member_id) {
+      if (answer.status == http_status::service_unavailable || answer.status == http_status::gateway_timeout)
+        throw no_answer{error_text(answer), answer.status == http_status::gateway_timeout};
+      // Earlier releases ignore the parameter in reads, and describe themselves.
+      if (what.method == "GET" && !http_status::is_error(answer.status) && !server_is_member(what.headers))
+        throw no_answer{"it runs a release before 0.4.0, which cannot relay: run this command on a member",
+                        false};
+    }
+    *relay_.preferred = last_was_relayed_ = true;
+    return answer;
+  }
+
+  bool server_is_member(const header_list& headers) {
+    request what = relay_.server.what;
+    what.headers = headers;
+    const reply answer = server().perform(relay_.server.endpoint, what);
+    if (http_status::is_error(answer.status))
+      throw no_answer{error_text(answer), false};
+    const document id = parse_json(answer.body, "the response");
+    return id.IsString() && id.GetString() == relay_.member_id;
+  }
+
+  member_relay relay_;
+  std::shared_ptr<transport> direct_;
+  std::shared_ptr<transport> server_; ///< null until the relay is needed
+  std::chrono::milliseconds limit_{0};
+  bool wrong_certificate_ = false; ///< at the member's own address
+  bool last_was_relayed_ = false;
+};
+
+} // namespace
 
 const value& member_among(context& c, const value& peers, const std::string& word) {
   auto id = word.empty() ? std::string() : id_of_name(peers, word);
@@ -27,7 +152,15 @@ std::string name_of_member(const value& peer) {
 std::unique_ptr<session> session_with(context& c, const value& peer, std::chrono::seconds limit) {
   settings there = c.server().settings_for(peer);
   there.time_limit = limit;
-  return std::make_unique<session>(std::move(there), c.make_transport());
+  const std::string url = text(peer, "ApiUrl");
+  const std::string named = c.server().endpoint();
+  if (url.empty() || place_of(url) == place_of(named))
+    return std::make_unique<session>(std::move(there), c.make_transport());
+  request own_id;
+  own_id.path = "system/consensus/id";
+  member_relay relay{text(peer, "ConsensusID"), c.server().socket_to(named, "", std::move(own_id)),
+                     c.make_transport, c.prefers_relay, c.server().silence_of(url)};
+  return std::make_unique<session>(std::move(there), std::make_shared<member_transport>(std::move(relay)));
 }
 
 namespace {
@@ -45,15 +178,14 @@ std::string active_member_id(context& c) {
   }
 }
 
-} // namespace
-
-void change_role(context& c, const std::string& path, const std::string& body) {
+/// Returns the response once the role has moved.
+document post_role_change(context& c, const std::string& path, const std::string& body) {
   request what;
   what.method = "POST";
   what.path = path;
   what.body = body;
   const reply response = c.server().call(std::move(what));
-  const document result = response.body.empty() ? document{} : parse_json(response.body, "the response");
+  document result = response.body.empty() ? document{} : parse_json(response.body, "the response");
   // A pair names no successor: nobody holds its virtual IP until a standby is promoted.
   const bool pending = !response.header("x-holdfast-pending").empty() && result.IsString();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
@@ -63,7 +195,21 @@ void change_role(context& c, const std::string& path, const std::string& body) {
                     " has not become active: see holdfast status and holdfast journal"};
     c.server().pause(std::chrono::milliseconds(100));
   }
-  c.print(result);
+  return result;
+}
+
+} // namespace
+
+void change_role(context& c, const std::string& path, const std::string& body) {
+  c.print(post_role_change(c, path, body));
+}
+
+void prepare_to_leave(context& c, const value& peer) {
+  if (active_member_id(c) != text(peer, "ConsensusID"))
+    return;
+  (void)session_with(c, peer, std::chrono::seconds(3))->get("system/consensus/id");
+  if (*c.prefers_relay)
+    (void)post_role_change(c, "system/consensus/transfer", "{}");
 }
 
 } // namespace holdfast::cli

@@ -16,7 +16,8 @@ namespace holdfast::cli {
 /// Its name, else its ConsensusID.
 [[nodiscard]] std::string name_of_member(const value& peer);
 
-/// With the member itself. Each request is tried once, and for no longer than `limit`.
+/// With the member itself: at its own address, or else relayed by the server that the user named. Each request is tried
+/// once on each route, for no longer than `limit`; 0 sets no limit. The session may be used on another thread.
 [[nodiscard]] std::unique_ptr<session> session_with(context& c, const value& peer,
                                                     std::chrono::seconds limit);
 
@@ -32,5 +33,7 @@ void add_support_command(CLI::App& app, context& c);
 
 /// Posts a role change and prints the response. If the server responds before the role has moved, waits for the move.
 void change_role(context& c, const std::string& path, const std::string& body);
+/// Moves the active role off a member that is reached only through the virtual IP, which it would give up before it responds.
+void prepare_to_leave(context& c, const value& peer);
 
 } // namespace holdfast::cli
