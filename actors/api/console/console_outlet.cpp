@@ -27,12 +27,13 @@ bool belongs_to_sample(std::string_view kind) {
          kind == "sampled";
 }
 
-void console_outlet::send_of(const line_subject& member, std::string_view kind, const std::string& json) {
+void console_outlet::send_of(const line_subject& member, std::string_view kind, const std::string& json,
+                             std::optional<std::int64_t> time_ms) {
   auto line = msg::json_object()
                   .text("Kind", kind)
                   .text("Node", member.id)
                   .text("Name", member.name)
-                  .raw("TimeMs", std::to_string(msg::wall_ms()))
+                  .raw("TimeMs", std::to_string(time_ms.value_or(msg::wall_ms())))
                   .number("Seq", ++seq_)
                   .take();
   if (json.size() > 2) {

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,7 +31,9 @@ public:
 
   /// `json` is an object with the keys of that kind.
   void send(std::string_view kind, const std::string& json) { send_of(self, kind, json); }
-  void send_of(const line_subject& member, std::string_view kind, const std::string& json);
+  /// `time_ms`: when it happened, since the Unix epoch; the default is now.
+  void send_of(const line_subject& member, std::string_view kind, const std::string& json,
+               std::optional<std::int64_t> time_ms = std::nullopt);
   /// A line that another member made.
   void pass(std::string line);
 

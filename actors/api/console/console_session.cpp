@@ -157,6 +157,8 @@ awaitable<std::string> console_session::carry_out(const console_command& command
   using verb = console_command::verb;
   const bool meant = command.means(out_.self.id, out_.self.name);
   if (command.what == verb::watch) {
+    if (with_.ring && !(watch_ && watch_->wants("log"))) // earlier lines are those of GET logs
+      log_place_ = with_.ring->newest();
     watch_ = meant ? std::optional(command) : std::nullopt;
     findings_place_ = 0;
     sample_due_ = steady::now();
@@ -182,7 +184,6 @@ awaitable<std::string> console_session::carry_out(const console_command& command
 }
 
 awaitable<void> console_session::beat() {
-  log_place_ = with_.ring ? with_.ring->newest() : 0;
   while (!ended_) {
     if (with_.system.shared.changes.ended())
       co_return end(service_restart, "the API of this member is restarting: reconnect");
@@ -309,7 +310,8 @@ void console_session::tell_log() {
   constexpr std::size_t lines_a_beat = 25;
   for (const auto& line : with_.ring->after(log_place_, lines_a_beat)) {
     log_place_ = line.seq;
-    out_.send("log", msg::json_object().text("Level", line.level).text("Text", line.message).take());
+    out_.send_of(out_.self, "log",
+                 msg::json_object().text("Level", line.level).text("Text", line.message).take(), line.time.ms);
   }
 }
 
