@@ -55,6 +55,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_console_commands(app, c);
   add_local_commands(app, c);
   add_backup_commands(app, c);
+  add_doctor_command(app, c);
   add_support_command(app, c);
   add_completion_command(app, c);
 }

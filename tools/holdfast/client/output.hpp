@@ -14,6 +14,7 @@ struct output_options {
   bool no_header = false;
   bool no_color = false;
   std::size_t truncate_length = 40;
+  bool format_given = false; ///< by a flag or a variable
 };
 
 /// Throws failure "Unknown pretty format X" for anything but the four formats.

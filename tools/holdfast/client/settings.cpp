@@ -34,6 +34,7 @@ void apply(settings& s, const environment& get) {
   }
   text("RS_TOKEN", s.token);
   text("RS_FORMAT", s.output.format);
+  s.output.format_given = s.output.format_given || !get("RS_FORMAT").empty();
   s.output.format = util::to_lower(s.output.format);
   if (const auto v = get("RS_PRINT_FIELDS"); !v.empty())
     s.output.print_fields = split_words(v, ",");

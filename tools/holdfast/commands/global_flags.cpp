@@ -30,6 +30,7 @@ void add_global_flags(CLI::App& app, context& c) {
       ->check(CLI::IsMember({"linear", "local"}));
   app.add_option("-F,--format", s.output.format, "json, yaml, text or table")
       ->transform(util::to_lower)
+      ->each([&s](const std::string&) { s.output.format_given = true; })
       ->capture_default_str();
   app.add_option_function<std::string>(
       "-J,--print-fields",

@@ -18,7 +18,7 @@ struct help_section {
 };
 
 constexpr help_section help_sections[] = {
-    {"Cluster", "status console ha journal vip trace actors support"},
+    {"Cluster", "status doctor console ha journal vip trace actors support"},
     {"Data", "files isos contents backup restore prefs"},
     {"Services", "kv lock services run"},
     {"Server", "info logs events system objects wal completion"},
@@ -27,6 +27,7 @@ constexpr help_section help_sections[] = {
 /// A page shows those that begin with its words, in this order.
 constexpr const char* help_examples[] = {
     "status",
+    "doctor",
     "console",
     "console actors --once",
     "console --until 'node.Applied == cluster.Commit' --for 30s",

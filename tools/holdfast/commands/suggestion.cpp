@@ -59,6 +59,17 @@ std::vector<std::string> subcommand_names(const CLI::App& command) {
   return out;
 }
 
+/// Commands of that name one level further down, such as `ha drain` for `drain`. None for a verb that many groups have.
+std::set<std::string> nested_commands(const CLI::App& command, const std::string& word) {
+  constexpr std::size_t most_suggested = 3;
+  std::set<std::string> out;
+  for (const auto* group : command.get_subcommands({})) {
+    if (std::ranges::count(subcommand_names(*group), word) != 0)
+      out.insert(group->get_name() + " " + word);
+  }
+  return out.size() <= most_suggested ? out : std::set<std::string>{};
+}
+
 /// A command also accepts the options of those above it.
 std::vector<std::string> long_option_names(const CLI::App* command) {
   std::vector<std::string> out;
@@ -92,7 +103,9 @@ std::string unknown_word_error(const CLI::App& app, const std::vector<std::strin
   const auto names = is_option ? long_option_names(command) : subcommand_names(*command);
   const char* what = is_option ? "unknown option" : names.empty() ? "unexpected argument" : "unknown command";
   auto out = fmt::format("Error: {} '{}' for '{}'\n", what, printable(typed), path);
-  if (const auto closest = closest_names(typed, names); !closest.empty())
+  auto closest = closest_names(typed, names);
+  closest.merge(nested_commands(*command, typed));
+  if (!closest.empty())
     out += fmt::format("Did you mean '{}'?\n", fmt::join(closest, "' or '"));
   return out + fmt::format("Run '{} --help' for usage.\n", path);
 }
