@@ -15,7 +15,7 @@ from cluster_tools import expect, url_of, wait_member
 from harness import Workplace
 from timing import DEADLINE
 
-LEADING = ["status", "console", "ha", "journal", "vip"]
+LEADING = ["status", "doctor", "console", "ha", "journal", "vip"]
 
 
 def page(binary, *words):
