@@ -882,6 +882,25 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/cert/public:
+    get:
+      summary: "This node's and the cluster's API certificates as PEM, without keys."
+      security: []
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/cert/names:
+    get:
+      summary: "The names added to the generated certificate, and its fingerprint; superusers alone."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      summary: "Takes the lists Add and Remove, and responds once the new certificate is served. 409 if the certificate was supplied."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/static/cert:
     get:
       summary: "Certificate and key of the API: those of the cluster, or of a node that is in none; superusers alone."

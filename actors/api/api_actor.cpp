@@ -22,6 +22,8 @@ api_impl::api_impl(caf::actor_config& cfg, runtime::card_ptr card, api_config co
 api_impl::behavior_type api_impl::make_behavior() {
   auto parts = config_.make_parts();
   parts.tasks = tasks();
+  if (config_.listener->certificates())
+    parts.certificates = config_.listener->certificates();
   instance_ = std::make_shared<api_instance>(std::move(parts));
   // Subscribed before the first request, so that no cached right outlives a change.
   this->send(config_.replay, msg::changes_atom::value, caf::actor_cast<caf::actor>(this));

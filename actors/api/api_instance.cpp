@@ -68,6 +68,7 @@ api_instance::api_instance(instance_parts parts)
   };
   add_user_routes(router_, system_);
   add_crash_routes(router_, parts_.crashes);
+  add_certificate_routes(router_, system_, parts_.certificates);
   installed_model().add_system_routes(router_, system_);
   add_status_routes(router_, system_);
   add_consensus_routes(router_, system_);
@@ -356,6 +357,27 @@ awaitable<bool> api_instance::fill_store() {
   co_return false; // The next round looks again, so that the store itself says that it is full.
 }
 
+/// --admin-password-file never changes an existing user, or every restart would undo a later change of the password.
+awaitable<void> api_instance::report_unused_first_password() {
+  const std::string password = parts_.first_password.value_or(std::string(default_password));
+  if (password == default_password)
+    co_return;
+  const auto read = co_await shared_.store.read(msg::consistency::local);
+  if (!read.view)
+    co_return;
+  auto compare = [password, hash = read_password_hash(*read.view, default_user)] {
+    return password_matches(password, hash);
+  };
+  const bool in_use = co_await auth_.run_blocking(std::move(compare));
+  if (!in_use)
+    msg::log_line("admin_password_file_ignored")
+        .with("reason", "--admin-password-file applies only to a node without users")
+        .with("advice", "remove the option, or run as root: holdfast users password rocketskates - < FILE")
+        .journal("--admin-password-file was not applied, because this node already has users. To set that "
+                 "password, run as root: holdfast users password rocketskates - < FILE")
+        .warn();
+}
+
 /// Checks whether the default password, which everybody knows, is still in use. Then rests until there is
 /// reason to check again.
 awaitable<void> api_instance::watch_password() {
@@ -382,8 +404,11 @@ awaitable<void> api_instance::keep_house() {
     bool again_soon = false;
     try {
       // A node that is not active cannot write. The active one fills the store then.
-      if (!filled_)
+      if (!filled_) {
         filled_ = co_await fill_store();
+        if (filled_)
+          co_await report_unused_first_password();
+      }
       again_soon = !filled_;
       if (filled_)
         co_await watch_password();

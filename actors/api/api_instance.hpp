@@ -17,6 +17,7 @@
 #include "actors/api/keys/key_routes.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/active_term.hpp"
+#include "actors/api/system/certificate_routes.hpp"
 #include "actors/api/system/crash_routes.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"
@@ -47,6 +48,7 @@ struct instance_parts {
   /// How often the active node looks for old jobs to delete.
   std::chrono::milliseconds purge_look{std::chrono::seconds(15)};
   crash_reports crashes{};
+  certificate_source certificates = [] { return net::public_certificates{}; };
 };
 
 class api_instance : public std::enable_shared_from_this<api_instance> {
@@ -87,6 +89,7 @@ public:
 private:
   [[nodiscard]] std::optional<error_body> refused_by_passive(const net::http_head& head) const;
   [[nodiscard]] runtime::latency_buckets* latencies_of(const net::http_head& head);
+  boost::asio::awaitable<void> report_unused_first_password();
   boost::asio::awaitable<void> watch_password();
   void look_at_password_again();
   boost::asio::awaitable<void> rest(std::chrono::milliseconds span);

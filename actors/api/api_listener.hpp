@@ -33,6 +33,11 @@ public:
   /// Ends the connections to the virtual IP.
   boost::asio::awaitable<void> vacate();
 
+  /// Call it before the loop runs.
+  void set_certificates(certificate_source shown) { certificates_ = std::move(shown); }
+  /// May be empty.
+  [[nodiscard]] const certificate_source& certificates() const { return certificates_; }
+
   /// Null takes the instance away.
   void set_instance(std::shared_ptr<api_instance> instance);
   [[nodiscard]] const std::shared_ptr<api_instance>& instance() const { return *instance_; }
@@ -46,6 +51,7 @@ private:
       std::make_shared<std::shared_ptr<api_instance>>();
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
+  certificate_source certificates_;
   net::http_server server_;
   std::vector<std::string> virtual_ips_;
 };

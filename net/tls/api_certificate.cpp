@@ -1,7 +1,9 @@
 #include "net/tls/api_certificate.hpp"
 
 #include "crypto/openssl_text.hpp"
+#include "net/tls/generated_certificate.hpp"
 #include "net/tls/pem.hpp"
+#include "net/tls/signature.hpp"
 #include "util/ip_text.hpp"
 #include "util/text_input.hpp"
 #include "util/unique_fd.hpp"
@@ -24,6 +26,8 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
+#include <mutex>
 
 namespace holdfast::net {
 
@@ -34,6 +38,15 @@ namespace {
 using bio_ptr = std::unique_ptr<BIO, decltype(&BIO_free)>;
 using key_ptr = std::shared_ptr<EVP_PKEY>;
 using x509_ptr = std::unique_ptr<X509, decltype(&X509_free)>;
+
+constexpr std::size_t api_serial_bytes = 16;
+/// 2000-01-01. The start of validity ignores the clock, so that a clock that is ahead does no lasting harm.
+constexpr std::time_t api_valid_from = 946'684'800;
+/// 2026-01-01. A clock before this date is wrong.
+constexpr std::time_t earliest_plausible_time = 1'767'225'600;
+
+/// Held while the certificate files are written.
+std::mutex api_certificate_files;
 
 [[noreturn]] void fail_certificate(const std::string& what) {
   throw tls_error(what + ": " + openssl_error());
@@ -162,14 +175,7 @@ certificate_names names_among(const std::vector<std::string>& texts) {
 }
 
 bool answers_for(const certificate_info& shown, const certificate_names& names) {
-  const auto has_name = [&shown](const std::string& name) {
-    return std::ranges::find(shown.dns, name) != shown.dns.end();
-  };
-  const auto has_ip = [&shown](const std::string& ip) {
-    return std::ranges::any_of(shown.ips, [&ip](const std::string& one) { return same_ip(one, ip); });
-  };
-  return shown.dns.size() == names.dns.size() && shown.ips.size() == names.ips.size() &&
-         std::ranges::all_of(names.dns, has_name) && std::ranges::all_of(names.ips, has_ip);
+  return shown.dns.size() == names.dns.size() && shown.ips.size() == names.ips.size() && covers(shown, names);
 }
 
 namespace {
@@ -178,16 +184,17 @@ pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chro
   const x509_ptr cert(X509_new(), &X509_free);
   if (!key || !cert)
     fail_certificate("cannot make a key for the API certificate");
-  std::array<unsigned char, 16> serial{};
+  std::array<unsigned char, api_serial_bytes> serial{};
   RAND_bytes(serial.data(), serial.size());
   serial[0] = static_cast<unsigned char>((serial[0] & 0x3fU) | 0x40U); // positive and of full length
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(BN_bin2bn(serial.data(), serial.size(), nullptr),
                                                            &BN_free);
   BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(cert.get()));
   X509_set_version(cert.get(), 2);
-  X509_gmtime_adj(X509_getm_notBefore(cert.get()), -3600);
+  ASN1_TIME_set(X509_getm_notBefore(cert.get()), api_valid_from);
+  auto now = std::max(std::time(nullptr), earliest_plausible_time);
   X509_time_adj_ex(X509_getm_notAfter(cert.get()), static_cast<int>(validity.count() / 24),
-                   static_cast<long>(validity.count() % 24) * 3600, nullptr);
+                   static_cast<long>(validity.count() % 24) * 3600, &now);
   auto* subject = X509_get_subject_name(cert.get());
   const std::string common = names.dns.empty() ? "holdfast" : names.dns.back().substr(0, 64);
   X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>("Holdfast"),
@@ -199,6 +206,9 @@ pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chro
   add_extension(cert.get(), NID_basic_constraints, "critical,CA:FALSE");
   add_extension(cert.get(), NID_key_usage, "critical,digitalSignature");
   add_extension(cert.get(), NID_ext_key_usage, "serverAuth");
+  // Without these, OpenSSL confuses certificates with the same subject in one CA file.
+  add_extension(cert.get(), NID_subject_key_identifier, "hash");
+  add_extension(cert.get(), NID_authority_key_identifier, "keyid:always");
   if (const auto alternatives = subject_names(names); !alternatives.empty())
     add_extension(cert.get(), NID_subject_alt_name, alternatives);
   if (X509_sign(cert.get(), key.get(), EVP_sha256()) == 0)
@@ -244,6 +254,7 @@ pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key)
 }
 
 void write_api_certificate(const fs::path& cert, const fs::path& key, const pem_pair& pem) {
+  const std::lock_guard hold(api_certificate_files);
   write_durably(key, pem.key);
   write_durably(cert, pem.cert);
 }
@@ -260,8 +271,45 @@ bool is_operator_certificate(const std::string& pem) {
   auto* issuer = X509_get_issuer_name(cert.get());
   std::array<char, 16> organization{};
   X509_NAME_get_text_by_NID(issuer, NID_organizationName, organization.data(), organization.size());
+  // An operator may use the same organization. The serial numbers of openssl and other tools have other lengths.
   return std::string_view(organization.data()) != "Holdfast" ||
-         X509_NAME_cmp(issuer, X509_get_subject_name(cert.get())) != 0;
+         X509_NAME_cmp(issuer, X509_get_subject_name(cert.get())) != 0 || X509_NAME_entry_count(issuer) != 2 ||
+         ASN1_STRING_length(X509_get0_serialNumber(cert.get())) != static_cast<int>(api_serial_bytes) ||
+         X509_get_key_usage(cert.get()) != KU_DIGITAL_SIGNATURE ||
+         X509_get_extended_key_usage(cert.get()) != XKU_SSL_SERVER;
+}
+
+bool covers(const certificate_info& shown, const certificate_names& names) {
+  const auto has_name = [&shown](const std::string& name) {
+    return std::ranges::find(shown.dns, name) != shown.dns.end();
+  };
+  const auto has_ip = [&shown](const std::string& ip) {
+    return std::ranges::any_of(shown.ips, [&ip](const std::string& one) { return same_ip(one, ip); });
+  };
+  return std::ranges::all_of(names.dns, has_name) && std::ranges::all_of(names.ips, has_ip);
+}
+
+bool dates_need_renewal(const certificate_info& shown, std::chrono::system_clock::time_point now) {
+  return now >= std::chrono::system_clock::from_time_t(earliest_plausible_time) &&
+         (now < shown.not_before || now + std::chrono::days(30) > shown.not_after);
+}
+
+std::string sign_again(const pem_pair& pair, const certificate_names& names) {
+  return sign_self(read_pem_key(pair.key, "the node's key"), names, ten_years).cert;
+}
+
+bool have_same_key(const std::string& left, const std::string& right) {
+  const auto one = read_certificate(left);
+  const auto other = read_certificate(right);
+  return EVP_PKEY_eq(X509_get0_pubkey(one.handle()), X509_get0_pubkey(other.handle())) == 1;
+}
+
+bool replace_certificate(const fs::path& cert, const std::string& expected, const std::string& next) {
+  const std::lock_guard hold(api_certificate_files);
+  if (certificates_only(read_file(cert), cert.string(), corrupt_tail::ignore) != expected)
+    return false;
+  write_durably(cert, next);
+  return true;
 }
 
 } // namespace holdfast::net

@@ -20,6 +20,7 @@ public:
   }
   /// The cluster's if there is one.
   [[nodiscard]] const pem_pair& current() const { return shows_cluster_ ? of_cluster_ : own_; }
+  [[nodiscard]] const pem_pair& own() const { return own_; }
   void replace_own(const pem_pair& pem, tls_context_ptr context) {
     own_ = pem;
     slot_->set(std::move(context));

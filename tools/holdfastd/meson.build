@@ -2,6 +2,7 @@
 daemon_deps = [node_dep, cluster_dep, consensus_dep, replay_dep, rebar_dep, peer_dep, vip_dep, checkup_dep, health_dep,
   rotation_dep, transfer_dep, standby_dep, jemalloc_dep, version_dep]
 daemon_lib = static_library('holdfast_daemon',
+  'access/node_certificate.cpp', 'access/service_access.cpp',
   'base_root.cpp',
   'command_line.cpp',
   'consensus_group.cpp',

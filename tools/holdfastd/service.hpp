@@ -21,6 +21,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <atomic>
 #include <memory>
 #include <set>
 #include <thread>
@@ -81,6 +82,25 @@ private:
   /// Main thread: answers signals until one asks for the end, and returns that.
   int wait_for_end();
   void renew_certificate();
+
+  // access/service_access.cpp. Loop thread, except update_access().
+  struct access_facts {
+    std::string api_url;                ///< for clients on this host
+    std::string certificate;            ///< the node's own, as it is served
+    std::vector<std::string> renew_for; ///< the names of a new one; empty: none is needed
+    bool operator==(const access_facts&) const = default;
+  };
+  /// Before the loops run, so that the files exist when the first request is served.
+  void start_access();
+  [[nodiscard]] access_facts current_access() const;
+  [[nodiscard]] net::public_certificates public_certificates() const;
+  /// Those of store/certificate_names.hpp, or `known` while the store cannot be read.
+  boost::asio::awaitable<std::optional<std::vector<std::string>>>
+  read_added_names(std::optional<std::vector<std::string>> known);
+  boost::asio::awaitable<void> watch_access();
+  /// Main thread; blocks on the disk.
+  void update_access(const access_facts& facts, const net::pem_pair& served);
+
   /// A signal asks for another role in the synchronous pair.
   void switch_pair(bool active);
   msg::state_verdict_ptr verdict_ = std::make_shared<msg::state_verdict>();
@@ -142,6 +162,9 @@ private:
   boost::asio::steady_timer watchdog_;
   std::uint64_t core_job_ = 0; ///< that the core had in hand when the watchdog last looked; loop thread
   signal_inbox signals_;
+  runtime::published<std::pair<access_facts, net::pem_pair>> access_work_; ///< for update_access()
+  runtime::published<std::vector<std::string>> generated_certificates_;
+  std::atomic<bool> access_failed_ = false;
   bool loops_stopped_ = false;
   bool ending_ = false;               ///< loop thread
   std::string listen_ip_;             ///< of the API; empty: every address

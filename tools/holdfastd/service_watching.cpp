@@ -63,6 +63,7 @@ api::node_figures service::figures() {
 }
 
 void service::start_loops() {
+  start_access();
   // The core begins after the supervisor's first turn, which is posted already. Consensus tells members and role once at its
   // start, and whoever is to hear that must live by then.
   const auto all_live = boost::asio::post(loop_.context(), boost::asio::use_future).share();

@@ -13,6 +13,8 @@ inline constexpr int start_again = -1;
 inline constexpr int restart_asked = -2;
 /// No signal: the service manager is to be told that the node is ready, which may block.
 inline constexpr int logins_work = -3;
+/// No signal: the node's certificate or the files for local clients are out of date.
+inline constexpr int access_changed = -4;
 
 class signal_inbox {
 public:

@@ -5,6 +5,7 @@
 #include "daemon.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "service.hpp"
+#include "tools/holdfastd/access/node_certificate.hpp"
 #include "tools/holdfastd/service_notify.hpp"
 #include "util/json_fields.hpp"
 #include "util/log_line.hpp"
@@ -15,6 +16,8 @@
 
 #include <chrono>
 #include <csignal>
+#include <functional>
+#include <tuple>
 
 namespace holdfast::daemon {
 
@@ -30,6 +33,8 @@ int service::wait_for_end() {
       return number;
     if (number == logins_work)
       notify_ready();
+    else if (number == access_changed)
+      std::apply(std::bind_front(&service::update_access, this), access_work_.get());
     else if (number == SIGHUP)
       renew_certificate();
     else if (with_.pair.paired && settings_.ha_signals)
@@ -68,7 +73,8 @@ void service::switch_pair(bool active) {
 /// The log goes to standard error, which is not ours to open anew.
 void service::renew_certificate() {
   try {
-    const auto pem = net::load_or_make_api_certificate(settings_.tls_cert_path(), settings_.tls_key_path());
+    const auto pem =
+        load_node_certificate(settings_, names_of_node(settings_, *ha_state_->get(), with_.host.hostname));
     auto context = node_client_->check_certificate(pem);
     boost::asio::post(loop_.context(),
                       [this, pem, context] { node_client_->swap_certificate(pem, context); });

@@ -1,5 +1,6 @@
 #include "actors/api/access/auth.hpp"
 
+#include "actors/api/access/owner_token.hpp"
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
@@ -172,6 +173,10 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   }
   if (!given)
     throw api_error(credentials_missing());
+  if (const auto* presented = std::get_if<bearer_credential>(&*given)) {
+    if (auto owner = owner_identity(head, presented->token)) // never cached: the cache ignores the client's address
+      co_return owner;
+  }
   const auto* login = std::get_if<basic_credential>(&*given);
   const bool local_only = login != nullptr && !shared_.remote_default_password &&
                           login->user == default_user && login->password == default_password;

@@ -109,7 +109,7 @@ bool answered_here(const net::http_head& head) {
   path = without_end_slashes(path.substr(forwarded_root.size()));
   if (path == "system/consensus/rotate") // the one call to the cluster that the active node alone can answer
     return false;
-  if (path == "system/console" || path == "system/crashes")
+  if (path == "system/cert/public" || path == "system/console" || path == "system/crashes")
     return true;
   if (path == "system/cert" || path == "static/cert") // shown by everybody, changed for all
     return only_reads(head);

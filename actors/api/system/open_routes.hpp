@@ -18,6 +18,8 @@ inline constexpr route_name open_routes[] = {
     // Load balancers and scripts.
     {net::http_method::get, "/health/ready"},
     {net::http_method::get, "/health/active"},
+    // Clients that have yet to decide whether to send credentials. Certificates are public.
+    {net::http_method::get, "system/cert/public"},
     // Members and those who become one: proven by the cluster's token, a ticket or a member's key.
     {net::http_method::post, "system/consensus/prove"},
     {net::http_method::post, "system/consensus/trust"},

@@ -1,4 +1,5 @@
 #include "actors/api/access/grants.hpp"
+#include "actors/api/access/owner_token.hpp"
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/files/file_lists.hpp"
@@ -120,6 +121,14 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   const auto seconds = life_seconds(ctx, *view);
   const auto secrets = msg::read_system_secrets(*view);
   const auto& asker = ctx.who->name();
+  // A removed node may still have the secrets with which its former cluster signs tokens.
+  if (asker == owner_name || asker == net::cluster_holder)
+    throw api_error({"users",
+                     holder.name,
+                     ctx.head().method_name,
+                     {"Only a user can obtain tokens: log in with -U and -P. Root on a node can set a lost "
+                      "password with: holdfast users password rocketskates"},
+                     http_status::forbidden});
   const auto grantor =
       asker.starts_with(installed_model().agents.name_prefix)
           ? read_agent(*view, std::string_view(asker).substr(installed_model().agents.name_prefix.size()))

@@ -20,8 +20,9 @@ namespace holdfast::cluster {
     out.extra_ips.emplace_back(net::without_prefix(address));
   return out;
 }
-/// Under which clients reach the cluster: its virtual address, host name and HaID.
-[[nodiscard]] net::certificate_names names_of_cluster(const msg::global_record& global);
+/// Under which clients reach the cluster: its virtual address, host name and HaID, and `added` (store/certificate_names.hpp).
+[[nodiscard]] net::certificate_names names_of_cluster(const msg::global_record& global,
+                                                      const std::vector<std::string>& added = {});
 
 /// The cluster has a certificate that this node cannot read now: the store's secrets are sealed for whoever
 /// holds one of its roots.
@@ -30,6 +31,7 @@ namespace holdfast::cluster {
 /// operator gave stays, whatever it names; it is written again where the cluster's settings do not have its
 /// fingerprint. Throws net::tls_error.
 [[nodiscard]] std::optional<msg::certificate_record>
-next_certificate(const msg::cluster_facts& facts, std::chrono::system_clock::time_point now);
+next_certificate(const msg::cluster_facts& facts, std::chrono::system_clock::time_point now,
+                 const std::vector<std::string>& added_names = {});
 
 } // namespace holdfast::cluster

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/upkeep/certificate_rules.hpp"
 #include "nodefiles/certificate_file.hpp"
+#include "store/certificate_names.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::cluster {
@@ -39,8 +40,7 @@ awaitable<void> cluster_certificate::keep() {
 }
 
 bool cluster_certificate::is_due(const msg::consensus_status& status) const {
-  return !status.active_id.empty() && status.active_id == status.node_id &&
-         next_certificate(known_.records, std::chrono::system_clock::now()).has_value();
+  return !status.active_id.empty() && status.active_id == status.node_id;
 }
 
 awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
@@ -61,7 +61,8 @@ awaitable<void> cluster_certificate::renew() {
     if (!view)
       co_return;
     auto facts = msg::read_cluster_facts(*view);
-    const auto next = next_certificate(facts, std::chrono::system_clock::now());
+    const auto next =
+        next_certificate(facts, std::chrono::system_clock::now(), msg::read_certificate_names(*view));
     if (!next) {
       show(facts);
       co_return;

@@ -15,7 +15,7 @@ public:
   void show(const msg::cluster_facts& facts);
   /// Saves what is shown for the next start (certificate_file.hpp).
   boost::asio::awaitable<void> keep();
-  /// Whether this node is active, and known_facts ask for another certificate.
+  /// Whether renew() may have work, which is so only on the active member.
   [[nodiscard]] bool is_due(const msg::consensus_status& status) const;
   /// On the active: writes the certificate that is due, if any, and shows what the store has then.
   boost::asio::awaitable<void> renew();

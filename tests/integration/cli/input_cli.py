@@ -52,7 +52,69 @@ def test_values(place, holdfast):
     operator.ok(node, "profiles", "meta", "set", "global", "key", "rack", "to", "-", typed="12\n")
     equal(client.call("GET", "meta/profiles/global")["rack"], "12")
     for word, cause in (("-", "is empty"), ('{"a": 1', "invalid JSON")):
-        operator.fails(node, "profiles", "set", "global", "param", "any", "to", word, saying=cause)
+        operator.fails(node, "profiles", "set", "global", "param", "any", "to", word, "--as-yaml", saying=cause)
+
+
+def test_two_meanings(place, holdfast):
+    """Where 0.2.0 and 0.3.0 differ, the newer meaning comes with a warning, and each flag selects one without it."""
+    node, operator = place.node().start(), Operator(place, holdfast)
+    client = node.client()
+
+    def stores(words, wanted, warns):
+        output = operator.ok(node, "profiles", *words, typed="typed\n")
+        equal((words, json.dumps(client.call("GET", "profiles/global/params/any")), "warning" in output), (words, json.dumps(wanted), warns))
+
+    motd, program = str(write_file(place.path / "motd", "hello\n")), str(write_file(place.path / "program", b"\x7fELF\0"))
+    set_to = ["set", "global", "param", "any", "to"]
+    for words, newer, older in [
+            *(([*set_to, word], newer, word) for word, newer in (
+                ("012345", 5349), ("NO", False), ("+49151", 49151), ("Warning: keep out", {"Warning": "keep out"}),
+                ("#cloud-config\nusers: []\n", {"users": []}), (motd, "hello"), ("-", "typed"))),
+            (["update", "global", "Params: {any: [01234, 1e3, '010', 7, ~]}\n---\n"], [668, "1e3", "010", 7, None], ["01234", 1e3, "010", 7, None]),
+            (["params", "global", "any: {beta: on}"], {"beta": True}, {"beta": "on"})]:
+        stores(words, newer, True)
+        stores([*words, "--as-json"], older, False)
+        stores([*words, "--as-yaml"], newer, False)
+    for word in (program, '{{ "a" | upper }}'):
+        stores([*set_to, word], word, True)
+    stores([*set_to, "12"], 12, False)
+    stores(["update", "global", "Description: no\nMeta: {zip: 01234}\nParams: {any: true}"], True, False)
+    stores(["update", "global", '{"Params": {"any": edge}}'], "edge", True)
+    stores(["update", "global", "Params:\n"], "edge", True)
+    for text in ('{"Params": null}', "Params: null"):
+        stores([*set_to, "word"], "word", False)
+        stores(["update", "global", text], None, False)
+    operator.fails(node, "profiles", *set_to, "1", "--as-json", "--as-yaml", saying="excludes")
+    operator.fails(node, "profiles", "create", "10g-nics", saying="Invalid Name `10g-nics`: it must start with a letter,")
+
+    write_file(place.path / "source/params/mode.yaml", "Name: mode\nSchema: {default: 0644}")
+    bundle = ["contents", "bundle", place.path / "site.json", "Name=site", "--src", place.path / "source"]
+    contains(operator.ok(None, *bundle), "Schema.default")
+    write_file(place.path / ".drpclirc", "RS_VALUES=json\nRS_NO_COLOR=x\n")
+    equal(operator.ok(None, *bundle), "warning: RS_NO_COLOR must be true or false; 'x' is read as false\n")
+    equal(json.loads((place.path / "site.json").read_text())["sections"]["params"]["mode"]["Schema"], {"default": "0644"})
+
+
+def test_secure_values(place, holdfast):
+    """They are stored as typed unless the schema asks for another type, and no message shows them."""
+    node, operator = place.node().start(), Operator(place, holdfast)
+    client = node.client()
+    for name, schema in (("any", None), ("text", {"type": "string"}), ("either", {"type": ["integer", "string"]}),
+                         ("number", {"type": "integer"}), ("map", {"anyOf": [{"type": "object"}, {"type": "null"}]})):
+        client.call("POST", "params", {"Name": name, "Secure": True, "Schema": schema})
+    named = str(write_file(place.path / "hush", "0777\n"))
+    for param, word, wanted, *flags in [
+            *(("any", word, word) for word in ("012345", "123456", "true", "null", "hush: b", '{"hush":1}', '["hush', "hush.yaml")),
+            ("any", "012345", "012345", "--as-yaml"), ("any", "1.10", "1.10", "--as-json"), ("any", named, "0777"), ("any", '"hush"', "hush"),
+            ("text", "123456", "123456"), ("either", "123456", "123456"), ("number", "123456", 123456),
+            ("map", "hush: 1\nhush: 2\n", {"hush": 2})]:
+        output = operator.ok(node, "profiles", "set", "global", "param", param, "to", word, *flags)
+        equal(client.call("GET", f"profiles/global/params/{param}?decode=true"), wanted)
+        warnings = [line for line in output.splitlines() if line.startswith("warning")]
+        expect(not any(secret in line for line in warnings for secret in (word, "hush")), output)
+    for content in (b"", b"\0"):
+        write_file(place.path / "hush", content)
+        expect("hush" not in operator.fails(node, "profiles", "set", "global", "param", "any", "to", named, saying="--as-json"), "a leak")
 
 
 def test_settings(place, holdfast):
@@ -103,12 +165,13 @@ def test_certificates(place, holdfast):
         body = {"Cert": base64.b64encode(pair[0]).decode(), "Key": base64.b64encode(pair[1]).decode()}
         equal(status_of(node.client(), "POST", "system/cert", body), 422)
     both = write_file(place.path / "both.pem", (key + certificate).decode().replace("\n", "\r\n").encode("utf-16"))
-    for words in (("set", both, both), ("get",)):
+    for words in (("set", both, both), ("get", "--no-key")):
         equal(json.loads(operator.ok(node, "system", "certs", *words)), {"Cert": base64.b64encode(certificate).decode()})
-    contains(base64.b64decode(json.loads(operator.ok(node, "system", "certs", "get", "--show-key"))["Key"]), key)
+    contains(base64.b64decode(json.loads(operator.ok(node, "system", "certs", "get"))["Key"]), key)
     done = subprocess.run([holdfast, "-E", url_of(node), "--ca", place.path / "middle.crt", "info", "get"], env={}, capture_output=True)
     expect(done.returncode == 0, done.stderr)
 
 
 if __name__ == "__main__":
-    run_apart((test_documents, test_values, test_settings, test_packs, test_certificates), *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart((test_documents, test_values, test_two_meanings, test_secure_values, test_settings, test_packs, test_certificates),
+              *sys.argv[1:3], chosen=sys.argv[3:])

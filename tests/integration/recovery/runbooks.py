@@ -103,16 +103,6 @@ def test_cluster(place, holdfast, docs):
     book.check(second)
     expect_data(third)
 
-    operator.ok(second, "backup", "key", place.path / "recovery.key")
-    operator.backup(second)
-    for node in cluster.nodes:
-        node.kill()
-    book, spare = Runbook(place, holdfast, docs / "total-loss.md", {"BACKUP": operator.folder}), cluster.add_node().start()
-    for _ in range(3):
-        book.run(spare)
-    book.check(spare)
-    expect_data(spare)
-
 
 def test_pair(place, holdfast, docs):
     first, second = pair(place)

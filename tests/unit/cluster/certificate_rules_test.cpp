@@ -60,6 +60,17 @@ TEST_CASE("the cluster's certificate names it for ten years and stays while its 
   CHECK(net::read_certificate(moved->cert).info().ips == std::vector<std::string>{"10.0.0.10"});
 }
 
+TEST_CASE("the cluster's certificate follows added names, and not a clock that is behind") {
+  auto facts = founded_facts();
+  take(facts, next_certificate(facts, now).value());
+  CHECK_FALSE(next_certificate(facts, now - 10h));
+  CHECK_FALSE(next_certificate(facts, {})); // 1970
+  take(facts, next_certificate(facts, now, {"api.example.org"}).value());
+  CHECK(net::read_certificate(facts.certificate.cert).info().dns.back() == "api.example.org");
+  CHECK_FALSE(next_certificate(facts, now, {"api.example.org"}));
+  CHECK(next_certificate(facts, now));
+}
+
 TEST_CASE("an operator's certificate stays, whatever the cluster is called") {
   auto facts = founded_facts();
   const auto pair = net::make_self_signed(net::names_among({"www.example.org"}));

@@ -4,6 +4,7 @@
 #include "net/tls/api_certificate.hpp"
 #include "store/backup_record.hpp"
 #include "store/base_payload.hpp"
+#include "store/certificate_names.hpp"
 #include "store/cluster_records.hpp"
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"
@@ -58,6 +59,8 @@ void forget_cluster(replay::object_store& store) {
     std::vector<std::string> keys;
     store.snapshot()->scan(prefix, {}, [&keys](std::string_view key, const msg::object_ref& object) {
       if (key == msg::recovery_key_key) // so that the new node's backups are protected too
+        return true;
+      if (key == msg::certificate_names_key) // clients will use the same names
         return true;
       // The secret of secure params belongs to the data. It stays, unless the cluster's roots sealed it.
       if (key != msg::secure_param_secret || !object->json.starts_with("{\"Val\""))
@@ -331,7 +334,10 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
   else
     out << fmt::format("{0} is now a standalone node. Passwords are unchanged, and old tokens are invalid. "
                        "Make the daemon's user "
-                       "the owner of the folder, then run: holdfastd --base-root {0}\n",
+                       "the owner of the folder, then run: holdfastd --base-root {0}\n"
+                       "Root on this host then needs no password. --admin-password-file has no effect on a "
+                       "restored node; to set a password, run: RS_BASE_ROOT={0} holdfast users password "
+                       "rocketskates\n",
                        wish.base_root);
 }
 

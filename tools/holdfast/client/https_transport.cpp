@@ -180,6 +180,17 @@ public:
     return from_client(wait(client_.send(url, to_client(what, url), limit, body_limit)));
   }
 
+  std::string get_unverified(const std::string& endpoint, const std::string& path) override {
+    request what;
+    what.path = "/api/v3/" + path;
+    const auto url = locate(endpoint, what);
+    // Its connection must never carry another request.
+    net::http_client once(io_.get_executor());
+    judge_servers(once, "", [](const std::string&, const std::string&) { return std::string(); });
+    const auto response = wait(once.send(url, to_client(what, url), connect_time, std::size_t{1} << 20));
+    return response.failure ? std::string() : response.body;
+  }
+
   reply download(const std::string& endpoint, const request& what, const answer_sink& sink) override {
     const auto url = locate(endpoint, what);
     bool begun = false;

@@ -113,7 +113,7 @@ std::string place_of(const std::string& endpoint) {
 
 std::string changed_certificate(const std::string& endpoint, const std::string& shown) {
   return "the server at " + endpoint +
-         " presented a different certificate than before; nothing was sent to it. Another host may be "
+         " presented a different certificate than before; no credentials were sent. Another host may be "
          "impersonating it. If the node was reinstalled or has a new certificate, compare on the node: "
          "openssl x509 -noout -fingerprint -sha256 -in server.crt (in its base root); for a cluster "
          "certificate, see ClusterFingerprint in `holdfast system ha peers`. If it matches, repeat the "

@@ -105,27 +105,53 @@ bool session::try_cached_token() {
   const auto cached = [this](const std::string& user) {
     return known_.tokens.contains(user) && try_token(known_.tokens[user]);
   };
-  return cached(settings_.username) ||
-         (!local_.token.empty() && !settings_.password_given && settings_.username == default_user &&
-          known_.tokens.contains(local_user) && (cached(local_user) || try_local_token()));
+  if (cached(settings_.username))
+    return true;
+  // The entry means that the default password was refused before. Further failed logins would be throttled.
+  if (!may_use_local_token() || !known_.tokens.contains(local_user))
+    return false;
+  if (cached(local_user))
+    return true;
+  if (!try_local_token())
+    return false;
+  remember_local_token();
+  return true;
 }
 
-/// After the default password was refused.
+bool session::may_use_local_token() const {
+  return !(local_.token.empty() && local_.owner_token.empty()) && !settings_.password_given &&
+         settings_.username == default_user;
+}
+
+/// Needs an earlier request, which has shown the server's certificate.
 bool session::try_local_token() {
-  if (local_.token.empty() || settings_.password_given || settings_.username != default_user ||
-      !local_.fingerprints.contains(home_certificate_))
+  if (!may_use_local_token() || !local_.fingerprints.contains(home_certificate_))
     return false;
-  // A removal revokes the token, and the member stores the next one a moment later.
-  for (int attempt = 0; !try_token(local_.token); ++attempt) {
+  // The cluster's token comes first, because other members, and so forwarded requests, refuse the owner's.
+  return try_cluster_token() || (!local_.owner_token.empty() && try_token(local_.owner_token));
+}
+
+/// A removal revokes the token, and a member that serves stores the next one a moment later.
+bool session::try_cluster_token() {
+  request ready;
+  ready.path = "/health/ready";
+  for (int attempt = 0; !local_.token.empty() && attempt <= 20; ++attempt) {
+    if (try_token(local_.token))
+      return true;
+    asked_ = home_;
+    if (!local_.owner_token.empty() && http_status::is_error(how_->perform(home_, ready).status))
+      break;
     how_->pause(250ms);
     local_ = read_local_member(settings_.base_root, home_);
-    if (attempt == 20 || local_.token.empty())
-      return false;
   }
+  return false;
+}
+
+/// The owner's token is not cached: it would still be accepted here after this node has joined a cluster.
+void session::remember_local_token() {
   known_.tokens.erase(settings_.username);
-  known_.tokens[local_user] = token_; // further failed logins would be throttled
+  known_.tokens[local_user] = token_ == local_.owner_token ? "none" : token_;
   memory_.save(home_, known_);
-  return true;
 }
 
 bool session::try_token(const std::string& token) {
@@ -164,15 +190,19 @@ void session::fetch_token() {
   if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden ||
        answer.status == http_status::too_many_requests) &&
       try_local_token())
+    return remember_local_token();
+  if (answer.status == http_status::service_unavailable && try_local_token()) // the node has no users yet
     return;
   if ((answer.status == http_status::unauthorized || answer.status == http_status::forbidden) && can_ask &&
       !settings_.password_given) {
     ask_person();
     answer = log_in();
   }
-  if (answer.status == http_status::unauthorized || answer.status == http_status::forbidden)
+  password_refused_ = answer.status == http_status::unauthorized || answer.status == http_status::forbidden;
+  if (password_refused_)
     throw failure{error_text(answer) + "\n" + endpoint_ + " refused the user name or password of " +
-                  settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P"};
+                  settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P.\n" +
+                  "Root on a node can set a lost password with: holdfast users password " + settings_.username};
   if (http_status::is_error(answer.status))
     throw failure{error_text(answer)};
   const document body = parse_json(answer.body, "the login response");
@@ -267,9 +297,10 @@ reply session::reach_once(const request& what, const sender& send) {
       } catch (const no_answer& lost) {
         if (refused_ && address == home_) {
           const std::string shown = shown_;
-          // A fingerprint or an authority that the user gave is final. Otherwise the known members may vouch
-          // for the new certificate.
-          if (!settings_.fingerprints.empty() || !settings_.ca_file.empty() || !vouched_for(shown))
+          // An authority that the user gave is final, and so is the key behind a fingerprint. Otherwise the known
+          // members may vouch for the new certificate.
+          if (!settings_.ca_file.empty() ||
+              !(accept_renewal(shown) || (settings_.fingerprints.empty() && vouched_for(shown))))
             throw failure{lost.what()};
           again = true;
         } else if (lost.sent && !repeatable) {

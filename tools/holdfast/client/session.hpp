@@ -78,6 +78,8 @@ public:
   [[nodiscard]] socket_target socket_to(const std::string& endpoint, const std::string& told, request what);
   /// Gets a new token. False when the user has given the token, or no member gives one.
   [[nodiscard]] bool log_in_again();
+  /// The last login failed because of the user name or password.
+  [[nodiscard]] bool password_refused() const { return password_refused_; }
   /// From now on nothing is told or asked at the terminal.
   void leave_person_alone() { settings_.person = {}; }
 
@@ -97,7 +99,10 @@ private:
   bool try_endpoint(const std::string& endpoint, bool last);
   bool try_cached_token();
   bool try_token(const std::string& token);
+  [[nodiscard]] bool may_use_local_token() const;
   bool try_local_token();
+  bool try_cluster_token();
+  void remember_local_token();
   void fetch_token();
   void begin_with(const std::string& endpoint);
   void decorate(request& what) const;
@@ -111,6 +116,7 @@ private:
   void ask_members(const std::string& shown);
   void learn(const std::string& shown, const value& peers);
   [[nodiscard]] bool vouched_for(const std::string& shown);
+  [[nodiscard]] bool accept_renewal(const std::string& shown);
 
   settings settings_;
   std::shared_ptr<transport> how_;
@@ -124,6 +130,7 @@ private:
   bool patient_ = true;       ///< there is no other endpoint to try
   bool honours_keys_ = false; ///< the server knows a repeated write by its Idempotency-Key
   bool answered_ = false;
+  bool password_refused_ = false;
   std::string token_;
   std::string last_error_;
   local_member local_;

@@ -1,11 +1,15 @@
 // Decides whose certificate a session believes. What the command line names comes first, then what is
 // remembered of the server and its members. A server that is seen for the first time is believed.
 #include "net/http/http_status.hpp"
+#include "net/tls/generated_certificate.hpp"
+#include "net/tls/signature.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/session.hpp"
+#include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace holdfast::cli {
@@ -28,7 +32,7 @@ std::string refusal_of(const settings& config, const known_node& known, bool nam
     return {};
   if (named && !config.fingerprints.empty() && !(config.two_servers && known.met()))
     return "the server at " + asked + " presented a certificate with the SHA-256 " + shown +
-           ", which is not the one expected there; nothing was sent to it";
+           ", which is not the one expected there; no credentials were sent to it";
   if (named && !config.ca_file.empty())
     return authority.empty() ? std::string{}
                              : "the CA certificates in " + config.ca_file + " do not verify " + asked + " (" +
@@ -44,6 +48,8 @@ std::string session::judge(const std::string& shown, const std::string& authorit
   shown_ = shown;
   if (asked_ == home_)
     home_certificate_ = shown;
+  if (asked_ == home_ && !local_.fingerprints.empty() && !local_.fingerprints.contains(shown))
+    local_ = read_local_member(settings_.base_root, home_); // the daemon may have renewed its certificate
   if (asked_ == home_ && local_.fingerprints.contains(shown) && settings_.fingerprints.empty() &&
       settings_.ca_file.empty())
     return {};
@@ -150,6 +156,31 @@ bool session::vouched_for(const std::string& shown) {
     }
   }
   return false;
+}
+
+/// A node keeps its key when it renews its generated certificate. The response comes from an unverified server, and is only
+/// evidence: if a pinned certificate has the key of `shown`, then only the holder of the pinned key can present `shown`.
+bool session::accept_renewal(const std::string& shown) {
+  const bool given = !settings_.fingerprints.empty();
+  const auto told = json::decode<net::public_certificates>(how_->get_unverified(home_, "system/cert/public"));
+  try {
+    if (!told || net::pem_fingerprint(told->node) != shown)
+      return false;
+    const auto proves = [&](const std::string& earlier) {
+      const auto pinned = net::pem_fingerprint(earlier);
+      return pinned != shown && (given ? settings_.fingerprints.contains(pinned) : known_.believes(pinned)) &&
+             net::have_same_key(earlier, told->node);
+    };
+    if (!std::ranges::any_of(told->generated, proves))
+      return false;
+  } catch (const net::identity_error&) {
+    return false;
+  }
+  if (given)
+    settings_.fingerprints.insert(shown);
+  expect_new_members();
+  believe(shown);
+  return true;
 }
 
 void session::believe(const std::string& fingerprint) {

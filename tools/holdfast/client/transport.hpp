@@ -119,6 +119,8 @@ public:
   virtual void pause(std::chrono::milliseconds span) = 0;
   /// Sends a request. Throws no_answer when no answer came.
   virtual reply perform(const std::string& endpoint, const request& what) = 0;
+  /// The body of a GET below /api/v3/, without credentials and whatever certificate the server presents. Empty on failure.
+  virtual std::string get_unverified(const std::string& /*endpoint*/, const std::string& /*path*/) { return {}; }
   /// Streams an answer's body into `sink`; the returned reply has the body only when status >= 400. Throws
   /// broken_off when the transfer ends after `sink` was called, and no_answer before.
   virtual reply download(const std::string& endpoint, const request& what, const answer_sink& sink) = 0;

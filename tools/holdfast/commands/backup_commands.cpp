@@ -50,6 +50,8 @@ void start_backup(const run_words& words, context& c) {
   config.read_locally = false; // a local read would confirm nothing
   if (!words.token_file.empty())
     config.token = util::trim(util::decode_secret(read_bytes(words.token_file), words.token_file));
+  if (!words.token_file.empty() && config.token.empty()) // a session would try the default password
+    throw failure{words.token_file + " holds no token: create one with holdfast users token"};
   const auto servers = words.from.empty() ? config.endpoints : words.from;
   if (servers.empty())
     throw failure{"no server given: use --from"};

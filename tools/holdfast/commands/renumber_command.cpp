@@ -71,7 +71,8 @@ void renumber(context& c, const msg::renumber_node& call, bool root_given) {
   check_format(c.config.output.format);
   const auto& root = c.config.base_root;
   // An endpoint that the user has named may be another node than the one in the default base root.
-  const bool local = root_given || c.config.endpoints == std::vector<std::string>{"https://127.0.0.1:8092"};
+  const bool local =
+      root_given || c.config.endpoints == std::vector{local_endpoint(root, c.env("RS_API_PORT"))};
   if (const auto saved = local ? renumber_offline(root, call) : std::nullopt) {
     const auto report =
         msg::json_object()

@@ -39,9 +39,6 @@ void run_named_service(context& c, const std::string& name) {
   config.person = {};
   if (config.endpoints.size() != 1)
     throw failure{"the endpoint of a runner must be the member on this host alone: set RS_ENDPOINT"};
-  if (const auto port = net::parse_port(c.env("RS_API_PORT"));
-      port && config.endpoints[0] == net::https_url("127.0.0.1", default_api_port))
-    config.endpoints = {net::https_url("127.0.0.1", *port)};
   run_service(service);
 }
 

@@ -2,6 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "nodefiles/join_token.hpp"
+#include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/json_fields.hpp"
 
@@ -21,12 +22,17 @@ std::string create_join_token(session& server, const std::string& ttl) {
   return text(server.send("POST", join_tokens_path, body)["Tokens"][0], "Token");
 }
 
-void init_cluster(context& c, const msg::init_cluster& call) {
+void init_cluster(context& c, const msg::init_cluster& call, const std::vector<std::string>& dns_names) {
+  check_certificate_names(dns_names);
   auto report = c.server().send("POST", "system/consensus/enroll/init", json::encode(call));
   const auto set = [&report](const char* key, const std::string& content) {
     json::set_member(report, key, json::make_text(content, report.GetAllocator()), report.GetAllocator());
   };
   c.server().expect_new_members();
+  if (!dns_names.empty())
+    change_certificate_names(c.server(), dns_names, {});
+  if (const auto fingerprint = cluster_fingerprint(c.server()); !fingerprint.empty())
+    set("Fingerprint", fingerprint);
   set("JoinCommand", "holdfast ha join " + create_join_token(c.server(), "24h"));
   if (flag(report, "NeedsPassword")) { // last, because it ends this session
     const auto password = net::random_hex(12);
@@ -53,8 +59,13 @@ void add_init_command(CLI::App& ha, context& c) {
   command->add_option("--load-balancer", call->load_balancer,
                       "IP address of an external load balancer, instead of --vip");
   command->add_option("--name", call->ha_id, "name of the cluster; default: generated");
+  const auto dns_names = std::make_shared<std::vector<std::string>>();
+  command
+      ->add_option("--dns-name", *dns_names,
+                   "a name for the cluster's generated certificate; may be repeated")
+      ->delimiter(',');
   add_node_options(*command, call->node);
-  command->callback([call, &c] { init_cluster(c, *call); });
+  command->callback([call, dns_names, &c] { init_cluster(c, *call, *dns_names); });
 }
 
 void print_join_tokens(context& c, document response) {

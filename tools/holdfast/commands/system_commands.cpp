@@ -2,12 +2,14 @@
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
+#include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
 
 #include <ostream>
+#include <unistd.h>
 
 namespace holdfast::cli {
 
@@ -25,6 +27,7 @@ void add_signurl_command(CLI::App& system, context& c) {
       ->required();
   verb->add_option("--ttl", w->second, "validity, such as 30m; at most 7 days (default: the token lifetime)");
   verb->callback([w, &c] {
+    c.config.base_root.clear(); // only a user can sign
     const std::string root = c.server().endpoint() + "/api/v3/";
     const std::string file = w->first.starts_with(root) ? w->first.substr(root.size()) : w->first;
     if (file.find("://") != std::string::npos) {
@@ -54,15 +57,17 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
                               context& c) {
   auto* certs = group.add_subcommand("certs", meaning);
   certs->require_subcommand(1);
-  auto* get = certs->add_subcommand("get", "show the certificate");
-  const auto with_key = std::make_shared<bool>(false);
-  get->add_flag("--show-key", *with_key, "also print the private key");
-  get->callback([path, with_key, &c] {
+  auto* get = certs->add_subcommand("get", "print the certificate and key as base64; on a terminal, no key");
+  auto* show = get->add_flag("--show-key")->description("print the private key on a terminal too");
+  auto* hide = get->add_flag("--no-key")->description("never print the private key")->excludes(show);
+  get->callback([path, show, hide, &c] {
     auto answer = c.server().get(path);
-    if (!*with_key)
+    // Scripts read the key from a pipe. On a terminal it would stay in the scrollback and in session logs.
+    if (hide->count() > 0 || (show->count() == 0 && ::isatty(STDOUT_FILENO) == 1))
       remove_private_key(answer);
     c.print(answer);
   });
+  add_generated_certificate_commands(*certs, c);
   auto w = std::make_shared<system_words>();
   auto* set = certs->add_subcommand(
       "set", "replace the certificate, on all members of a cluster: CERTFILE KEYFILE (PEM)");

@@ -11,8 +11,20 @@ namespace {
 
 constexpr std::chrono::seconds login_limit{10};
 constexpr std::chrono::seconds member_refresh{30};
+constexpr std::chrono::seconds pause_after_refused_password{30};
 
 } // namespace
+
+void member_client::check_login_allowed() const {
+  if (std::chrono::steady_clock::now() < options_.next_login->load())
+    throw failure{"the password of " + options_.config.username +
+                  " was refused: correct RS_KEY, or remove it where the node's own credential is available"};
+}
+
+void member_client::note_login(const session& attempt) const {
+  if (attempt.password_refused())
+    options_.next_login->store(std::chrono::steady_clock::now() + pause_after_refused_password);
+}
 
 void member_client::connect() {
   auto config = options_.config;
@@ -23,20 +35,29 @@ void member_client::connect() {
       throw failure{"cannot read the node's files in " + config.base_root +
                     ": start holdfastd, or set RS_BASE_ROOT or RS_KEY"};
     if (!identity.fingerprints.empty() &&
-        (identity.token != identity_.token || identity.fingerprints != identity_.fingerprints)) {
+        (identity.token != identity_.token || identity.owner_token != identity_.owner_token ||
+         identity.fingerprints != identity_.fingerprints)) {
       identity_ = std::move(identity);
       session_.reset();
     }
     // Any local user can listen on the port while the daemon is down, so the certificate is never taken on trust.
     config.fingerprints = identity_.fingerprints;
     config.insecure = false;
-    config.token = identity_.token;
+    config.token = identity_.token.empty() ? identity_.owner_token : identity_.token;
+    if (config.token.empty()) // a session would try the default password
+      throw failure{"there is no credential in " + config.base_root + ": restart holdfastd, or set RS_KEY"};
   }
   if (session_)
     return;
+  check_login_allowed();
   transport_ = options_.make_transport();
   auto fresh = std::make_unique<session>(std::move(config), transport_);
-  static_cast<void>(fresh->endpoint()); // logs in
+  try {
+    static_cast<void>(fresh->endpoint()); // logs in
+  } catch (const failure&) {
+    note_login(*fresh);
+    throw;
+  }
   transport_->be_brief(limit_);
   session_ = std::move(fresh);
   options_.config = options_.local_identity ? options_.config : session_->config(); // keeps a typed password
@@ -62,8 +83,10 @@ reply member_client::call(const request& what, std::initializer_list<unsigned> e
     response = session_->call_any(what);
     if (response.status == http_status::forbidden &&
         response.body.find("Invalid token") != std::string::npos) {
+      check_login_allowed();
       transport_->be_brief(login_limit);
       const bool renewed = session_->log_in_again();
+      note_login(*session_);
       transport_->be_brief(limit_);
       if (renewed)
         response = session_->call_any(what);

@@ -4,12 +4,18 @@
 
 #include "tools/holdfast/client/session.hpp"
 
+#include <atomic>
+
 namespace holdfast::cli {
 
 struct client_options {
   settings config;
   std::function<std::shared_ptr<transport>()> make_transport;
-  bool local_identity = false; ///< unless the user gave credentials, use those of the member on this host
+  bool local_identity = false; ///< unless the user gave credentials, use those of the node on this host
+  /// No password is sent before this time. Shared by all copies, because the server throttles their failed logins together
+  /// with the administrator's.
+  std::shared_ptr<std::atomic<std::chrono::steady_clock::time_point>> next_login =
+      std::make_shared<std::atomic<std::chrono::steady_clock::time_point>>();
 };
 
 /// No member responded, or none can serve now. A write may or may not have taken effect.
@@ -33,6 +39,8 @@ public:
 private:
   void connect();
   void refresh_members();
+  void check_login_allowed() const;
+  void note_login(const session& attempt) const;
 
   client_options options_;
   std::chrono::milliseconds limit_;

@@ -1,0 +1,20 @@
+// The credential of whoever can read this node's base root (nodefiles/local_access.hpp). It depends on no user, stored secret or
+// clock, so it works in every state. No other node knows it, so it opens nothing after a removal. Any thread.
+#pragma once
+
+#include "actors/api/http/request_context.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace holdfast::api {
+
+/// The principal of requests with this token. No user can have this name.
+inline constexpr std::string_view owner_name = "node/owner";
+
+/// Random for each process, so that a copy of the base root holds no valid token. Secret.
+[[nodiscard]] const std::string& owner_token();
+/// A superuser if `token` is the owner's and the request comes directly from this host; otherwise null.
+[[nodiscard]] identity_ptr owner_identity(const net::http_head& head, std::string_view token);
+
+} // namespace holdfast::api

@@ -1,0 +1,157 @@
+#include "actors/api/system/certificate_routes.hpp"
+
+#include "actors/runtime/clock.hpp"
+#include "net/tls/signature.hpp"
+#include "store/certificate_names.hpp"
+#include "util/log_line.hpp"
+
+#include <boost/asio/use_awaitable.hpp>
+#include <fmt/format.h>
+
+namespace holdfast::api {
+
+namespace {
+
+using boost::asio::awaitable;
+
+struct names_change {
+  std::vector<std::string> add;
+  std::vector<std::string> remove;
+};
+
+api_error names_error(const request_context& ctx, std::string why, unsigned status) {
+  return api_error({"system", "cert", ctx.head().method_name, {std::move(why)}, status});
+}
+
+names_change parse_names_change(const request_context& ctx, std::string_view body) {
+  const auto malformed = [&ctx] {
+    return names_error(ctx, "The body must be an object with the lists Add and Remove",
+                       http_status::bad_request);
+  };
+  const auto given = json::parse(body);
+  if (!given || !given->IsObject())
+    throw malformed();
+  names_change out;
+  for (const auto& field : given->GetObject()) {
+    const auto key = json::text(field.name);
+    if ((key != "Add" && key != "Remove") || !field.value.IsArray())
+      throw malformed();
+    for (const auto& one : field.value.GetArray()) {
+      auto name = msg::parse_certificate_name(json::text(one));
+      if (!name)
+        throw names_error(ctx,
+                          json::quoted(json::text(one).substr(0, 80)) + " is not a DNS name or IP address",
+                          http_status::unprocessable_content);
+      (key == "Add" ? out.add : out.remove).push_back(std::move(*name));
+    }
+  }
+  return out;
+}
+
+/// Why a name that is added now would not appear in the certificate, or not stay there. Empty if it would.
+std::string why_names_are_fixed(const msg::object_view& view, const net::public_certificates& shown) {
+  const auto facts = msg::read_cluster_facts(view);
+  if (shown.cluster.empty() ? std::ranges::count(shown.generated, shown.node) == 0 : facts.certificate.given)
+    return "The certificate was supplied by an administrator, so Holdfast does not change it: install one "
+           "with the name, using holdfast system certs set";
+  for (const auto& [id, member] : facts.members) {
+    if (member.version != HOLDFAST_VERSION)
+      return fmt::format("Member {} runs version {}: upgrade all members first",
+                         member.name.empty() ? id : member.name, member.version);
+  }
+  return {};
+}
+
+std::string names_response(const std::vector<std::string>& names, const std::string& certificate) {
+  return msg::json_object()
+      .raw("Names", json::encode(names))
+      .text("Fingerprint", net::pem_fingerprint(certificate))
+      .take();
+}
+
+/// Responds once the served certificate has `names`. With `must_change`, it must also differ from `before`.
+awaitable<net::http_response> await_names(request_context& ctx, system_services& with,
+                                          std::vector<std::string> names, std::string before,
+                                          bool must_change) {
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(5);
+  runtime::timer pause(ctx.exchange->executor());
+  for (;;) {
+    const std::string served = with.node.certificate().cert;
+    const bool late = runtime::clock::now() > deadline;
+    // A removed name stays if it is also the host's or the cluster's own.
+    if ((late || !must_change || served != before) &&
+        net::covers(net::read_certificate(served).info(), net::names_among(names)))
+      co_return json_response(names_response(names, served));
+    if (late)
+      throw names_error(
+          ctx, "The names are saved, but the certificate does not have them yet: see holdfast status",
+          http_status::gateway_timeout);
+    pause.expires_after(std::chrono::milliseconds(50));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+awaitable<net::http_response> get_certificate_names(request_context& ctx, system_services& with) {
+  const auto view = co_await ctx.view();
+  co_return json_response(names_response(msg::read_certificate_names(*view), with.node.certificate().cert));
+}
+
+awaitable<net::http_response> post_certificate_names(request_context& ctx, system_services& with,
+                                                     const certificate_source& shown) {
+  const auto body = co_await ctx.json_body(std::size_t{32} << 10);
+  const auto change = parse_names_change(ctx, body);
+  const auto view = co_await ctx.view();
+  const auto old_names = msg::read_certificate_names(*view);
+  auto names = old_names;
+  const bool removed =
+      std::erase_if(names, [&](const auto& name) { return std::ranges::count(change.remove, name) > 0; }) > 0;
+  for (const auto& name : change.add) {
+    if (std::ranges::count(names, name) == 0)
+      names.push_back(name);
+  }
+  if (names.size() > msg::max_certificate_names)
+    throw names_error(ctx, fmt::format("At most {} names can be added", msg::max_certificate_names),
+                      http_status::unprocessable_content);
+  const auto fixed = why_names_are_fixed(*view, shown());
+  if (!fixed.empty() && !change.add.empty())
+    throw names_error(ctx, fixed, http_status::conflict);
+  std::string before = with.node.certificate().cert;
+  if (names != old_names) {
+    const std::string prefix(msg::cluster_prefix);
+    const std::string key(msg::certificate_names_key);
+    const auto stored = view->get(prefix, key);
+    msg::transaction tx;
+    tx.preconditions.push_back({prefix, key, stored ? msg::expectation::revision : msg::expectation::absent,
+                                stored ? stored->rev : msg::revision{}});
+    tx.mutations.push_back({prefix, key, json::encode(msg::certificate_names_record{names})});
+    const auto written = co_await ctx.write(std::move(tx), view);
+    if (written.status == msg::write_status::conflict)
+      throw names_error(ctx, "The names were changed concurrently: repeat the command",
+                        http_status::conflict);
+    msg::log_line("certificate_names_changed")
+        .with("principal", ctx.who->name())
+        .journal(ctx.who->name() + " changed the names of the API certificate.")
+        .info();
+  }
+  if (!fixed.empty())
+    co_return json_response(names_response(names, before));
+  co_return co_await await_names(ctx, with, std::move(names), std::move(before), removed);
+}
+
+awaitable<net::http_response> get_public_certificates(const certificate_source& shown) {
+  co_return json_response(json::encode(shown()));
+}
+
+} // namespace
+
+void add_certificate_routes(router& into, system_services& with, const certificate_source& shown) {
+  using net::http_method;
+  into.add(http_method::get, "system/cert/public", admit::anybody(),
+           [&shown](request_context&) { return get_public_certificates(shown); });
+  into.add(http_method::get, "system/cert/names", admit::superuser(),
+           bind_handler(get_certificate_names, with));
+  into.add(http_method::post, "system/cert/names", admit::superuser(),
+           [&with, &shown](request_context& ctx) { return post_certificate_names(ctx, with, shown); });
+}
+
+} // namespace holdfast::api

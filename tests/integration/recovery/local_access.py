@@ -1,0 +1,196 @@
+"""Root on a host needs no password in any state, runners guess none, and the total-loss runbook works without one.
+
+    local_access.py DAEMON HOLDFAST DOCS_RECOVER [TEST...]
+"""
+import base64
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tarfile
+
+import _paths  # noqa: F401
+from cluster_harness import STEADY, Cluster
+from cluster_tools import expect, url_of
+from harness import USER, wait_for
+from pair_tools import pair, run_apart, wait_role
+from recovery_tools import Operator
+from runbooks import Runbook, expect_data, fill
+from timing import DEADLINE
+
+INIT = ("--load-balancer", "127.255.0.200", "--force")
+
+
+class Root:
+    """Root's shell on a node's host. It names no endpoint and no password."""
+
+    def __init__(self, place, holdfast, node):
+        self.place, self.holdfast, self.node = place, holdfast, node
+        self.system = place.path / f"system-{node.root.name}"
+        self.variables = {"HOME": str(place.path / f"home-{node.root.name}"), "RS_BASE_ROOT": str(node.root),
+                          "RS_SERVICES_ROOT": str(self.system)}
+        self.runner = place.node(f"runner-{node.root.name}")
+
+    def run(self, *words, typed="", **variables):
+        return subprocess.run([self.holdfast, *map(str, words)], env={**self.variables, **variables}, input=typed, text=True,
+                              capture_output=True, timeout=DEADLINE)
+
+    def ok(self, *words, typed=""):
+        done = self.run(*words, typed=typed)
+        expect(done.returncode == 0, f"{self.node.root.name}: holdfast {words}: {done.stderr}")
+        return done.stdout
+
+    def set_password(self, password):
+        self.ok("users", "password", USER, "-", typed=password + "\n")
+        self.node.authorization = basic(password)
+        self.node.client().call("GET", "profiles/global")
+
+    def owner_token(self):
+        return json.loads((self.node.root / "owner-token.json").read_text())["Token"]
+
+    def start_runner(self, **variables):
+        definitions = self.system / "etc/holdfast/services"
+        definitions.mkdir(parents=True, exist_ok=True)
+        (definitions / "idle.yaml").write_text('where: active\nrun: [/bin/sleep, "600"]\n')
+        with self.runner.log_path.open("ab") as log:
+            self.runner.process = subprocess.Popen([self.holdfast, "run", "idle"], env={**self.variables, **variables},
+                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def service(self):
+        file = self.system / "run/holdfast-run/idle/status.json"
+        return json.loads(file.read_text())["Status"] if file.exists() else {}
+
+    def wait_service(self):
+        wait_for(lambda: self.service().get("State") == "running", DEADLINE, f"the service to run on {self.node.root.name}")
+
+
+def basic(password):
+    return "Basic " + base64.b64encode(f"{USER}:{password}".encode()).decode()
+
+
+def status_with(node, token, path="info"):
+    return node.client(authorization=f"Bearer {token}").request("GET", f"/api/v3/{path}")[0]
+
+
+def test_standalone(place, holdfast, _):
+    first = place.path / "first-password"
+    first.write_text("forgotten\n")
+    node = place.node(extra=["--admin-password-file", str(first), "--tls-cert", "other.crt", "--tls-key", "other.key"]).start()
+    root = Root(place, holdfast, node)
+    root.start_runner()
+    root.wait_service()
+    expect("access_denied" not in node.log_text(), "the runner tried a password")
+    expect("admin_password_file" not in node.log_text(), "a warning about a password file that was applied")
+    root.set_password("second")
+    modes = [(node.root / name).stat().st_mode & 0o777 for name in ("owner-token.json", "api-url")]
+    expect(modes == [0o600, 0o644], modes)
+
+    token = root.owner_token()
+    expect(status_with(node, token) == 200 and status_with(node, token[:-1]) == 403, "the token is not checked")
+    expect(status_with(node, token, f"users/{USER}/token") == 403, "the owner obtained a user's token")
+    root.ok("backup", "run", place.path / "backup", "--once")
+    copies = [path.read_bytes() for path in (place.path / "backup").rglob("*") if path.is_file()]
+    for name, words in (("all.tgz", ()), ("local.tgz", ("--local", "--base-root", node.root))):
+        root.ok("support", place.path / name, *words)
+        with tarfile.open(place.path / name) as archive:
+            copies += [archive.extractfile(member).read() for member in archive if member.isfile()]
+    expect(not any(token.encode() in copy for copy in [*copies, node.log_text().encode()]), "the token was copied")
+
+    (place.path / "empty.token").write_text("\n")
+    expect("no token" in root.run("backup", "run", place.path / "backup", "--token-file", place.path / "empty.token").stderr,
+           "an empty token file was accepted")
+    # The backup timer may see only the daemon's options.
+    timer = root.run("info", "get", RS_BASE_ROOT=str(place.path / "hidden"), RS_API_PORT=str(node.api_port), RS_KEY=f"{USER}:second")
+    expect(timer.returncode == 0, timer.stderr)
+
+    root.runner.terminate()
+    root.ok("users", "destroy", USER)
+    root.ok("users", "create", json.dumps({"Name": USER, "Roles": ["superuser"]}))
+    root.set_password("third")
+    node.terminate()
+    node.start()
+    expect(status_with(node, token) == 403, "the token outlived the daemon")
+    wait_for(lambda: "admin_password_file_ignored" in node.log_text(), DEADLINE, "the warning about the password file")
+    root.set_password("fourth")
+
+    root.start_runner(RS_KEY=f"{USER}:outdated")
+    wait_for(lambda: "correct RS_KEY" in root.runner.log_text(), DEADLINE, "the runner to pause its logins")
+
+
+def test_pair(place, holdfast, _):
+    first, second = pair(place)
+    Root(place, holdfast, first).set_password("forgotten")
+    second.authorization = first.authorization
+    first.kill()
+    wait_for(lambda: wait_role(second, "passive")["State"] == "Connecting", DEADLINE, "the standby to notice")
+    root = Root(place, holdfast, second)
+    root.ok("system", "active")
+    root.set_password("regained")
+
+
+def form(place, holdfast, count):
+    nodes = Cluster(place, count, extra=STEADY).start().nodes
+    roots = [Root(place, holdfast, node) for node in nodes]
+    token = json.loads(roots[0].ok("ha", "init", *INIT))["JoinCommand"].split()[-1]
+    for root in roots[1:]:
+        root.set_password("of this node")
+        root.ok("ha", "join", token)
+    return roots
+
+
+def test_cluster(place, holdfast, _):
+    first, second = form(place, holdfast, 2)
+    first.set_password("forgotten")
+    second.set_password("set on a passive member")
+    expect(status_with(first.node, second.owner_token()) == 403, "another member accepts the owner's token")
+    second.ok("ha", "leave", "--force")
+    second.ok("ha", "state")
+    expect(status_with(second.node, second.owner_token(), f"users/{USER}/token") == 403, "a removed node issued a token")
+    expect(second.run("profiles", "create", "intruder").returncode == 1, "a removed node wrote to the cluster")
+    first.ok("ha", "dissolve", "--force")
+    first.set_password("after the cluster")
+    expect("intruder" not in first.ok("profiles", "list"), "the removed node's write arrived")
+
+
+class TotalLoss(Runbook):
+    def run_line(self, host, line, typed=""):
+        if "holdfast-run@" in line:
+            return 0, ""  # the runner stays, because it must do no harm if an operator forgets it
+        if line == "systemctl stop holdfastd" and host.process.poll() is not None:
+            return 0, ""
+        return super().run_line(host, line, typed)
+
+
+def test_total_loss(place, holdfast, docs):
+    roots = first, second, third = form(place, holdfast, 3)
+    operator = Operator(place, holdfast)
+    fill(operator, first.node)
+    first.ok("system", "certs", "names", "--add", "api.example.test")
+    first.set_password(os.urandom(12).hex())
+    first.start_runner()
+    first.wait_service()
+    first.ok("backup", "key", place.path / "recovery.key")
+    first.ok("backup", "run", operator.folder, "--once")
+
+    values = {"BACKUP": operator.folder, "--vip 10.0.0.9/24": " ".join(INIT), "password rocketskates": "password rocketskates -"}
+    book = TotalLoss(place, holdfast, docs / "total-loss.md", values)
+    book.run(first.node)
+    book.run(*(root.node for root in roots))
+    wait_for(lambda: first.service().get("State") != "running", DEADLINE, "the service to stop")
+    for _ in range(3):
+        book.run(first.node, typed="regained")
+    book.values["TOKEN"] = re.search(r"hfjoin1[^\s\"]+", book.run(first.node))[0]
+    book.run(second.node, third.node)
+    book.run(*(root.node for root in roots))
+    first.wait_service()
+    book.check(first.node)
+    third.node.authorization = basic("regained")
+    expect_data(third.node)
+    expect("api.example.test" in third.ok("system", "certs", "names"), f"{url_of(third.node)} lost the certificate's name")
+
+
+if __name__ == "__main__":
+    run_apart((test_standalone, test_pair, test_cluster, test_total_loss), *sys.argv[1:3], pathlib.Path(sys.argv[3]),
+              chosen=sys.argv[4:])

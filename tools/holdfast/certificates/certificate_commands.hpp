@@ -1,0 +1,18 @@
+// certs export and certs names.
+#pragma once
+
+#include "tools/holdfast/commands/commands.hpp"
+
+namespace holdfast::cli {
+
+void add_generated_certificate_commands(CLI::App& certs, context& c);
+
+/// Throws failure unless each is a DNS name or IP address, and the server would take that many.
+void check_certificate_names(const std::vector<std::string>& names);
+/// Returns the server's {"Names", "Fingerprint"}, once it serves the new certificate.
+document change_certificate_names(session& server, const std::vector<std::string>& add,
+                                  const std::vector<std::string>& remove);
+/// Of the cluster's certificate. Empty if the server's release does not report it.
+[[nodiscard]] std::string cluster_fingerprint(session& server);
+
+} // namespace holdfast::cli
