@@ -4,13 +4,13 @@
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
+#include "tools/holdfast/input/source_file.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -26,6 +26,7 @@ constexpr auto between_upload_tries = 1s;
 constexpr auto first_copy_count = 500ms;
 constexpr auto between_copy_counts = 2s;
 constexpr auto copy_count_limit = 500ms; ///< no piece leaves meanwhile
+constexpr auto abandon_limit = 5s;
 constexpr int whole_tries = 4;
 
 /// The server has no room for the file.
@@ -50,43 +51,33 @@ struct no_file_root : failure {
 /// A file that is read from any offset on. The digest covers each byte once, however often it is read.
 class outgoing_file {
 public:
-  explicit outgoing_file(const std::string& name)
-      : name_{name}, in_{name == "-" ? "/dev/stdin" : name, std::ios::binary} {
-    std::error_code none;
-    if (name != "-" && std::filesystem::is_regular_file(name, none))
-      size_ = std::filesystem::file_size(name, none);
-    if (!in_ || none || std::filesystem::is_directory(name, none))
-      throw failure{"cannot read " + name};
-  }
+  outgoing_file(const std::string& name, const warning_sink& warn) : in_{name, warn}, size_{in_.size()} {}
 
   /// None: not a regular file, so it can be read only once.
   [[nodiscard]] std::optional<std::uint64_t> size() const { return size_; }
   [[nodiscard]] std::uint64_t at() const { return at_; }
 
-  /// Not beyond what was read before.
-  void go_to(std::uint64_t offset) {
-    offset = std::min(offset, digested_);
-    if (offset == at_)
-      return;
-    in_.clear();
-    in_.seekg(static_cast<std::streamoff>(offset));
-    at_ = offset;
-  }
+  /// Whether next() has returned the last byte, so that the server may have committed the file.
+  [[nodiscard]] bool was_complete() const { return was_complete_; }
 
-  /// Empty at the end, and where the file ended when it was opened.
+  /// Not beyond what was read before.
+  void go_to(std::uint64_t offset) { at_ = std::min(offset, digested_); }
+
+  /// Empty at the end. The server commits the name when it has the last byte, so that byte is withheld, by source_changed,
+  /// unless the file is still the one that was opened.
   std::string next() {
-    std::string piece(
-        std::min<std::uint64_t>(upload_piece_bytes, size_.value_or(at_ + upload_piece_bytes) - at_), '\0');
-    in_.read(piece.data(), static_cast<std::streamsize>(piece.size()));
-    piece.resize(static_cast<std::size_t>(in_.gcount()));
-    if (in_.bad() || (size_ && piece.empty() && at_ < *size_))
-      throw failure{"cannot read " + name_ + " beyond byte " + std::to_string(at_)};
+    auto piece = ended_ ? std::string() : in_.read(at_, upload_piece_bytes);
+    ended_ = !size_ && piece.size() < upload_piece_bytes;
     if (at_ + piece.size() > digested_) {
       const auto known = digested_ - at_;
       digest_.add(std::string_view{piece}.substr(known));
       digested_ += piece.size() - known;
     }
     at_ += piece.size();
+    if (!piece.empty() && at_ == size_) {
+      in_.confirm(digest_.hex());
+      was_complete_ = true;
+    }
     return piece;
   }
 
@@ -99,9 +90,10 @@ public:
   }
 
 private:
-  std::string name_;
-  std::ifstream in_;
+  source_file in_;
   std::optional<std::uint64_t> size_;
+  bool ended_ = false; ///< of a stream
+  bool was_complete_ = false;
   std::uint64_t at_ = 0;
   std::uint64_t digested_ = 0;
   running_digest digest_;
@@ -137,12 +129,40 @@ std::string copies_text(const reply& answer) {
 class uploader {
 public:
   uploader(session& to, const upload_order& what)
-      : to_{to}, what_{what}, from_{what.file}, bar_{what.progress ? nullptr : to.config().person.show,
-                                                     std::filesystem::path{what.path}.filename().string(),
-                                                     from_.size()} {}
+      : to_{to}, what_{what},
+        from_{what.file, [&to](const std::string& text) { to.config().person.tell("warning: " + text); }},
+        bar_{what.progress ? nullptr : to.config().person.show,
+             std::filesystem::path{what.path}.filename().string(), from_.size()} {}
+
+  document run() {
+    try {
+      return send_to_any();
+    } catch (const source_changed& changed) {
+      abandon_upload();
+      if (!from_.was_complete())
+        throw;
+      throw failure{std::string(changed.what(), changed.cause_length) +
+                    "; an earlier attempt may have stored the version from before that. Upload it again"};
+    }
+  }
+
+private:
+  /// Frees the disk space of the part that arrived. If this fails, the part expires.
+  void abandon_upload() {
+    if (upload_.empty())
+      return;
+    request what;
+    what.method = "DELETE";
+    what.path = upload_;
+    what.limit = abandon_limit;
+    try {
+      to_.call_any(std::move(what));
+    } catch (const failure&) {
+    }
+  }
 
   /// A member whose disk is full or has failed refuses what others may take.
-  document run() {
+  document send_to_any() {
     for (bool repeated = false;;) {
       try {
         return send();
@@ -160,7 +180,6 @@ public:
     }
   }
 
-private:
   /// False: every member was tried.
   bool turn_to_next(const std::string& why) {
     if (!others_)
@@ -257,7 +276,8 @@ private:
       throw_refusal(answer);
     const auto location = answer.header("location");
     const auto at = location.find("uploads/");
-    return at == std::string::npos ? "" : location.substr(at);
+    upload_ = at == std::string::npos ? "" : location.substr(at);
+    return upload_;
   }
 
   document send_rest(std::string upload) {
@@ -340,6 +360,7 @@ private:
   const upload_order& what_;
   outgoing_file from_;
   progress_bar bar_;
+  std::string upload_; ///< the path of the resumable upload that was begun last
   std::chrono::steady_clock::time_point count_due_;
   std::optional<std::vector<std::string>> others_; ///< members not tried yet
 };

@@ -26,7 +26,7 @@ struct upload_order {
 };
 
 /// Returns the server's answer; null when it has no body. The stored digest is compared with that of the bytes that
-/// were read. Throws failure.
+/// were read. A file that changes meanwhile is not stored (source_file). Throws failure.
 [[nodiscard]] document upload_file(session& to, const upload_order& what);
 
 } // namespace holdfast::cli

@@ -6,13 +6,14 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
+#include "tools/holdfast/input/source_file.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <set>
 
@@ -87,15 +88,17 @@ bool has_same_content(session& server, const upload_order& file) {
   what.method = "HEAD";
   what.path = file.path;
   const auto stored = digest_in(server.call_any(std::move(what)));
-  std::ifstream in(file.file, std::ios::binary);
+  if (stored.empty())
+    return false;
+  source_file in(file.file, {});
   running_digest digest;
-  std::string piece(std::size_t{64} << 10, '\0');
-  for (std::uint64_t done = 0; in && !stored.empty(); file.progress(done)) {
-    const auto count = static_cast<std::size_t>(in.read(piece.data(), std::ssize(piece)).gcount());
-    digest.add(std::string_view(piece).substr(0, count));
-    done += count;
+  for (std::uint64_t done = 0; done < in.size().value_or(0); file.progress(done)) {
+    const auto piece = in.read(done, std::size_t{256} << 10);
+    digest.add(piece);
+    done += piece.size();
   }
-  return in.eof() && digest.hex() == stored;
+  in.confirm(digest.hex());
+  return digest.hex() == stored;
 }
 
 class folder_uploader {
@@ -150,8 +153,27 @@ private:
         create_directory(name);
       remote_.erase(name);
     }
+    require_same_entries();
     while (what_.delete_extra && !remote_.empty())
       remove(std::string(*remote_.begin()));
+  }
+
+  /// A folder that is still being filled must neither count as uploaded nor cause deletions.
+  void require_same_entries() const {
+    local_entries now;
+    std::string changed;
+    try {
+      scan_folder(what_.source, "", {}, now);
+    } catch (const std::runtime_error&) { // the first scan succeeded, so something has changed
+      changed = what_.source;
+    }
+    const auto [before, after] = std::ranges::mismatch(local_, now);
+    if (changed.empty() && (before != local_.end() || after != now.end())) {
+      const bool is_new = before == local_.end() || (after != now.end() && after->first < before->first);
+      changed = (fs::path(what_.source) / (is_new ? after : before)->first).string();
+    }
+    if (!changed.empty())
+      throw failure{printable(changed) + " changed during the upload of its folder"};
   }
 
   void create_directory(const std::string& name) {

@@ -1,5 +1,6 @@
 #include "tools/holdfast/packs/pack_folder.hpp"
 
+#include "tools/holdfast/input/source_file.hpp"
 #include "util/unique_fd.hpp"
 
 #include <algorithm>
@@ -78,7 +79,7 @@ void add_file(std::vector<pack_file>& out, std::size_t& total, const fs::directo
   total += entry.file_size(error);
   if (error || total > most_bytes)
     throw failure{"the files of the pack are more than 64 MiB, at " + entry.path().string()};
-  out.push_back({name, read_bytes(entry.path().string())});
+  out.push_back({name, read_source_file(entry.path().string(), most_bytes)});
 }
 
 bool is_meta_file(const std::string& name) {
