@@ -3,11 +3,13 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/input/source_file.hpp"
+#include "tools/holdfast/keys/key_transfer.hpp"
 #include "tools/holdfast/services/member_client.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "util/base64.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
-#include "util/text_input.hpp"
 #include "util/utf8.hpp"
 
 #include <CLI/CLI.hpp>
@@ -33,6 +35,10 @@ struct key_arguments {
   std::vector<std::string> seal_patterns;
   bool only_revision = false;
   bool decode = false;
+  bool skip_sealed = false;
+  bool skip_ttl = false;
+  bool text_values = false;
+  bool base64_values = false;
   std::string cursor;
   bool wait = false;
   std::string timeout = "60s";
@@ -56,15 +62,21 @@ request key_request(const char* method, const key_arguments& given, query parame
   return what;
 }
 
+std::string read_key_value(context& c, const std::string& file) {
+  try {
+    return read_source_file(file, msg::limit("key-value"), c.warnings());
+  } catch (const source_too_large&) {
+    throw failure{fmt::format("{}: a value has at most {} bytes: use `holdfast files upload` for more",
+                              file == "-" ? "standard input" : printable(file), msg::limit("key-value"))};
+  }
+}
+
 void put_key(context& c, const key_arguments& given) {
   if (given.content.has_value() != given.file.empty())
     throw failure{"give either a VALUE or --file FILE; - is standard input"};
   auto what = key_request("PUT", given);
   const auto file = given.content == "-" ? "-" : given.file;
-  what.body = file.empty() ? *given.content : read_bytes(file);
-  if (what.body->size() > msg::limit("key-value"))
-    throw failure{fmt::format("a value has at most {} bytes: use `holdfast files upload` for more",
-                              msg::limit("key-value"))};
+  what.body = file.empty() ? *given.content : read_key_value(c, file);
   what.content_type = "application/octet-stream";
   if (given.ttl)
     what.parameters.emplace_back("ttl", *given.ttl);
@@ -150,7 +162,7 @@ void watch_keys(context& c, const key_arguments& given) {
   }
 }
 
-std::string directory_changes(const key_arguments& given, const std::string& prefix) {
+std::string directory_changes(context& c, const key_arguments& given, const std::string& prefix) {
   namespace fs = std::filesystem;
   constexpr std::size_t most_bytes = std::size_t{5} << 20; // fits one log entry as base64
   if (!fs::is_directory(given.file))
@@ -168,7 +180,7 @@ std::string directory_changes(const key_arguments& given, const std::string& pre
       continue;
     if (!at->is_regular_file())
       throw failure{at->path().string() + " is not a regular file; nothing was changed"};
-    const auto content = util::read_file(at->path(), msg::limit("key-value"));
+    const auto content = read_key_value(c, at->path());
     bytes += content.size();
     if (bytes > most_bytes || changes.size() == msg::limit("key-changes"))
       throw failure{fmt::format("{} has more than {} files or 5 MiB; nothing was changed", given.file,
@@ -199,7 +211,7 @@ void push_keys(context& c, const key_arguments& given) {
   const auto result = c.server().send("POST", "kv",
                                       msg::json_object()
                                           .text("ReplacePrefix", prefix)
-                                          .raw("Changes", directory_changes(given, prefix))
+                                          .raw("Changes", directory_changes(c, given, prefix))
                                           .take());
   if (given.wait && number(result, "Revision") == 0)
     throw failure{"the keys were stored, but another write has replaced them"};
@@ -221,7 +233,66 @@ void revoke_key(context& c, const key_arguments& given) {
 }
 
 void send_key_transaction(context& c, const key_arguments& given) {
-  c.print(c.server().send("POST", "kv", to_compact(read_argument(given.file))));
+  auto transaction = read_argument(given.file);
+  encode_transaction_values(transaction,
+                            given.text_values     ? value_encoding::text
+                            : given.base64_values ? value_encoding::base64
+                                                  : value_encoding::unspecified,
+                            c.warnings());
+  c.print(c.server().send("POST", "kv", to_compact(transaction)));
+}
+
+void skip_keys(const key_arguments& given, std::map<std::string, key_entry>& keys) {
+  std::erase_if(keys, [&given](const auto& one) {
+    return (given.skip_sealed && one.second.sealed) || (given.skip_ttl && one.second.ttl_ms != 0);
+  });
+}
+
+void export_keys(context& c, const key_arguments& given) {
+  auto snapshot = read_key_snapshot(c.server(), given.key, given.decode);
+  skip_keys(given, snapshot.keys);
+  for (const auto& [key, entry] : snapshot.keys) {
+    if (!entry.bytes)
+      throw failure{printable(key) +
+                    (entry.sealed && !given.decode
+                         ? " is sealed: add --decode to export sealed values in plain text, or --skip-sealed"
+                         : " cannot be exported without the permission get")};
+  }
+  write_key_export(*c.out, snapshot);
+  flush_output(c);
+}
+
+void import_key_file(context& c, const key_arguments& given) {
+  std::map<std::string, key_entry> keys;
+  try {
+    keys = parse_key_export(read_argument(given.file));
+  } catch (const failure& error) {
+    throw failure{std::string(error.what()) + "\nNothing was imported"};
+  }
+  skip_keys(given, keys);
+  c.print(parse_json(json::encode(import_keys(c.server(), keys, c.warnings())), "the summary"));
+}
+
+/// The verbs that take or print a document with several keys.
+void add_key_document_commands(CLI::App& group, context& c, const std::shared_ptr<key_arguments>& given) {
+  auto* txn = group.add_subcommand("txn", "apply changes under conditions, all or nothing");
+  txn->add_option("transaction", given->file, "JSON, YAML, a file or -")->required();
+  txn->add_flag("--text", given->text_values, "Value is text and Base64 is other data, as list prints them");
+  txn->add_flag("--base64", given->base64_values, "Value is base64; the default, but without a warning")
+      ->excludes("--text");
+  txn->callback([&c, given] { send_key_transaction(c, *given); });
+
+  auto* write = group.add_subcommand("export", "print the keys of a prefix as of one revision, for import");
+  write->add_option("prefix", given->key);
+  write->add_flag("--decode", given->decode, "include sealed values, in plain text");
+  write->add_flag("--skip-sealed", given->skip_sealed, "leave out sealed keys")->excludes("--decode");
+  write->callback([&c, given] { export_keys(c, *given); });
+
+  auto* read = group.add_subcommand("import", "store the keys of an export; other keys stay");
+  read->add_option("file", given->file, "the output of export or list: a file or -")->required();
+  read->callback([&c, given] { import_key_file(c, *given); });
+  for (auto* command : {write, read})
+    command->add_flag("--skip-ttl", given->skip_ttl, "leave out keys that have a lifetime, such as locks");
 }
 
 } // namespace
@@ -270,9 +341,7 @@ void add_key_commands(CLI::App& app, context& c) {
       ->allow_extra_args(false);
   push->add_flag("--wait", given->wait, "exit 1 unless the service accepts it on every member");
   push->add_option("--timeout", given->timeout, "for --wait")->capture_default_str();
-  add("txn", "apply changes under conditions, all or nothing", send_key_transaction)
-      ->add_option("transaction", given->file, "JSON, YAML, a file or -")
-      ->required();
+  add_key_document_commands(*group, c, given);
 }
 
 } // namespace holdfast::cli
