@@ -7,11 +7,13 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
 #include "actors/api/keys/key_expiry.hpp"
+#include "actors/api/keys/key_quota.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
+#include "actors/api/system/readiness.hpp"
 #include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -151,6 +153,16 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     co_await exchange->respond(std::move(answer));
     co_return;
   }
+  if (!filled_) {
+    const bool may_proceed = co_await await_builtins(shared_, head);
+    if (!may_proceed) {
+      auto refusal = unavailable(head.method_name, "This node is still starting: try again");
+      refusal.not_done = true;
+      auto answer = to_response(refusal);
+      co_await exchange->respond(std::move(answer));
+      co_return;
+    }
+  }
   if (head.wants_websocket && head.path == "/api/v3/ws" && head.peer_node.empty()) {
     std::shared_ptr<void> owner = self;
     const auto relayed = co_await relay_->hold(std::move(owner));
@@ -199,6 +211,9 @@ awaitable<msg::api_report> api_instance::report() {
   const auto self = shared_from_this();
   msg::api_report out;
   out.health = co_await health_of_api(system_);
+  const auto read = co_await shared_.store.read(msg::consistency::local);
+  if (read.view)
+    report_key_quota(*read.view);
   out.reads = writes_.reads();
   out.write_times = writes_.times().take();
   out.connections = system_.node.http().open;

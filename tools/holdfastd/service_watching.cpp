@@ -1,7 +1,7 @@
 // What the daemon tells those who watch it from outside the API: Prometheus and the service manager.
+#include "actors/api/system/readiness.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
-#include "store/system_secrets.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/service_notify.hpp"
 #include "tools/holdfastd/status_text.hpp"
@@ -124,26 +124,28 @@ void service::feed_watchdog() {
   });
 }
 
-/// A member or standby may need other hosts before it has any users, and those may be started only after this one is ready.
+/// Applies the rule of /health/ready. A member or standby may need other hosts for that, which may be started only after this
+/// one, so it stops waiting after 10 s without progress.
 boost::asio::awaitable<void> service::await_logins() {
   using namespace std::chrono_literals;
   const bool depends_on_others = with_.state.consensus_enabled || with_.pair.paired;
-  const bool becomes_active =
-      !with_.state.consensus_enabled && (!with_.pair.paired || with_.pair.role == msg::standby_role::active);
   auto patience = 10'000ms;
   boost::asio::steady_timer pause(loop_.context());
   for (std::uint64_t applied = 0; !ending_ && somebody_is_notified();) {
-    const auto status = co_await node_client_->status();
+    api::readiness_facts facts;
+    facts.status = co_await node_client_->status();
     const auto read =
         co_await host_.ask().ask(group_.replay(), 1s, msg::read_atom::value, msg::consistency::local);
-    const auto view = read ? read.value->view : nullptr;
+    facts.view = read ? read.value->view : nullptr;
+    if (with_.pair.paired)
+      facts.pair = co_await node_client_->standby_status();
+    facts.routing = routing_->get();
+    facts.place = place_->get();
+    const auto& status = facts.status;
     const bool loaded = status && status->role != "starting";
-    const bool logins =
-        loaded && view && view->count("users") > 0 && view->get(api::secrets_prefix, msg::base_token_secret);
-    const bool active = loaded && !status->active_id.empty() && (!with_.pair.paired || place_->get()->serves);
     if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)
       patience -= 20ms;
-    if ((logins && (active || !becomes_active)) || patience <= 0ms) {
+    if (api::is_ready(facts) || patience <= 0ms) {
       signals_.put(logins_work);
       co_return;
     }

@@ -1,12 +1,11 @@
 #include "actors/api/files/file_client.hpp"
-#include "actors/api/model/model.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/openapi_text.hpp"
+#include "actors/api/system/readiness.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "net/http/http_status.hpp"
 #include "store/enrolment_state.hpp"
-#include "store/system_secrets.hpp"
 
 namespace holdfast::api {
 
@@ -31,32 +30,15 @@ awaitable<net::http_response> get_info(request_context& ctx, system_services& wi
                                     pair.get()));
 }
 
-/// The request that asks disproves a fault of the listener. A faulty `cluster` matters once the routes it has published are outdated.
-bool serves_requests(const std::optional<msg::consensus_status>& status, const system_services& with) {
-  if (!status)
-    return false;
-  auto faulty = status->own.faults.without({msg::part::listener});
-  if (const auto routes = with.shared.routing ? with.shared.routing() : nullptr;
-      routes && (!routes->clustered || routes->active_id == status->active_id))
-    faulty = faulty.without({msg::part::cluster});
-  return msg::duties_of(faulty).has(msg::duty::serve_requests);
-}
-
-/// 200 while this node serves reads of its own; load balancers and scripts ask this.
+/// Load balancers and scripts ask this.
 awaitable<net::http_response> get_ready(request_context&, system_services& with) {
-  const auto view = co_await local_view(with);
-  const auto status = co_await with.node.status();
-  // A fresh node is not ready before there is a user who could log in, and what every endpoint starts with.
-  const bool filled = view != nullptr && view->count("users") > 0 && installed_model().has_builtins(*view);
-  // A leader becomes active a moment after it was elected, and takes no writes before.
-  const bool led = status.has_value() && !status->leader_id.empty();
-  bool ready = filled && led && (status->leader_id != status->node_id || !status->active_id.empty());
-  // A node that was restored makes what signs its tokens anew.
-  ready = ready && (status->members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret));
-  // A standby has no leader. It serves local reads that are worth something while it is in sync.
-  if (const auto pair = co_await pair_status(with); pair && pair->role != msg::standby_role::active)
-    ready = filled && pair->state == msg::sync_state::in_sync;
-  ready = ready && serves_requests(status, with);
+  readiness_facts facts;
+  facts.view = co_await local_view(with);
+  facts.status = co_await with.node.status();
+  facts.pair = co_await pair_status(with);
+  facts.routing = with.shared.routing ? with.shared.routing() : nullptr;
+  facts.place = with.shared.place ? with.shared.place() : nullptr;
+  const bool ready = is_ready(facts);
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);
 }
@@ -67,7 +49,8 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
 awaitable<net::http_response> get_active(request_context&, system_services& with) {
   const auto status = co_await with.node.status();
   const auto place = with.shared.place ? with.shared.place() : nullptr;
-  const bool active = serves_requests(status, with) && !status->active_id.empty() &&
+  const auto routing = with.shared.routing ? with.shared.routing() : nullptr;
+  const bool active = serves_requests(status, routing) && !status->active_id.empty() &&
                       status->active_id == status->node_id && !msg::awaits_enrolment(*with.node.ha_state()) &&
                       (!with.node.facts().joins_unattended || with.node.ha_state()->consensus_enabled) &&
                       (!place || !place->paired || place->serves);

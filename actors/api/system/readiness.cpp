@@ -1,0 +1,72 @@
+#include "actors/api/system/readiness.hpp"
+
+#include "actors/api/access/identity.hpp"
+#include "actors/api/forward/forward_rules.hpp"
+#include "actors/api/model/model.hpp"
+#include "actors/runtime/clock.hpp"
+#include "store/system_secrets.hpp"
+
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+namespace holdfast::api {
+
+namespace {
+
+/// Other nodes get their data from the active one, and must report their state before they have any.
+bool creates_builtins(const services& shared) {
+  const auto routing = shared.routing ? shared.routing() : nullptr;
+  const auto place = shared.place ? shared.place() : nullptr;
+  return (!routing || !routing->clustered || routing->active) && (!place || !place->paired || place->serves);
+}
+
+} // namespace
+
+// The request that asks disproves a fault of the listener. A faulty `cluster` matters once its published routes are outdated.
+bool serves_requests(const std::optional<msg::consensus_status>& status,
+                     const msg::routing_view_ptr& routing) {
+  if (!status)
+    return false;
+  auto faulty = status->own.faults.without({msg::part::listener});
+  if (routing && (!routing->clustered || routing->active_id == status->active_id))
+    faulty = faulty.without({msg::part::cluster});
+  return msg::duties_of(faulty).has(msg::duty::serve_requests);
+}
+
+bool is_ready(const readiness_facts& facts) {
+  const auto& view = facts.view;
+  if (!view || !facts.status || !serves_requests(facts.status, facts.routing) || view->count("users") == 0 ||
+      !installed_model().has_builtins(*view))
+    return false;
+  // A standby has no leader. Its local reads are useful while it is in sync.
+  if (facts.pair && facts.pair->role != msg::standby_role::active)
+    return facts.pair->state == msg::sync_state::in_sync;
+  if (facts.place && facts.place->paired && !facts.place->serves)
+    return false;
+  // A leader becomes active a moment after its election, and takes no writes before.
+  const auto& status = *facts.status;
+  if (status.leader_id.empty() || (status.leader_id == status.node_id && status.active_id.empty()))
+    return false;
+  // A restored node first creates a new secret for its tokens.
+  return status.members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
+}
+
+boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head) {
+  if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/"))
+    co_return true;
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(2);
+  const auto loop = co_await boost::asio::this_coro::executor;
+  runtime::timer pause(loop);
+  while (creates_builtins(shared)) {
+    const auto read = co_await shared.store.read(msg::consistency::local);
+    if (!read.view || installed_model().has_builtins(*read.view)) // the route reports a store that is down
+      break;
+    if (runtime::clock::now() >= deadline)
+      co_return only_reads(head);
+    pause.expires_after(std::chrono::milliseconds(10));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+  co_return true;
+}
+
+} // namespace holdfast::api
