@@ -30,9 +30,22 @@ std::string messages_in(const std::string& body) {
   return out;
 }
 
+/// Before 0.3.0, a node of a pair signs its role but not its certificate, so no credentials can be relayed to it. Empty for
+/// any other member, and while that node does not respond.
+std::string reported_role(const services& shared, const std::string& id) {
+  const auto place = shared.place ? shared.place() : nullptr;
+  if (!place || !place->paired)
+    return {};
+  const auto node = std::ranges::find(place->others, id, &msg::pair_node::id);
+  if (node == place->others.end() || !node->reachable || !node->api_fingerprint.empty())
+    return {};
+  return node->active ? "active" : "passive";
+}
+
 } // namespace
 
 awaitable<void> console_session::keep_relay(relay_ptr one) {
+  std::string role;
   while (!ended_ && !one->gone) {
     auto why = co_await dial(one);
     if (one->socket)
@@ -41,7 +54,10 @@ awaitable<void> console_session::keep_relay(relay_ptr one) {
     one->waiting.clear();
     one->owed = 0;
     one->passing.reset();
-    if (!ended_ && !one->gone && one->away_since_ms == 0)
+    const auto before = std::exchange(role, reported_role(with_.system.shared, one->member.id));
+    if (!role.empty())
+      why = "its release reports no details to the other node of a pair";
+    if (!ended_ && !one->gone && (one->away_since_ms == 0 || role != before))
       set_away(*one, true, why);
     changed_.wake();
     // A member that refuses the credential counts each attempt as a wrong password, and throttles the client's address.
@@ -128,6 +144,7 @@ void console_session::set_away(relay& one, bool away, const std::string& why) {
                msg::json_object()
                    .flag("Away", away)
                    .text("Why", why)
+                   .text("ReportedRole", away ? reported_role(with_.system.shared, one.member.id) : "")
                    .raw("SinceMs", std::to_string(msg::wall_ms()))
                    .take());
 }

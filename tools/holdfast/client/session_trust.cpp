@@ -64,11 +64,16 @@ socket_target session::socket_to(const std::string& endpoint, const std::string&
   // The rule for a first sight does not hold here: a server that did not answer the session was never seen.
   const bool named = place_of(endpoint) == place_of(home_) &&
                      (!settings_.fingerprints.empty() || !settings_.ca_file.empty());
-  auto says = [config = settings_, known = known_, named, endpoint, told](const std::string& shown,
-                                                                          const std::string& authority) {
-    return !named && !told.empty() && shown == told
-               ? std::string{}
-               : refusal_of(config, known, named, endpoint, shown, authority);
+  // The cluster reports no certificate for an older node of a pair, so only a pin for that address can verify it.
+  const bool unreported = told.empty() && place_of(endpoint) != place_of(home_);
+  auto says = [config = settings_, known = known_, pinned = unreported ? memory_.load(endpoint) : known_node{},
+               named, unreported, endpoint, told](const std::string& shown, const std::string& authority) {
+    if (!named && ((!told.empty() && shown == told) || pinned.believes(shown)))
+      return std::string{};
+    auto why = refusal_of(config, known, named, endpoint, shown, authority);
+    if (!why.empty() && unreported && !pinned.met())
+      why = "its certificate is not known here; `holdfast -E " + endpoint + " info check` pins it";
+    return why;
   };
   return {endpoint, std::move(what), settings_.insecure ? "" : settings_.ca_file, std::move(says)};
 }

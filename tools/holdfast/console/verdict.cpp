@@ -57,8 +57,11 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
   return out;
 }
 
-/// Release 0.1.0 has no console, so only the others can report on such a member. Null if none is linked to it.
+/// Release 0.1.0 has no console, and in a pair that of 0.2.0 cannot be relayed, so only the others can report on such a member.
+/// Null if none is in contact with it.
 const member* witness_of(const model& seen, const member& one) {
+  if (!reported_role(one).empty())
+    return seen.find(seen.hello().text("Node"));
   for (const auto& other : seen.members()) {
     for (const auto& link : other.links) {
       if (seen.answers(other) && link->text("Peer") == one.id && link->flag("Up") &&
@@ -84,6 +87,10 @@ bool votes_now(const model& seen, const member& one, const member* active) {
 }
 
 } // namespace
+
+const std::string& reported_role(const member& one) {
+  return or_empty(one.away).text("ReportedRole");
+}
 
 bool is_up_without_console(const model& seen, const member& one) {
   return !seen.answers(one) && witness_of(seen, one) != nullptr;
@@ -142,7 +149,8 @@ verdict judge(const model& seen) {
   }
   for (const auto& one : seen.members()) {
     const auto* witness = out.active == nullptr ? witness_of(seen, one) : nullptr;
-    if (witness != nullptr && or_empty(witness->node).text("ActiveID") == one.id)
+    if (witness != nullptr && 
+        (or_empty(witness->node).text("ActiveID") == one.id || reported_role(one) == "active"))
       out.active = &one;
   }
   const auto voting = std::count_if(seen.members().begin(), seen.members().end(),

@@ -26,7 +26,9 @@ struct verdict {
 
 [[nodiscard]] verdict judge(const model& seen);
 
-/// Whether a member that has no console (release 0.1.0) is up, according to another member.
+/// "active" or "passive" for a node of a pair that responds to the relay, but whose stream cannot be relayed. Otherwise empty.
+[[nodiscard]] const std::string& reported_role(const member& one);
+/// Whether a member whose release provides no stream here is up, according to another member.
 [[nodiscard]] bool is_up_without_console(const model& seen, const member& one);
 
 /// The line with the Faults and LostDuties of a member: its own, or else that of a member which hears it. Null: none is current.

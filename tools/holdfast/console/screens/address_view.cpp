@@ -124,6 +124,9 @@ cell address_summary(const scene& now) {
   }
   if (address.empty())
     return {};
+  if (const auto* active = now.judged.active;
+      holders.empty() && active != nullptr && is_up_without_console(now.seen, *active))
+    return {address + " belongs to " + active->name + ", whose release reports no details"};
   if (holders.empty())
     return {address + " is held by NO reachable member", 0, tone::bad};
   return {fmt::format("{} {}, {}", address, fmt::join(holders, " AND "),

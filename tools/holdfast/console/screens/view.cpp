@@ -51,7 +51,10 @@ row member_row(const scene& now, const member& one) {
   if (now.seen.answers(one))
     return out;
   if (is_up_without_console(now.seen, one)) {
-    out.cells.push_back(cell{"up; release 0.1.0 reports no details", 0, tone::faint});
+    const auto& role = reported_role(one);
+    out.cells.push_back(cell{role.empty() ? "up; release 0.1.0 reports no details"
+                                          : role + "; its older release reports no details",
+                             0, tone::faint});
     return out;
   }
   if (is_up_without_api(now.seen, one)) {
