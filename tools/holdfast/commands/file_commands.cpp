@@ -201,6 +201,7 @@ struct missing_files {
   std::uint64_t names = 0;
   std::uint64_t bytes = 0;
   std::string unheard; ///< a member that nothing is known of
+  std::string behind;  ///< a member that lacks the newest names, or has not confirmed their content
   std::string lost;    ///< names whose content nobody has: to wait for them is in vain
   std::set<std::string> listed; ///< the members that have been counted
 };
@@ -221,24 +222,64 @@ void count_missing(const value& told, bool all, missing_files& out) {
   });
 }
 
-/// The nodes of a pair report only their own files, so each of the others is asked.
-void count_unlisted(context& c, missing_files& out) {
-  document peers{rapidjson::kArrayType};
-  try {
-    peers = c.server().members();
-  } catch (const failure&) { // the list needs another permission
+constexpr const char* unknown_node = "(unknown): this node has not heard of the other node of its pair";
+
+bool is_in_pair(session& node) {
+  request what;
+  what.path = "system/standby";
+  const reply response = node.call_any(std::move(what));
+  if (http_status::is_error(response.status) && response.status != http_status::not_found)
+    throw error_answer{response};
+  return response.status == http_status::ok && flag(parse_json(response.body, "the response"), "Paired");
+}
+
+std::uint64_t applied_index_of(session& node) {
+  return number(node.get("system/consensus/health"), "AppliedIndex");
+}
+
+/// The nodes of a pair report only their own files, so each of the others is asked. A node misses none of the files whose names
+/// it has not received, so each must also have applied the log up to `target`. The first call sets that.
+void count_unlisted(context& c, std::optional<std::uint64_t>& target, missing_files& out) {
+  const document peers = c.server().members();
+  if (!peers.IsArray() || peers.Size() < 2) {
+    if (is_in_pair(c.server()))
+      out.unheard = unknown_node;
+    return;
   }
+  const auto own_id = *out.listed.begin();
+  std::map<std::string, std::uint64_t> reached{{own_id, applied_index_of(c.server())}};
+  const bool is_active = std::any_of(peers.Begin(), peers.End(), [&own_id](const value& peer) {
+    return text(peer, "ConsensusID") == own_id && !flag(peer, "Passive");
+  });
   for (const auto& peer : peers.GetArray()) {
     const auto id = text(peer, "ConsensusID");
-    if (out.listed.contains(id))
+    if (id == own_id)
       continue;
     try {
-      count_missing(session_with(c, peer, std::chrono::seconds(3))->get(files_status_path), false, out);
+      const auto node = session_with(c, peer, std::chrono::seconds(3));
+      const auto applied = applied_index_of(*node);
+      count_missing(node->get(files_status_path), false, out);
+      if (out.listed.contains(id)) // a balancer may have chosen another node
+        reached[id] = applied;
     } catch (const failure&) {
     }
-    // A node behind a balancer cannot be asked. The connected node knows at least whether its file root works.
-    if (!out.listed.contains(id) && (flag(peer, "Offline") || number(peer, "LastArtifactCommitHandled") == 0))
+    if (reached.contains(id))
+      continue;
+    // A standby acknowledges to the active node the index up to which it has all content.
+    if (const auto handled = number(peer, "LastArtifactCommitHandled");
+        is_active && handled != 0 && !flag(peer, "Offline"))
+      reached[id] = handled;
+    else
       out.unheard = id;
+  }
+  if (!target && (is_active || out.unheard.empty())) {
+    target = 0;
+    for (const auto& [id, index] : reached)
+      target = std::max(*target, index);
+  }
+  for (const auto& [id, index] : reached) {
+    if (index < target.value_or(0))
+      out.behind = id;
   }
 }
 
@@ -268,14 +309,16 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   const auto end =
       limit.empty() ? clock::time_point::max() : clock::now() + std::chrono::milliseconds{duration_ms(limit)};
   std::uint64_t most = 0;
+  std::optional<std::uint64_t> target;
   progress_bar bar{c.config.person.show, "files", std::nullopt};
   for (;;) {
     missing_files now;
     count_missing(c.server().get(files_status_path), all, now);
     if (all && now.listed.size() == 1)
-      count_unlisted(c, now);
-    const auto unplaced = now.names == 0 && now.unheard.empty() ? tree_error(c, all) : "";
-    if (now.names == 0 && now.unheard.empty() && unplaced.empty())
+      count_unlisted(c, target, now);
+    const bool complete = now.names == 0 && now.unheard.empty() && now.behind.empty();
+    const auto unplaced = complete ? tree_error(c, all) : "";
+    if (complete && unplaced.empty())
       return;
     if (!unplaced.empty() && (limit.empty() || clock::now() > end))
       throw failure{unplaced};
@@ -285,10 +328,12 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
     most = std::max(most, now.bytes);
     bar.expect(most);
     bar.at(most - now.bytes);
+    if (clock::now() > end && now.names != 0)
+      throw failure{std::to_string(now.names) + " files are still missing, " + std::to_string(now.bytes) +
+                    " bytes"};
     if (clock::now() > end)
-      throw failure{now.names == 0 ? "no status from member " + now.unheard
-                                   : std::to_string(now.names) + " files are still missing, " +
-                                         std::to_string(now.bytes) + " bytes"};
+      throw failure{now.unheard.empty() ? "member " + now.behind + " has not caught up: see holdfast status"
+                                        : "no status from member " + now.unheard};
     c.server().pause(between_looks);
   }
 }
