@@ -65,6 +65,7 @@ public:
     std::shared_ptr<const runtime::published<msg::ha_state_ptr>> ha_state;
     std::shared_ptr<const runtime::published<msg::cluster_snapshot_ptr>> snapshot;
     bool needs_license = false;
+    std::function<std::string()> life_cycle; ///< may be empty
     std::function<node_figures()> figures; ///< may be empty
     certificate_files files;
     std::shared_ptr<net::served_certificates> certificates;
@@ -92,6 +93,7 @@ public:
   boost::asio::awaitable<bool> clean_log() override;
   void offer_stream(msg::stream_offer offer) override;
   msg::member_trust_status member_trust() const override { return parts_.snapshot->get()->trust; }
+  std::string life_cycle() const override { return parts_.life_cycle ? parts_.life_cycle() : ""; }
   node_figures figures() const override { return parts_.figures ? parts_.figures() : node_figures{}; }
   msg::ha_state_ptr ha_state() const override { return parts_.ha_state->get(); }
   boost::asio::awaitable<std::optional<msg::license_facts>> license(msg::view_ptr view) override;

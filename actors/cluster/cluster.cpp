@@ -163,8 +163,10 @@ awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
   try {
     if (known_.closed)
       out = refused(outcome::unavailable, "the node is shutting down");
+    else if (auto refusal = life_.admit(call))
+      out = std::move(*refusal);
     else
-      out = co_await std::visit(hand, std::move(call));
+      out = co_await life_.conclude(name, std::visit(hand, std::move(call)));
   } catch (const std::exception& failure) {
     runtime::rethrow_cancellation(failure);
     msg::log_line("cluster_call").with("verb", name).with("reason", failure.what()).error();

@@ -120,7 +120,8 @@ private:
   copies copies_{tools_};
   backup_care backups_{tools_};
   trust_watch trust_watch_{tools_};
-  routing routing_{tools_, links_, trust_watch_, backups_};
+  life_cycle life_{tools_, [this] { return shared_from_this(); }};
+  routing routing_{tools_, links_, trust_watch_, backups_, life_};
   trust_exchange trust_{tools_};
   removal removal_{tools_, records_, held_};
   hand_over hand_over_{tools_, held_};

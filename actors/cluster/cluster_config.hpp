@@ -1,6 +1,7 @@
 // What the daemon gives the cluster to work with, and what was loaded for it at the start.
 #pragma once
 
+#include "actors/cluster/lifecycle/life_memory.hpp"
 #include "actors/runtime/asker.hpp"
 #include "actors/runtime/published.hpp"
 #include "actors/runtime/shared/group_snapshot.hpp"
@@ -120,6 +121,7 @@ struct cluster_config {
   };
   /// Names what users have stored; empty on a fresh node.
   std::function<std::string(const msg::object_view&)> user_data;
+  std::shared_ptr<life_memory> life_cycle_memory = std::make_shared<life_memory>();
 };
 
 } // namespace holdfast::cluster

@@ -2,6 +2,7 @@ cluster_sources = files('cluster.cpp', 'cluster_actor.cpp', 'enrolment/admission
   'enrolment/cluster_proof.cpp', 'enrolment/enrolment.cpp',
   'enrolment/enrolment_rules.cpp', 'enrolment/join.cpp', 'enrolment/join_moves.cpp', 'enrolment/join_tickets.cpp',
   'enrolment/reach_trial.cpp', 'enrolment/renewal.cpp', 'entitlement.cpp', 'entitlement_check.cpp', 'format_gate.cpp',
+  'lifecycle/life_cycle.cpp', 'lifecycle/life_rules.cpp',
   'hand_over.cpp', 'known_facts.cpp', 'member_calls.cpp', 'member_client.cpp', 'member_links.cpp',
   'operation/address_change.cpp', 'operation/backup_turn.cpp', 'operation/departure.cpp',
   'operation/dissolution.cpp', 'operation/own_addresses.cpp', 'operation/priorities.cpp',

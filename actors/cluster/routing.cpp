@@ -10,6 +10,15 @@
 
 namespace holdfast::cluster {
 
+/// A removed node shows only itself: its list is stale, and clients must not take it for a part of that cluster.
+std::vector<msg::routed_member> routing::shown_members() const {
+  if (!life_.is_removed())
+    return known_members(known_, config_);
+  const auto& own = *known_.state;
+  return {{own.consensus_id, name_of_member(own.consensus_id, known_, config_), known_.own_raft_id(),
+           own.api_url, config_.api_fingerprint(), own.observer, false}};
+}
+
 void routing::show() {
   if (!config_.routing || known_.closed)
     return;
@@ -20,8 +29,8 @@ void routing::show() {
   now->disk_full = known_.role.disk_full || known_.role.deletions_only;
   if (const auto own = net::parse_endpoint(known_.state->local_addr()))
     now->own_ip = own->address;
+  now->removed = life_.is_removed();
   if (known_.members()) {
-    now->removed = known_.members()->removed || known_.told_out;
     now->joint = known_.members()->joint;
     for (const auto& member : known_.members()->members) {
       now->members.insert(to_string(member.id));
@@ -48,8 +57,10 @@ void routing::show() {
     now->known.push_back(
         {node.id, node.name, {}, node.api_url, node.api_fingerprint, node.observer, node.active});
   if (now->known.empty())
-    now->known = known_members(known_, config_);
-  if (now->clustered) {
+    now->known = shown_members();
+  if (now->removed) {
+    journalled_.clear();
+  } else if (now->clustered) {
     journal_members(now->known);
     journal_active(now->active_id);
   }

@@ -1,6 +1,7 @@
 // Tells the API how this node stands: who is active, and how to reach it. Loop thread only.
 #pragma once
 
+#include "actors/cluster/lifecycle/life_cycle.hpp"
 #include "actors/cluster/member_links.hpp"
 #include "actors/cluster/upkeep/backup_care.hpp"
 #include "actors/cluster/upkeep/trust_watch.hpp"
@@ -11,8 +12,8 @@ namespace holdfast::cluster {
 class routing : cluster_part {
 public:
   routing(const cluster_tools& with, const member_links& links, const trust_watch& trust,
-          const backup_care& backups)
-      : cluster_part(with), links_(links), trust_(trust), backups_(backups) {}
+          const backup_care& backups, life_cycle& life)
+      : cluster_part(with), links_(links), trust_(trust), backups_(backups), life_(life) {}
 
   /// The cluster_snapshot. show() does this too.
   void publish() const;
@@ -22,6 +23,7 @@ public:
 private:
   [[nodiscard]] msg::member_row row_of(const msg::member_info& member) const;
   [[nodiscard]] msg::member_health health_facts() const;
+  [[nodiscard]] std::vector<msg::routed_member> shown_members() const;
   void note_active(const msg::routing_view& before, const msg::routing_view& now);
   void journal_members(const std::vector<msg::routed_member>& now);
   void journal_active(const std::string& active_id);
@@ -29,6 +31,7 @@ private:
   const member_links& links_;
   const trust_watch& trust_;
   const backup_care& backups_;
+  life_cycle& life_;
   net::log_limiter replication_lines_{std::chrono::seconds(1)};
   std::vector<msg::routed_member> journalled_;
   std::string active_; ///< ConsensusID of the last one that was active

@@ -58,7 +58,7 @@ msg::member_health routing::health_facts() const {
     out.backup_age_s = (now_ms - std::min(now_ms, known_.backup_made_ms)) / 1000;
   out.vote_waits = known_.vote_waits;
   trust_.write_health(out);
-  for (const auto& member : known_members(known_, config_)) {
+  for (const auto& member : shown_members()) {
     msg::peer_health row{member.consensus_id, member.name, member.api_url, member.observer, member.votes};
     row.raft_id = member.raft_id;
     const auto link = known_.protocols.find(member.raft_id);
@@ -79,6 +79,7 @@ msg::member_health routing::health_facts() const {
 void routing::publish() const {
   if (known_.closed)
     return;
+  life_.observe();
   const auto previous = config_.snapshot->get();
   auto next = std::make_shared<msg::cluster_snapshot>();
   for (const auto& node : pair_nodes(known_, config_)) {
@@ -99,11 +100,14 @@ void routing::publish() const {
   const auto add_id = [&](const std::string& raft_id) {
     next->consensus_ids[raft_id] = known_.to_consensus_id(raft_id);
   };
-  if (known_.members()) {
+  next->removed = life_.is_removed();
+  if (known_.members())
     add_id(known_.own_raft_id());
-    next->removed = known_.members()->removed;
-  }
-  if (known_.members() && next->rows.empty()) {
+  if (known_.members() && next->removed) {
+    auto own = row_of({known_.members()->self, known_.state->consensus_addr, false, known_.state->observer});
+    own.api_fingerprint = config_.api_fingerprint(); // the record may name the former cluster's certificate
+    next->rows.emplace_back(known_.own_raft_id(), std::move(own));
+  } else if (known_.members() && next->rows.empty()) {
     for (const auto& member : known_.members()->members)
       next->rows.emplace_back(to_string(member.id), row_of(member));
   }

@@ -50,6 +50,7 @@ struct role_memory {
   raft::cluster_id cluster; ///< in which it was
   std::string last_cause;
   msg::role_preferences preferences;
+  raft::node_id removed; ///< this node's ID once its removal is committed; the daemon restores it from the disk
 };
 
 struct consensus_config {

@@ -291,6 +291,8 @@ msg::member_health health_report(const health_inputs& from) {
   out.unresponsive = unresponsive_actors(from);
   out.able = own_capability(from);
   out.consensus = consensus_report(from, from.consensus.value_or(msg::consensus_status{}));
+  if (from.cluster->removed) // consensus knows only of a committed removal
+    out.consensus.role = "removed";
   if (from.consensus && !from.consensus->node_id.empty())
     add_digests(*from.consensus, out);
   out.log_responds = from.log.has_value();

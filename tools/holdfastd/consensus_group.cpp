@@ -2,6 +2,7 @@
 
 #include "actors/replay/log/log_adoption.hpp"
 #include "actors/replay/log/log_cutting.hpp"
+#include "nodefiles/life_files.hpp"
 #include "nodefiles/tree_backup.hpp"
 #include "util/log_line.hpp"
 
@@ -88,6 +89,10 @@ msg::group_head_actor consensus_group::start_head() {
     sink_.aim(sink);
     return sink;
   }
+  const auto& root = setup_.data.base_root;
+  if (const auto id = cluster::stored_raft_id(root);
+      cluster::load_removal(root, id) == cluster::removal_level::confirmed)
+    setup_.consensus.memory->removed = raft::parse_node_id(id).value_or(raft::node_id{});
   auto consensus_config = setup_.consensus;
   consensus_config.seed = fresh_seed();
   return consensus::start_consensus(system_, std::move(card), std::move(consensus_config));

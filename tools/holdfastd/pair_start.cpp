@@ -1,5 +1,7 @@
 #include "pair_start.hpp"
 
+#include "actors/api/access/identity.hpp"
+#include "actors/api/rebar/content/user_data.hpp"
 #include "actors/standby/roles/presence.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/sink/first_contact.hpp"
@@ -7,13 +9,14 @@
 #include "nodefiles/tree_backup.hpp"
 #include "store/enrolment_state.hpp"
 #include "store/entry_kinds.hpp"
-#include "store/file_records.hpp"
+#include "store/object_store.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 #include "util/paths.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
+#include <raft/types.hpp>
 #include <wal/log.hpp>
 #include <wal/meta_pair.hpp>
 
@@ -32,12 +35,17 @@ std::optional<msg::fatal_report> as_disk_failure(const std::string& error) {
   return msg::fatal_report{msg::exit_code::failed, error, "check the disk of the base root"};
 }
 
-bool is_user_change(const msg::transaction& tx) {
-  const bool by_user = !tx.principal.empty() && tx.principal != "system";
-  return std::ranges::any_of(tx.mutations, [by_user](const msg::mutation& one) {
-    return !msg::public_name(one.prefix).empty() ||
-           (by_user && one.prefix != "users" && !one.prefix.starts_with('_'));
-  });
+/// False if the entry cannot be replayed. Only transactions and format changes affect what the store holds.
+bool replay_entry(replay::object_store& store, const wal::record& record) {
+  if (record.kind < raft::first_application_kind)
+    return true;
+  auto decoded = msg::decode_entry(record.kind, record.payload);
+  if (decoded.error != msg::codec_error::none)
+    return false;
+  if (auto* transaction = std::get_if<msg::transaction>(&decoded.command))
+    store.apply(record.index.value, std::move(*transaction));
+  const auto* gate = std::get_if<msg::version_gate>(&decoded.command);
+  return gate == nullptr || store.apply(record.index.value, *gate);
 }
 
 /// False for a node that was only installed and given its accounts. True when in doubt.
@@ -50,18 +58,29 @@ bool has_user_data(const base_layout& layout) {
   auto opened = wal::log::open(wal::posix_file_system(), layout.wal, {}, meta->hint);
   if (!opened || opened->report.rotten() || opened->instance->first_index().value > 1)
     return true;
+  replay::object_store store;
   for (std::uint64_t next = 1; next <= opened->instance->last_index().value;) {
     const auto records = opened->instance->read({next}, longest_start_file);
     if (!records || records->empty())
       return true;
     for (const auto& record : *records) {
-      if (record.kind == static_cast<std::uint8_t>(msg::entry_kind::command) &&
-          is_user_change(msg::decode_transaction(record.payload).tx))
+      if (!replay_entry(store, record))
         return true;
     }
     next += records->size();
   }
-  return false;
+  const auto kinds = api::kinds_with_user_data(*store.snapshot());
+  return !kinds.empty() && kinds != api::users_prefix;
+}
+
+/// The next start takes its settings from the options, as a first start does.
+cluster::io_error delete_settings(const base_layout& layout) {
+  for (const auto& path : {layout.root + "/ha-state.json", layout.raft + "/ha-state.copy"}) {
+    if (auto error = cluster::remove_state_file(cluster::real_files(), path); !error.empty())
+      return error;
+  }
+  const auto error = cluster::sync_state_directory(cluster::real_files(), layout.root);
+  return error.empty() ? cluster::sync_state_directory(cluster::real_files(), layout.raft) : error;
 }
 
 class pair_start {
@@ -203,18 +222,21 @@ std::optional<msg::fatal_report> finish_reset(const base_layout& layout) {
   const auto backup = intent->substr(0, intent->find('\n'));
   const auto parsed = msg::parse_ha_state(std::string_view(*intent).substr(backup.size()));
   const auto* next = std::get_if<msg::parsed_ha_state>(&parsed);
-  if (next == nullptr)
+  const bool to_fresh = *intent == backup; // `ha reset` gives no settings
+  if (backup.empty() || (next == nullptr && !to_fresh))
     return as_disk_failure(layout.raft + "/reset is corrupt");
   error = cluster::move_to_backup(layout.root, layout.wal, backup);
   if (error.empty())
     error = cluster::put_tree_away(layout.tftpboot, layout.root + "/" + backup);
   if (!error.empty())
     return as_disk_failure(error);
-  for (const auto* name : {"/standby.json", "/member.key", "/former-url"}) {
+  for (const auto* name :
+       {"/standby.json", "/member.key", "/former-url", "/members.json", "/restored", "/drain.json"}) {
     if (std::filesystem::exists(layout.raft + name))
       std::filesystem::rename(layout.raft + name, layout.root + "/" + backup + "/raft" + name);
   }
-  error = cluster::ha_state_store(cluster::real_files(), layout.root).save(next->state);
+  error = to_fresh ? delete_settings(layout)
+                   : cluster::ha_state_store(cluster::real_files(), layout.root).save(next->state);
   if (error.empty())
     error = cluster::remove_state_file(cluster::real_files(), layout.raft + "/reset");
   if (error.empty())

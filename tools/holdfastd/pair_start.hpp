@@ -1,7 +1,8 @@
 // Keeps a node from starting as a second active node, or under the identity of the node that it was cloned from. Blocking.
 //
 //   raft/former-url  this node's API URL before its address last changed
-//   raft/reset       a reset in progress: the folder for the old data on the first line, then the new ha-state.json
+//   raft/reset       a reset in progress: the folder for the old data on the first line, then the new ha-state.json.
+//                    `holdfast ha reset` writes only the folder: the node then starts fresh
 #pragma once
 
 #include "nodefiles/ha_state_store.hpp"

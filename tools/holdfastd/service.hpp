@@ -149,6 +149,7 @@ private:
       std::make_shared<net::served_certificates>(with_.certificate, cluster_tls_, settings_.tls13_only);
   std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> cluster_snapshot_ =
       std::make_shared<runtime::published<msg::cluster_snapshot_ptr>>();
+  std::shared_ptr<cluster::life_memory> life_memory_ = std::make_shared<cluster::life_memory>();
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::listener_probe> probe_;

@@ -76,6 +76,7 @@ cluster::cluster_config service::make_cluster_config() {
   config.join_token_file = settings_.ha_join_token_file;
   config.listen_for = std::bind_front(&service::listen_for, this);
   config.user_data = api::kinds_with_user_data;
+  config.life_cycle_memory = life_memory_;
   return config;
 }
 

@@ -230,6 +230,7 @@ void console_session::follow_members() {
                    .number("Schema", 1)
                    .text("Version", with_.system.node.facts().version)
                    .text("Cluster", state->ha_id)
+                   .text("LifeCycle", with_.system.node.life_cycle())
                    .text("You", who_->name())
                    .flag("MayControl", who_->superuser())
                    .flag("DefaultPassword", with_.system.default_password)

@@ -127,7 +127,10 @@ awaitable<net::http_response> get_peers(request_context&, system_services& with)
 }
 
 awaitable<net::http_response> get_state(request_context&, system_services& with) {
-  co_return json_response(state_json(with.node.facts(), *with.node.ha_state()));
+  auto state = *with.node.ha_state();
+  if (const auto name = with.node.life_cycle(); !name.empty())
+    state.unknown.emplace_back("LifeCycle", json::quoted(name));
+  co_return json_response(state_json(with.node.facts(), std::move(state)));
 }
 
 awaitable<net::http_response> get_fullstate(request_context&, system_services& with) {
@@ -254,6 +257,9 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
                  http_status::unprocessable_content);
   const std::uint32_t seconds = given->GetUint();
   const auto state = with.node.ha_state();
+  if (with.node.life_cycle() == "removed")
+    throw refuse("This node was removed from the cluster and has no role: run this command on a member",
+                 http_status::conflict);
   if (!state->consensus_enabled)
     throw refuse("This node is not in a cluster: no other node can take its role", http_status::conflict);
   const auto why = co_await with.node.drain(seconds);

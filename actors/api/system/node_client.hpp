@@ -98,6 +98,8 @@ public:
   [[nodiscard]] virtual node_figures figures() const { return {}; }
   /// On the active node: replaces the trust root. Answered when that is done, or after 15 s.
   virtual boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order) { co_return no_rotation(); }
+  /// The name of this node's life cycle state; empty: not known.
+  [[nodiscard]] virtual std::string life_cycle() const { return {}; }
   /// Never null.
   [[nodiscard]] virtual msg::ha_state_ptr ha_state() const = 0;
   /// How the entitlement in that view stands (LIC-05). Nothing on a node that asks for none.

@@ -1,4 +1,5 @@
 #include "findings/findings_parts.hpp"
+#include "findings/findings_removal.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -205,8 +206,11 @@ private:
           fmt::format(
               "no quorum: {} of {} voting members are reachable, {} are needed; writes are unavailable",
               answering, voters, voters / 2 + 1),
-          "bring members back, or use the side of the partition that has quorum; if a majority is "
-          "permanently lost, stop the remaining members and run on one of them: holdfast system ha recover");
+          members_.front().own_view && members_.front().health.joining
+              ? "bring members back; this node has not finished joining, so it cannot replace them"
+              : "bring members back, or use the side of the partition that has quorum; if a majority is "
+                "permanently lost, stop the remaining members and run on one of them: holdfast system ha "
+                "recover");
     else if (active.empty())
       add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
           "wait a few seconds; if this persists, check the leader's log for the reason");
@@ -384,8 +388,11 @@ std::string to_string(severity how) {
 }
 
 std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s) {
-  const auto known = with_digests(members);
-  return examination{known, now_s}.run();
+  auto known = with_digests(members);
+  auto found = take_removed(known);
+  if (found.empty() || !known.empty())
+    std::ranges::move(examination{known, now_s}.run(), std::back_inserter(found));
+  return found;
 }
 
 std::string name_of(const std::vector<examined_member>& members, const std::string& id) {

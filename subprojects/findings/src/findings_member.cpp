@@ -75,7 +75,8 @@ private:
     const auto& role = health_.consensus.role;
     if (role == "learner" || health_.joining)
       add("member-joining", severity::note, "is still catching up and has no vote",
-          "wait; its log shows the progress");
+          "wait; its log shows the progress. If the cluster is permanently gone, stop its daemon and run: "
+          "holdfast ha reset");
     else if (role == "recovering" && health_.copied)
       add("member-recovering", severity::warning,
           "runs on an older copy of its data; it cannot vote until the cluster has verified its log",

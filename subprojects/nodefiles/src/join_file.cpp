@@ -22,8 +22,8 @@ constexpr std::string_view join_name = "join.json";
 constexpr std::string_view member_name = "member.json";
 constexpr std::array<std::string_view, 3> phase_names{"prepared", "moving", "waiting"};
 /// What belongs to one life in one cluster; ha-state.copy and join.json belong to the node.
-constexpr std::array<std::string_view, 5> metadata_names{"meta.0", "meta.1", "member.json",
-                                                         "state_repairs.json", "certificate.json"};
+constexpr std::array<std::string_view, 6> metadata_names{
+    "meta.0", "meta.1", "member.json", "state_repairs.json", "certificate.json", "removed.json"};
 
 std::string raft_of(const std::string& root) {
   return root + "/raft";

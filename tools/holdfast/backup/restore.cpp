@@ -18,6 +18,7 @@
 #include "tools/holdfast/backup/restore_point.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
+#include "nodefiles/life_files.hpp"
 #include "util/paths.hpp"
 
 #include <raft/codec.hpp>
@@ -271,6 +272,8 @@ public:
     // The daemon's own modes, so that a TFTP server can reach the files.
     fs::permissions(path_ + "/tftpboot", fs::perms{0755});
     fs::permissions(path_, fs::perms{0751});
+    if (const auto error = cluster::mark_restored(path_, true); !error.empty())
+      throw failure{error};
     sync_disk_of(path_);
     write_identity(path_, end_, node_);
     finished_ = true;

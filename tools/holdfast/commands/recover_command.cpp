@@ -2,9 +2,16 @@
 // the daemon must not run on that base root, which the instance lock sees to.
 #include "tools/holdfast/commands/commands.hpp"
 
+#include "crypto/random.hpp"
+#include "nodefiles/damaged_log.hpp"
+#include "nodefiles/life_files.hpp"
 #include "nodefiles/lone_survivor.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/recovery/reset_command.hpp"
+#include "util/address_map.hpp"
+#include "util/json_text.hpp"
 #include "util/paths.hpp"
 
 #include <fmt/format.h>
@@ -54,8 +61,67 @@ std::string missing_files_report(const std::string& wal, const std::string& file
          "Another survivor or a backup may have the last copy. Upload them from there after the recovery.\n";
 }
 
-void recover(const std::string& base_root, const std::string& wal, const std::string& file_root,
-             std::ostream& out) {
+struct peer_reports {
+  bool removed = false;
+  std::string running; ///< URLs of the members that run and still count this node in
+};
+
+/// A node that was removed while it was stopped has no record of it. The first step of the trust exchange needs no login,
+/// and its response is not verified here, because it can only stop the command.
+peer_reports ask_former_peers(context& c, const std::string& root, const msg::ha_state& state) {
+  peer_reports out;
+  for (const auto& peer : cluster::load_seeds(cluster::real_files(), root)) {
+    const auto url = net::map_address(state.renumbering, peer.api_url);
+    if (url.empty())
+      continue;
+    settings there;
+    there.endpoints = {url};
+    there.token = "none";
+    there.insecure = true;
+    there.person = c.config.person;
+    there.time_limit = std::chrono::seconds(2);
+    const auto body = msg::json_object()
+                          .text("RaftID", cluster::stored_raft_id(root))
+                          .text("Nonce", net::random_hex(16))
+                          .take();
+    try {
+      const auto response = session(there, c.make_transport()).send("POST", "system/consensus/trust", body);
+      if (flag(response, "Removed"))
+        out.removed = true;
+      else
+        out.running += " " + printable(url);
+    } catch (const failure&) {
+      continue; // gone, or no longer in this cluster
+    }
+  }
+  return out;
+}
+
+/// Refuses a removed node. Returns the warnings that precede the confirmation.
+std::string check_membership(context& c, const std::string& root, const msg::ha_state& state) {
+  if (std::filesystem::exists(root + "/raft/reset"))
+    throw failure{"this node is being reset: start its daemon. Nothing was changed"};
+  const bool recorded =
+      cluster::load_removal(root, cluster::stored_raft_id(root)) != cluster::removal_level::none;
+  const auto peers = recorded ? peer_reports{} : ask_former_peers(c, root, state);
+  if (!recorded && !peers.removed)
+    return peers.running.empty()
+               ? ""
+               : "WARNING: other members are running:" + peers.running +
+                     "\nIf they have a quorum, start this member instead. Otherwise stop them first.\n\n";
+  const auto danger =
+      fmt::format("this node was removed from the cluster {}, which continued without it. Recovering it "
+                  "creates a second cluster with old data and the same address, {}",
+                  printable(state.ha_id), printable(state.virt_addr));
+  if (!c.config.force)
+    throw failure{danger + ". Nothing was changed. To use this node again, start it and run holdfast ha join "
+                           "TOKEN --yes, or run holdfast ha reset. Only if that cluster is permanently gone "
+                           "and has no backup, add --force"};
+  return "WARNING: " + danger + ".\nContinue only if that cluster is permanently gone.\n\n";
+}
+
+void recover(context& c, const std::string& base_root, const std::string& wal, const std::string& file_root) {
+  auto& out = *c.out;
   const auto root = util::directory_path(base_root).string();
   check_owner(root);
   std::string error;
@@ -64,6 +130,7 @@ void recover(const std::string& base_root, const std::string& wal, const std::st
   if (!survivor)
     throw failure{error + ". Nothing was changed."};
   const auto& state = survivor->state();
+  out << check_membership(c, root, state);
   const auto files = missing_files_report(wal.empty() ? root + "/wal" : wal,
                                           file_root.empty() ? root + "/tftpboot" : file_root);
   out << fmt::format(
@@ -82,7 +149,10 @@ void recover(const std::string& base_root, const std::string& wal, const std::st
   std::getline(std::cin, typed);
   if (typed != state.ha_id)
     throw failure{"that is not the name of the cluster: nothing was changed"};
-  if (const auto failed = survivor->go_on_alone(); !failed.empty())
+  auto failed = survivor->go_on_alone();
+  if (failed.empty())
+    failed = cluster::save_removal(root, {}, cluster::removal_level::none);
+  if (!failed.empty())
     throw failure{failed + ": repeat the command before this member is started"};
   out << "\nDone. Start this member; once it serves, join the others again (holdfast ha join-token, holdfast "
          "ha join).\n";
@@ -106,7 +176,8 @@ void add_recover_command(CLI::App& ha, context& c) {
       ->envname("RS_WAL_ROOT");
   verb->add_option("--file-root", words->file_root, "its file root, if that is outside the base root")
       ->envname("RS_FILE_ROOT");
-  verb->callback([words, &c] { recover(words->root, words->wal, words->file_root, *c.out); });
+  verb->callback([words, &c] { recover(c, words->root, words->wal, words->file_root); });
+  add_reset_command(ha, c);
 }
 
 } // namespace holdfast::cli

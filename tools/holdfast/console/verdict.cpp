@@ -162,6 +162,8 @@ verdict judge(const model& seen) {
   const bool standby = only != nullptr && only->text("Role") == "follower" && only->whole("Voters") == 0;
   if (out.answering == 0)
     out.stands = "no member responds";
+  else if (only != nullptr && only->text("Role") == "removed")
+    out.stands = "this node was removed from its cluster";
   else if (spare < 0)
     out.stands = "no quorum";
   else if (out.active == nullptr && !standby)

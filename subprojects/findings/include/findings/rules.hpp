@@ -54,6 +54,7 @@ inline constexpr rule rule_table[] = {
     {"health-check-fails"},
     {"api-unreachable"},
     {"error-persists", an_election},
+    {"node-removed"},
     {"member-joining", a_moment},
     {"member-recovering", a_moment},
     {"state-differs"},

@@ -214,6 +214,10 @@ screen draw_status(const model& seen, int width) {
     out.emplace_back();
     append(out, labelled(now, "address", address.text, address.look));
   }
+  if (const auto& state = seen.hello().text("LifeCycle"); !state.empty() && state != "member") {
+    out.emplace_back();
+    append(out, labelled(now, "this node", state, state == "removed" ? tone::bad : tone::plain));
+  }
   append(out, fault_lines(now));
   append(out, service_lines(now));
   append(out, {{}, rule("Findings", width)});
