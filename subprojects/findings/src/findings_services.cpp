@@ -1,4 +1,4 @@
-// Findings about the services of holdfast-run.
+// Findings about keys, and about the services of holdfast-run.
 #include "findings/findings_parts.hpp"
 
 #include <fmt/format.h>
@@ -9,7 +9,27 @@
 
 namespace holdfast::findings {
 
+namespace {
+
+/// All members hold the same keys, so the first report suffices.
+void examine_key_quota(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  for (const auto& member : members) {
+    for (const auto& row : member.health.errors) {
+      if (!member.error.empty() || !row.event.starts_with("key_quota_"))
+        continue;
+      const bool full = row.event == "key_quota_full";
+      out.push_back({"keys-full", full ? severity::error : severity::warning, "",
+                     row.reason + (full ? "; writes that do not fit are refused" : ""),
+                     "delete keys that are no longer needed, or store large values as files"});
+      return;
+    }
+  }
+}
+
+} // namespace
+
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  examine_key_quota(members, out);
   std::set<std::string> all;
   for (const auto& member : members) {
     for (const auto& one : member.health.consensus.services)

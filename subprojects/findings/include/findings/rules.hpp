@@ -44,6 +44,7 @@ inline constexpr rule rule_table[] = {
     {"name-shared"},
     {"default-password"},
     {"job-logs-full"},
+    {"keys-full"},
     {"object-invalid"},
     // A member.
     {"follower-behind", an_election, an_election},
