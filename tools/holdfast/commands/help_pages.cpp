@@ -65,6 +65,7 @@ constexpr const char* help_examples[] = {
     "kv put app/db/host 10.0.0.5",
     "kv get app/db/host",
     "kv list app/ -F table",
+    "kv export app/",
     "kv delete app/db/host",
     "lock nightly -- date",
     "services -F table",
