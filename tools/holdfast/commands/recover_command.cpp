@@ -139,8 +139,8 @@ void recover(context& c, const std::string& base_root, const std::string& wal, c
              "Run this command on every survivor without confirming. Continue on the one with the\n"
              "highest term, then the highest index. Writes that only the lost members had are lost.\n\n"
              "That member becomes a new cluster with the same name. Never start the others on their\n"
-             "old data, or they may serve as a second cluster. Rename their base roots, and keep them\n"
-             "until `holdfast files verify` and `holdfast ha doctor` report no lost file.\n\n"
+             "old data, or they may serve as a second cluster. Run `holdfast ha reset` on them, and keep\n"
+             "their old data until `holdfast files verify` and `holdfast ha doctor` report no loss.\n\n"
              "Type the cluster's name to continue: ",
              state.consensus_id, state.ha_id, state.consensus_addr, survivor->last_index(),
              survivor->last_term(), files)
