@@ -587,7 +587,7 @@ paths:
   /api/v3/files:
     get:
       summary: "Names in a directory, sorted; directories end in a slash."
-      parameters: [{name: path, in: query, schema: {type: string}}, {name: all, in: query, schema: {type: string}}]
+      parameters: [{name: path, in: query, schema: {type: string}}, {name: all, in: query, schema: {type: string}}, {name: details, in: query, description: "Objects with Name, Size and ModifiedMs instead of names.", schema: {type: string}}]
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -679,7 +679,7 @@ paths:
   /api/v3/isos:
     get:
       summary: "Names in a directory, sorted; directories end in a slash."
-      parameters: [{name: path, in: query, schema: {type: string}}, {name: all, in: query, schema: {type: string}}]
+      parameters: [{name: path, in: query, schema: {type: string}}, {name: all, in: query, schema: {type: string}}, {name: details, in: query, description: "Objects with Name, Size and ModifiedMs instead of names.", schema: {type: string}}]
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
