@@ -61,7 +61,7 @@ def statements_of(name):
 def simulate(tool, scenario, seed=1, **options):
     """`scenario` is a file, or the statements of one."""
     if isinstance(scenario, str):
-        file = pathlib.Path(tempfile.mkdtemp()) / "test.chaos"
+        file = pathlib.Path(tempfile.mkdtemp()) / "it's a test.chaos"
         file.write_text('scenario "test"\n' + scenario)
         scenario = file
     return Run([tool, "run", "--simulate", "--seed", str(seed), scenario], **options)
@@ -80,11 +80,12 @@ def repeats(tool):
 
 
 def replays_a_failure(tool):
-    scenario = CLIENTS + "wait 500ms\nexpect acknowledged at-least 100000\n"
+    scenario = "cluster disk small 64MiB\n" + CLIENTS + "wait 500ms\nexpect acknowledged at-least 100000\n"
     failed = simulate(tool, scenario, seed=7)
     expect(failed.status == 1, failed.output)
     again = Run(shlex.split(re.search(r"repeat: (.*)", failed.output)[1]), cwd="/")
     expect(again.status == 1 and again.digests() == failed.digests(), again.output)
+    expect(re.search(r"schedule .*", again.output)[0] in (failed.folder / "summary.txt").read_text(), "the digests are not kept")
     other = simulate(tool, scenario, seed=8)
     expect(all(other.digests()[name] != failed.digests()[name] for name in ("history", "n1/wal/log.0")), "the seed has no effect")
 

@@ -14,8 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -92,12 +94,23 @@ abilities abilities_here(const arguments& given) {
   return out;
 }
 
+std::string shell_word(std::string word) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._+-", c) != nullptr; };
+  if (std::ranges::all_of(word, is_plain))
+    return word;
+  boost::replace_all(word, "'", "'\\''");
+  return "'" + word + "'";
+}
+
 std::string replay_command(const arguments& given, const scenario& what) {
-  const auto disk = given.disk_program.empty() ? "" : " --disk " + given.disk_program;
-  const auto others = " --cli " + given.cli + (what.cluster.unsafe.empty() ? "" : " --unsafe-daemon " + given.unsafe_daemon);
-  return fs::read_symlink("/proc/self/exe").string() + " run" + (given.simulate ? " --simulate" : "") + " --seed " +
-         std::to_string(given.seed) + " --daemon " + given.daemon + others + disk +
-         (given.report_times ? " --report-times " : " ") + fs::absolute(what.file).string();
+  auto out = shell_word(fs::read_symlink("/proc/self/exe")) + " run" + (given.simulate ? " --simulate" : "") +
+             " --seed " + std::to_string(given.seed) + " --daemon " + shell_word(program_path(given.daemon)) +
+             " --cli " + shell_word(program_path(given.cli));
+  if (!what.cluster.unsafe.empty())
+    out += " --unsafe-daemon " + shell_word(program_path(given.unsafe_daemon));
+  if (!given.disk_program.empty())
+    out += " --disk " + shell_word(fs::absolute(given.disk_program));
+  return out + (given.report_times ? " --report-times " : " ") + shell_word(fs::absolute(what.file));
 }
 
 int run_one(const arguments& given, const scenario& what, const fs::path& folder) {
@@ -119,14 +132,13 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
   }
   const auto repeat = given.replay.empty() ? replay_command(given, what) : given.replay;
   auto summary = summary_text(run, repeat);
-  if (options.simulated != nullptr) // the folder is copied there after the run
-    boost::replace_all(summary, simulation::run_path, given.keep);
-  std::cout << summary;
   if (options.simulated != nullptr) {
-    const auto history = json_lines(run); // its last line has the path of the scenario
-    std::cout << simulation::fingerprint(*options.simulated, history.substr(0, history.rfind("{\"kind\":\"verdict\"")), folder);
+    boost::replace_all(summary, simulation::run_path, given.keep); // the folder is copied there after the run
+    auto history = json_lines(run);
+    history.erase(history.rfind("{\"kind\":\"verdict\"")); // that line has the path of the scenario
+    summary += simulation::fingerprint(*options.simulated, history, folder);
   }
-  std::cout << std::flush;
+  std::cout << summary << std::flush;
   if (!run.passed() || given.keep_all) {
     write_file(folder / "run.jsonl", json_lines(run));
     write_file(folder / "report.html", html_page(run, repeat));
@@ -153,7 +165,8 @@ int simulate(const arguments& given, const scenario& what, const fs::path& folde
     const bool hidden = fs::weakly_canonical(path).string().starts_with("/run/");
     if (hidden || !fs::is_regular_file(path)) {
       std::cerr << "cannot simulate without " << name << ": " << path.string()
-                << (hidden ? " is below /run, which the simulation replaces\n" : " does not exist\n");
+                << (hidden ? " is below /run, which the simulation replaces" : " does not exist")
+                << (path.has_parent_path() ? "\n" : " beside holdfast-chaos\n");
       return wrong_use;
     }
   }
@@ -170,7 +183,8 @@ int simulate(const arguments& given, const scenario& what, const fs::path& folde
 int run_apart(const arguments& given, const scenario& what) {
   std::string pattern = (fs::path(given.keep) / "holdfast-chaos-XXXXXX").string();
   if (!::mkdtemp(pattern.data())) {
-    std::cerr << "cannot make a directory in " << given.keep << "\n";
+    std::cerr << "cannot make a directory in " << given.keep << ": " << std::strerror(errno)
+              << "; give --keep an existing, writable directory\n";
     return wrong_use;
   }
   const fs::path folder = pattern;
@@ -260,10 +274,10 @@ int main(int count, char** values) {
       ->check(CLI::ExistingFile);
   run->add_option("--seed", given.seed, "random seed")->capture_default_str();
   run->add_option("--seeds", given.seeds, "run each scenario with this many seeds, counting up from --seed")
-      ->check(CLI::PositiveNumber);
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000}));
   run->add_flag("--simulate", given.simulate, "run one thread at a time on virtual time, so that a seed repeats the run exactly");
   run->add_option("--replay-command", given.replay)->group(""); // hidden
-  run->add_option("--keep", given.keep, "directory for the output of runs")->capture_default_str();
+  run->add_option("--keep", given.keep, "existing directory for the output of runs")->capture_default_str();
   run->add_flag("--keep-all", given.keep_all,
                 "also keep the directory and write the reports when a run passes");
   run->add_flag("--follow", given.follow, "print progress to stderr");

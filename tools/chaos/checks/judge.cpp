@@ -386,6 +386,8 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   out.passed = std::any_of(out.checks.begin(), last, [&](const auto& one) {
     return !one.passed && (must_fail == "any" || one.name == must_fail);
   });
+  if (!out.passed)
+    out.checks.push_back({"violation", false, "a violation of " + must_fail + " was expected, and none was found", {}});
   return out;
 }
 

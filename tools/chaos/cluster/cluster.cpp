@@ -156,7 +156,7 @@ member& cluster::make_member(bool observer) {
   one.observer = observer;
   one.disk =
       std::make_unique<member_disk>(disk_setup{config_.spec.disk, config_.spec.disk_mib, config_.disk_program,
-                                               config_.seed * 10'000 + one.number * 100},
+                                               config_.seed * 10'000 + one.number * 100, config_.simulated != nullptr},
                                     one.root);
   if (watch_)
     watch_->add(one.number, network_->space(one.number));

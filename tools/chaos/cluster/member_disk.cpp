@@ -56,8 +56,14 @@ member_disk::member_disk(disk_setup how, fs::path root) : how_(std::move(how)), 
 }
 
 member_disk::~member_disk() {
-  if (how_.kind != disk_kind::plain)
-    ::umount2(root_.c_str(), MNT_DETACH);
+  if (how_.kind == disk_kind::plain)
+    return;
+  std::error_code ignored;
+  if (how_.keeps_content)
+    fs::copy(root_, beside(".kept"), fs::copy_options::recursive | fs::copy_options::copy_symlinks, ignored);
+  ::umount2(root_.c_str(), MNT_DETACH);
+  if (how_.keeps_content)
+    fs::rename(beside(".kept"), root_, ignored);
 }
 
 fs::path member_disk::beside(const char* ending) const {

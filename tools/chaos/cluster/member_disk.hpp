@@ -19,6 +19,7 @@ struct disk_setup {
   /// none, and nothing that left the file system is ever lost.
   std::string program;
   std::uint64_t seed = 1; ///< of what the first cut loses; the next ones count on from it
+  bool keeps_content = false; ///< the files stay at the mount point after the disk is gone
 };
 
 /// Mounts made from here on are seen by this process and its children alone, and end with them.
