@@ -19,6 +19,7 @@
 #include <iostream>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 namespace holdfast::chaos::simulation {
 

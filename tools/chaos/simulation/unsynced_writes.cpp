@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <fstream>
 #include <map>
-#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,7 +40,7 @@ writes_by_inode read_unsynced(const std::filesystem::path& records, unsigned hos
     } else if (record.inode != 0) {
       std::erase_if(out[record.inode], is_covered);
     } else {
-      for (auto& writes : out | std::views::values)
+      for (auto& [inode, writes] : out)
         std::erase_if(writes, is_covered);
     }
   }
@@ -63,7 +62,8 @@ std::size_t undo_some(const std::vector<unsynced_write>& writes, random_source& 
   const auto kept = pattern == 1 ? random.below(std::ssize(writes)) : 0;
   std::map<std::uint64_t, bool> sector_is_lost; // the disk stores a sector whole, with all writes to it
   std::size_t lost = 0;
-  for (const auto& write : writes | std::views::drop(kept) | std::views::reverse) {
+  for (auto newest = writes.rbegin(); newest != writes.rend() - kept; ++newest) {
+    const auto& write = *newest;
     const auto end = write.record.offset + write.record.length;
     bool harmed = false;
     for (auto at = write.record.offset; at < end; at = (at / sector_bytes + 1) * sector_bytes) {
