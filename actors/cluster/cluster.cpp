@@ -36,10 +36,9 @@ awaitable<std::string> cluster::keep_trust(std::vector<msg::trust_root> roots, s
 }
 
 void cluster::close() {
-  known_.close();
-  const auto* intent = known_.enrolment.join();
+  known_.closed = true;
   *config_.loaded = {.state = *known_.state,
-                     .join = intent ? std::optional(*intent) : std::nullopt,
+                     .join = known_.join,
                      .incarnation = known_.incarnation,
                      .starts = known_.starts,
                      .copied = known_.copied,
@@ -49,7 +48,7 @@ void cluster::close() {
                      .starts_settled = known_.starts_settled,
                      .told_out = known_.told_out,
                      .removed_id = known_.removed_id,
-                     .records = known_.records,
+                     .records = known_.records(),
                      .links = links_.setup()};
   if (known_.changing_identity.use_count() > 1)
     config_.end_daemon();
@@ -160,6 +159,7 @@ awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
   const auto name = name_of(call);
   const auto hand = [this](auto&& one) { return hand_on(std::forward<decltype(one)>(one)); };
   msg::cluster_answer out;
+  const auto changes = node_.changes();
   try {
     if (known_.closed)
       out = refused(outcome::unavailable, "the node is shutting down");
@@ -167,6 +167,8 @@ awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
       out = std::move(*refusal);
     else
       out = co_await life_.conclude(name, std::visit(hand, std::move(call)));
+    if (node_.changes() != changes)
+      co_await upkeep_.publish();
   } catch (const std::exception& failure) {
     runtime::rethrow_cancellation(failure);
     msg::log_line("cluster_call").with("verb", name).with("reason", failure.what()).error();
@@ -188,8 +190,8 @@ awaitable<msg::cluster_answer> cluster::enrol(msg::enrol_node call) {
 
 std::vector<std::string> cluster::newcomers() const {
   std::vector<std::string> ids;
-  if (known_.members() && known_.role.role == raft::role::leader) {
-    for (const auto& member : known_.members()->members) {
+  if (known_.role.role == raft::role::leader) {
+    for (const auto& member : known_.members().members) {
       if (!member.votes)
         ids.push_back(to_string(member.id));
     }

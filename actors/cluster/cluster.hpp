@@ -1,26 +1,21 @@
 // This node as a member of its cluster: all that it does about the cluster besides consensus itself. It knows
 // who does what and hands every call and every piece of news to one of its parts:
 //
-//   enrolment, join      this node is enrolled, as the first one or into a cluster
-//   admission            others are admitted here
-//   format_gate          the end of an upgrade
-//   restarts, …          what an operator does to a running cluster (operation/)
-//   upkeep               ha-state.json, links and records follow the replicated facts (HST-05, CON-07,
-//   CON-08) state_repair, …      what upkeep looks after (upkeep/) removal, hand_over   changes of a running
-//   cluster
+//   commands/     the queue, the runner and the plans of commands
+//   enrolment/    this node is enrolled, and others are admitted here
+//   setup/        `ha init` and `ha join`
+//   operation/    commands that also ask other members or the host
+//   upkeep/       ha-state.json, links and records follow the replicated facts (HST-05, CON-07, CON-08)
 //
 // What they share is in known_facts. Each run of the actor makes its own. Loop thread only.
 #pragma once
 
+#include "actors/cluster/commands/member_commands.hpp"
 #include "actors/cluster/enrolment/enrolment.hpp"
 #include "actors/cluster/format_gate.hpp"
 #include "actors/cluster/hand_over.hpp"
 #include "actors/cluster/operation/address_change.hpp"
-#include "actors/cluster/operation/backup_turn.hpp"
-#include "actors/cluster/operation/departure.hpp"
-#include "actors/cluster/operation/priorities.hpp"
 #include "actors/cluster/operation/restarts.hpp"
-#include "actors/cluster/removal.hpp"
 #include "actors/cluster/setup/join_tokens.hpp"
 #include "actors/cluster/setup/node_setup.hpp"
 #include "actors/cluster/trust_exchange.hpp"
@@ -78,16 +73,18 @@ private:
   answer_t hand_on(msg::redeem_ticket call) { return tickets_.redeem(std::move(call)); }
   answer_t hand_on(msg::get_introduction) { return tickets_.introduction(); }
   answer_t hand_on(msg::set_certificate call) { return certificate_.replace(std::move(call)); }
-  answer_t hand_on(msg::remove_member call) { return removal_.remove(std::move(call)); }
+  answer_t hand_on(msg::remove_member call) { return commands_.remove(std::move(call)); }
   answer_t hand_on(msg::finish_upgrade call) { return gate_.finish(std::move(call)); }
   answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call.to), call.dry_run); }
   answer_t hand_on(msg::take_role) { return hand_over_.take_role(); }
   answer_t hand_on(msg::is_fail_over_safe call) { return hand_over_.fail_over_safe(call.wait); }
   answer_t hand_on(msg::restart_node call) { return restarts_.restart(std::move(call)); }
   answer_t hand_on(msg::change_address call) { return address_.change(std::move(call)); }
-  answer_t hand_on(msg::leave_cluster call) { return departure_.leave(std::move(call)); }
-  answer_t hand_on(msg::dissolve_cluster call) { return departure_.dissolve(std::move(call)); }
-  answer_t hand_on(msg::take_backup_turn call) { return backup_turn_.ask(call); }
+  answer_t hand_on(msg::leave_cluster call) { return commands_.leave(std::move(call)); }
+  answer_t hand_on(msg::dissolve_cluster call) { return commands_.dissolve(std::move(call)); }
+  answer_t hand_on(msg::take_backup_turn call) {
+    return commands_.assign_backups(call, known_.state->consensus_id);
+  }
 
   answer_t hand_on(msg::init_cluster call) { return setup_.init(std::move(call)); }
   answer_t hand_on(msg::join_cluster call) { return setup_.join_with_token(std::move(call)); }
@@ -95,7 +92,7 @@ private:
   answer_t hand_on(msg::manage_join_tokens call) { return tokens_.manage(std::move(call)); }
   answer_t hand_on(msg::redeem_join_token call) { return tokens_.redeem(std::move(call)); }
   answer_t hand_on(msg::renumber_node call) { return own_addresses_.renumber(std::move(call)); }
-  answer_t hand_on(msg::manage_priorities call) { return priorities_.manage(std::move(call)); }
+  answer_t hand_on(msg::manage_priorities call) { return commands_.set_priorities(std::move(call)); }
   answer_t hand_on(msg::member_call call) { return from_member(std::move(call)); }
   answer_t from_member(msg::member_call call);
   answer_t serve_member(const msg::member_request& request, const std::string& caller,
@@ -109,6 +106,7 @@ private:
   member_client others_{config_, known_, node_};
   cluster_tools tools_{config_, known_, node_, files_, others_};
 
+  command_runner runner_{tools_};
   member_links links_{tools_};
   vip_calls vip_{tools_};
   file_calls held_{tools_, links_};
@@ -123,25 +121,21 @@ private:
   life_cycle life_{tools_, [this] { return shared_from_this(); }};
   routing routing_{tools_, links_, trust_watch_, backups_, life_};
   trust_exchange trust_{tools_};
-  removal removal_{tools_, records_, held_};
   hand_over hand_over_{tools_, held_};
-  admission admission_{tools_, entitlement_, records_};
-  format_gate gate_{tools_, admission_};
-  join_tickets tickets_{tools_};
+  member_commands commands_{tools_, runner_, hand_over_, held_};
+  admission admission_{tools_, runner_, entitlement_, records_};
+  format_gate gate_{tools_, runner_};
+  join_tickets tickets_{tools_, runner_};
   join join_{tools_, links_, records_, repair_, backups_};
   enrolment enrolment_{tools_, links_, entitlement_, tickets_, join_};
   restarts restarts_{tools_};
-  address_change address_{tools_, enrolment_, gate_};
-  departure departure_{tools_, hand_over_, removal_, gate_};
-  backup_turn backup_turn_{tools_};
-  join_tokens tokens_{tools_, tickets_, removal_};
+  address_change address_{tools_, enrolment_, gate_, runner_};
+  join_tokens tokens_{tools_, runner_, tickets_, commands_};
   node_setup setup_{tools_, enrolment_};
   own_addresses own_addresses_{tools_, enrolment_, links_, gate_};
-  priorities priorities_{tools_, gate_};
   upkeep upkeep_{tools_,
                  {links_, routing_, vip_, held_, join_, admission_, records_, certificate_, repair_, copies_,
                   backups_, own_addresses_, [this] {
-                    priorities_.tell_consensus();
                     compare_starts();
                     renew_trust();
                     note_upgrade();

@@ -14,6 +14,9 @@ struct cluster_tools {
   member_client& others;
 };
 
+/// How long a command waits for earlier ones. Older members relay some commands with a limit of 10 s.
+inline constexpr std::chrono::seconds turn_limit{8};
+
 class cluster_part {
 protected:
   using answer_t = boost::asio::awaitable<msg::cluster_answer>;

@@ -33,7 +33,7 @@ growth entitlement_check::grown(std::string ha_id, const msg::member_record* new
   out.ha_id = std::move(ha_id);
   if (!known_.state->consensus_enabled)
     out.servers.push_back({config_.drp_id, ""});
-  for (const auto& [id, record] : known_.records.members) {
+  for (const auto& [id, record] : known_.records().members) {
     if (!record.drp_id.empty())
       out.servers.push_back({record.drp_id, record.consensus_addr});
   }

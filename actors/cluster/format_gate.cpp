@@ -1,8 +1,9 @@
 #include "actors/cluster/format_gate.hpp"
 
+#include "actors/cluster/commands/settings_plans.hpp"
+#include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "store/enrolment_state.hpp"
 #include "store/entry_kinds.hpp"
-#include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
@@ -13,8 +14,6 @@ namespace {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
-constexpr auto global_read_limit = 5s;
-constexpr auto finish_limit = 30s; ///< what the active may take
 /// A member that was just started with an older version is linked a moment before it says so.
 constexpr auto second_look = 2s;
 
@@ -28,47 +27,33 @@ msg::cluster_answer not_finished(const msg::write_result& written) {
                  "The upgrade is not finished yet (" + written.reason + "): repeat the command to resume");
 }
 
-} // namespace
-
-std::vector<std::string> format_gate::reasons_against() const {
-  const bool active = !known_.role.active.is_nil() && known_.role.active == known_.role.self;
-  return refuse_gate(*known_.members(), known_.records, [this, active](const std::string& raft_id) {
-    return !active ||
-           known_.is_linked(raft_id); // the active has links with all members, the others need none
-  });
-}
-
-std::shared_ptr<void> format_gate::keep_newcomers_out() {
-  if (known_.newcomers_wait || admits_.under_way() || !known_.members() || known_.members()->joint)
-    return nullptr;
-  known_.newcomers_wait = true;
-  return {this, [this](void*) { known_.newcomers_wait = false; }};
-}
-
-awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
-  if (msg::synchronous(*known_.state)) // its log stays at one format, so there is nothing to finish
-    co_return msg::cluster_answer::of(msg::finished_upgrade{msg::pair_format});
-  if (!known_.records.global || !known_.members())
-    co_return refused(
+command_step plan_upgrade(const cluster_view& now) {
+  if (msg::synchronous(*now.state)) // its log stays at one format, so there is nothing to finish
+    return msg::cluster_answer::of(msg::finished_upgrade{msg::pair_format});
+  if (!now.records.global || now.members.members.empty())
+    return refused(
         outcome::conflict,
         "This node is not in a cluster: a new cluster starts with the newest format automatically");
-  if (known_.records.format() >= msg::newest_format)
-    co_return say_format();
-  auto reasons = reasons_against();
-  if (!reasons.empty())
-    co_return refused(outcome::conflict, std::move(reasons));
-  const auto raw = co_await node_.status_for_command();
-  if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay(call, finish_limit);
-  const auto closed = keep_newcomers_out();
-  if (!closed)
-    co_return refused(outcome::conflict, std::string(busy_text));
+  if (now.records.format() >= msg::newest_format)
+    return say_format();
+  // The active member has links with all others, which need none among themselves.
+  auto reasons = refuse_gate(now.members, now.records, [&now](const std::string& raft_id) {
+    return !now.is_active() || now.linked.contains(raft_id);
+  });
+  return reasons.empty() ? plan_on_active(now) : refused(outcome::conflict, std::move(reasons));
+}
+
+} // namespace
+
+awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
+  const command what{call, plan_upgrade, "finishing an upgrade"};
+  const auto begun = co_await runner_.run(what);
+  if (!begun.proceeds)
+    co_return begun.answer;
   co_await runtime::sleep_for(second_look);
-  if (known_.closed || !known_.members())
-    co_return refused(outcome::unavailable, "the node is shutting down");
-  reasons = reasons_against();
-  if (!reasons.empty())
-    co_return refused(outcome::conflict, std::move(reasons));
+  const auto later = co_await runner_.read();
+  if (const auto next = plan_upgrade(later); const auto* answer = std::get_if<msg::cluster_answer>(&next))
+    co_return *answer;
   const auto opened = co_await node_.open_gate();
   if (opened.status != msg::write_status::applied)
     co_return not_finished(opened);
@@ -88,42 +73,35 @@ awaitable<msg::cluster_answer> format_gate::finish(msg::finish_upgrade call) {
 
 awaitable<msg::write_result> format_gate::change_global(std::function<void(msg::global_record&)> change,
                                                         std::string principal) {
-  const std::string prefix(msg::cluster_prefix);
-  const std::string key(msg::global_key);
-  const auto read = co_await config_.ask->ask(config_.replay, global_read_limit, msg::read_atom::value,
-                                              msg::consistency::local);
-  const auto object = read && read.value->view ? read.value->view->get(prefix, key) : msg::object_ref{};
-  msg::global_record global;
-  if (!object || !msg::parse_record(object->json, global)) {
+  const auto view = co_await node_.view(msg::consistency::local);
+  auto global = known_.records().global;
+  if (!view || !global) {
     msg::write_result out;
     out.status = msg::write_status::not_done;
     out.reason = "the cluster's record cannot be read";
     co_return out;
   }
-  change(global);
-  msg::transaction tx;
-  tx.principal = std::move(principal);
-  tx.preconditions.push_back({prefix, key, msg::expectation::revision, object->rev});
-  tx.mutations.push_back({prefix, key, to_json(global)});
+  change(*global);
+  auto tx = replace_global(*view, *global, std::move(principal));
   co_return co_await node_.write(std::move(tx));
 }
 
 bool format_gate::all_upgraded() const {
   const auto anyway = [](const std::string&) { return true; };
-  return known_.records.format() < msg::newest_format &&
-         refuse_gate(*known_.members(), known_.records, anyway).empty();
+  return known_.records().format() < msg::newest_format &&
+         refuse_gate(known_.members(), known_.records(), anyway).empty();
 }
 
 bool format_gate::is_due() const {
   const bool active = !known_.role.active.is_nil() && known_.role.active == known_.role.self;
-  return active && !noting_ && !known_.closed && known_.members() && known_.records.global &&
-         all_upgraded() != (known_.records.global->upgraded_ms != 0);
+  return active && !noting_ && !known_.closed && known_.has_members() && known_.records().global &&
+         all_upgraded() != (known_.records().global->upgraded_ms != 0);
 }
 
 awaitable<void> format_gate::note_upgrade() {
   noting_ = true;
   const std::shared_ptr<void> done(nullptr, [this](void*) { noting_ = false; });
-  const auto since = known_.members() && all_upgraded() ? static_cast<std::uint64_t>(msg::wall_ms()) : 0;
+  const auto since = known_.has_members() && all_upgraded() ? static_cast<std::uint64_t>(msg::wall_ms()) : 0;
   const auto note = [since](msg::global_record& global) { global.upgraded_ms = since; };
   co_await change_global(note, "system");
 }

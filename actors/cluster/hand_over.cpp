@@ -69,13 +69,13 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   const auto could_follow = [&raw](const auto& one) {
     return !one.second.observer && one.second.raft_id != raw.node_id;
   };
-  if (to.empty() && std::ranges::none_of(known_.records.members, could_follow)) // API-32
+  if (to.empty() && std::ranges::none_of(known_.records().members, could_follow)) // API-32
     co_return refused(outcome::conflict,
                       "Leadership was not transferred: there is no other member that could become active");
   raft::node_id target;
   if (!to.empty()) {
-    const auto found = known_.records.members.find(to);
-    if (found == known_.records.members.end())
+    const auto found = known_.records().members.find(to);
+    if (found == known_.records().members.end())
       co_return refused(outcome::not_found, "No such member: " + to + "; ha peers lists them by ConsensusID");
     if (found->second.observer)
       co_return refused(outcome::conflict, to + " is an observer and can never be active");

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/cluster/cluster_config.hpp"
-#include "actors/cluster/enrolment/enrolment_step.hpp"
+#include "actors/cluster/commands/command_queue.hpp"
 #include "store/cluster_records.hpp"
 
 #include <map>
@@ -15,7 +15,6 @@ struct known_facts {
 
   msg::ha_state_ptr state;    ///< what this node runs with, never null (own_files)
   msg::role_info role;        ///< as consensus said last (cluster)
-  msg::cluster_facts records; ///< the replicated ones, as applied here; hold secrets (upkeep)
   std::optional<net::peer_credentials> credentials; ///< what other members are shown (member_links)
   /// Of the roots that `credentials` go by, once ha-state.json has them too (member_links).
   std::string trust_rank;
@@ -45,8 +44,9 @@ struct known_facts {
   std::uint64_t starts = 0;       ///< of this node (start_comparison)
   bool starts_settled = false;    ///< the cluster may hear of this start (start_comparison)
   bool copied = false;            ///< no vote yet, for this disk is a copy (copies, start_comparison)
-  enrolment_progress enrolment;   ///< (enrolment, join)
-  bool newcomers_wait = false; ///< what they would be judged by is changing: nobody is taken in (format_gate)
+  std::optional<join_intent> join; ///< saved before a join's first change, until this node votes (join)
+  bool links_off = false;          ///< a removed node needs its address to be checked for a join (enrolment)
+  command_queue commands;
   std::uint64_t backup_made_ms = 0;                  ///< see backup_record (upkeep)
   std::map<std::string, std::string> vip_interfaces; ///< by entry of ExtraVirtAddrs (own_addresses)
   bool closed = false;                               ///< nothing more begins (cluster)
@@ -55,16 +55,17 @@ struct known_facts {
   /// the daemon restarts, because only its start-up can complete or undo such a change.
   const std::shared_ptr<void> changing_identity = std::make_shared<int>();
 
-  /// The configuration in effect; null while consensus has not spoken in its present life.
-  /// It can become null during any co_await, so copy the pointer first or check it again.
-  [[nodiscard]] const msg::members_ptr& members() const { return members_.get(); }
-  void set_members(msg::members_ptr next) { members_.set(std::move(next)); }
-  /// Returns with the next configuration, at `until`, or when the node ends.
-  boost::asio::awaitable<void> members_changed(std::chrono::steady_clock::time_point until) {
-    return members_.changed(members_.version(), until);
-  }
-  /// Whoever waits for one of these facts goes on, and sees that the node ends.
-  void close();
+  /// The configuration in effect. It is empty until consensus has started, and again while it restarts.
+  [[nodiscard]] const msg::members_info& members() const { return members_; }
+  [[nodiscard]] bool has_members() const { return has_members_; }
+  void set_members(const msg::members_ptr& next);
+  /// Of the newest view that own_node has read, which it does after each of its writes too. They hold secrets. A reference
+  /// ends at the next co_await.
+  [[nodiscard]] const msg::cluster_facts& records() const { return records_; }
+  /// The URLs of other members follow a renumbering that is in progress.
+  void set_records(msg::cluster_facts next);
+  /// The store may not be that of the cluster which `state` names.
+  [[nodiscard]] bool is_enrolling() const { return join || commands.runs(command_kind::enrolment); }
 
   /// Raft id of this node; empty until consensus has spoken.
   [[nodiscard]] std::string own_raft_id() const;
@@ -77,10 +78,7 @@ struct known_facts {
   /// By which others know that member (base64), from the same places. Empty: not known.
   [[nodiscard]] std::string public_key_of(const std::string& raft_id) const;
   /// Whom this node was told of when it joined, or had noted.
-  [[nodiscard]] const std::vector<join_member>& noted_members() const {
-    const auto* under_way = enrolment.join();
-    return under_way != nullptr ? under_way->members : seeds;
-  }
+  [[nodiscard]] const std::vector<join_member>& noted_members() const { return join ? join->members : seeds; }
   /// The configuration in effect here names this node.
   [[nodiscard]] bool is_inside() const;
   /// A member signed that this node was removed.
@@ -94,7 +92,9 @@ struct known_facts {
   [[nodiscard]] std::uint64_t starts_of(const std::string& raft_id) const;
 
 private:
-  runtime::watched_value<msg::members_ptr> members_;
+  msg::members_info members_;
+  bool has_members_ = false;
+  msg::cluster_facts records_;
 };
 
 } // namespace holdfast::cluster

@@ -74,7 +74,7 @@ awaitable<msg::cluster_answer> cluster::serve_member(const msg::member_request& 
   if (const auto* call = std::get_if<msg::request_restart>(&request))
     co_return co_await restarts_.allow(caller, call->starts);
   if (const auto* call = std::get_if<msg::take_backup_turn>(&request))
-    co_return co_await backup_turn_.decide(known_.to_consensus_id(caller), call->made);
+    co_return co_await commands_.assign_backups(*call, known_.to_consensus_id(caller));
   // The rest are commands that another member has relayed.
   const auto relayed = [this]<class Call>(const Call& call) -> std::optional<answer_t> {
     if constexpr (std::is_constructible_v<msg::cluster_call, Call>)

@@ -13,20 +13,6 @@ using boost::asio::awaitable;
 
 } // namespace
 
-msg::cluster_answer refused(outcome status, std::string message) {
-  msg::cluster_answer out;
-  out.status = status;
-  out.messages.push_back(std::move(message));
-  return out;
-}
-
-msg::cluster_answer refused(outcome status, std::vector<std::string> messages) {
-  msg::cluster_answer out;
-  out.status = status;
-  out.messages = std::move(messages);
-  return out;
-}
-
 net::http_client& member_client::client() {
   const auto& present = *known_.credentials;
   const auto& fingerprint = present.own.cert.info().fingerprint;
@@ -75,7 +61,7 @@ awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who,
 awaitable<msg::cluster_answer> member_client::relay_to_active(const msg::member_request& call,
                                                               std::chrono::milliseconds limit) {
   const auto raw = co_await node_.status();
-  const auto* active = known_.records.by_raft_id(raw.active_id);
+  const auto* active = known_.records().by_raft_id(raw.active_id);
   if (active == nullptr || raw.active_id == raw.node_id)
     co_return refused(outcome::unavailable, "The cluster has no active node now: try again in a moment");
   const auto where = *active;

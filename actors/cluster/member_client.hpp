@@ -2,6 +2,7 @@
 // only.
 #pragma once
 
+#include "actors/cluster/commands/cluster_view.hpp"
 #include "actors/cluster/own_node.hpp"
 #include "net/http/http_client.hpp"
 
@@ -10,9 +11,6 @@
 namespace holdfast::cluster {
 
 using msg::outcome;
-
-[[nodiscard]] msg::cluster_answer refused(outcome status, std::string message);
-[[nodiscard]] msg::cluster_answer refused(outcome status, std::vector<std::string> messages);
 
 class member_client {
 public:

@@ -49,26 +49,26 @@ net::peer_credentials credentials_for(const msg::ha_state& state, const std::str
 }
 
 awaitable<std::string> member_links::set_up() {
-  const bool removed = known_.members() && known_.members()->removed;
+  const bool removed = known_.members().removed;
   const auto state = known_.state;
-  const bool wanted = known_.members() && !removed && !known_.enrolment.links_off() &&
-                      state->consensus_enabled && !state->consensus_addr.empty() && !state->roots.empty();
+  const bool wanted = known_.has_members() && !removed && !known_.links_off && state->consensus_enabled &&
+                      !state->consensus_addr.empty() && !state->roots.empty();
   if (!wanted) {
     if (removed || !state->consensus_enabled)
       co_await drop();
     co_return std::string{};
   }
-  const auto cluster = to_string(known_.members()->cluster);
+  const auto cluster = to_string(known_.members().cluster);
   const bool same_place = setup_ && setup_->settings->cluster_id == cluster &&
                           setup_->settings->node_id == known_.own_raft_id() &&
                           net::same_address(setup_->settings->own.text(), state->local_addr()) &&
                           setup_->credentials->any_address != state->bind_addr.empty();
   const auto now = std::chrono::system_clock::now();
-  const auto trust = trust_from(known_.records);
+  const auto trust = trust_from(known_.records());
   const bool fresh = known_.credentials &&
                      is_fresh(*known_.credentials,
                               net::believed_roots(net::to_certificates(state->roots), now), *trust, now);
-  const bool standbys = known_.records.has_standbys; // they may be behind NAT
+  const bool standbys = known_.records().has_standbys; // they may be behind NAT
   if (same_place && fresh && !stale_ && meets_standbys_ == standbys) {
     note_rank();
     co_return std::string{};
@@ -168,35 +168,26 @@ void member_links::take_rows(const std::vector<msg::link_row>& rows) {
 /// part) also dials those it was told of, or knew: a leader's messages need an answer before they can carry
 /// the configuration.
 void member_links::tell_members() {
-  if (!known_.members())
+  if (!known_.has_members())
     return;
-  auto told = known_.members();
-  const auto& list = known_.members()->members;
-  const bool inside = std::any_of(list.begin(), list.end(), [this](const msg::member_info& member) {
-    return member.id == known_.members()->self;
-  });
-  if (!known_.members()->removed && !inside) {
-    auto seeds = std::make_shared<msg::members_info>(*known_.members());
+  auto told = std::make_shared<msg::members_info>(known_.members());
+  if (!told->removed && !known_.is_inside()) {
     for (const auto& seed : known_.noted_members()) {
       const auto id = raft::parse_node_id(seed.raft_id);
       if (!id)
         continue;
-      const auto known = std::find_if(seeds->members.begin(), seeds->members.end(),
-                                      [&](const msg::member_info& member) { return member.id == *id; });
-      if (known == seeds->members.end())
-        seeds->members.push_back({*id, seed.consensus_addr, true, false});
+      const auto known = std::ranges::find(told->members, *id, &msg::member_info::id);
+      if (known == told->members.end())
+        told->members.push_back({*id, seed.consensus_addr, true, false});
       else if (known->address.empty())
         known->address = seed.consensus_addr;
     }
-    told = seeds;
   }
   if (!known_.state->renumbering.empty()) {
-    auto moved = std::make_shared<msg::members_info>(*told);
-    for (auto& member : moved->members)
+    for (auto& member : told->members)
       member.address = net::map_address(known_.state->renumbering, member.address);
-    told = moved;
   }
-  caf::anon_send(config_.links, msg::members_atom::value, told);
+  caf::anon_send(config_.links, msg::members_atom::value, msg::members_ptr(std::move(told)));
 }
 
 } // namespace holdfast::cluster

@@ -16,7 +16,6 @@ using namespace std::chrono_literals;
 
 constexpr auto status_limit = 800ms;
 constexpr auto lease_wait = 2s; // well below the time limit of a relayed command
-constexpr auto own_view_limit = 2s;
 constexpr auto change_limit = 30s;
 constexpr auto life_limit = 20s;
 /// For finding out what became of a change of members; whoever asked for it waits no longer than 15 s.
@@ -24,19 +23,22 @@ constexpr auto fate_limit = 12s;
 
 } // namespace
 
-msg::precondition unchanged_since(const msg::object_view& view, std::string_view prefix,
-                                  std::string_view key) {
-  msg::precondition out{std::string(prefix), std::string(key), msg::expectation::absent, {}};
-  if (const auto object = view.get(prefix, key)) {
-    out.expect = msg::expectation::revision;
-    out.rev = object->rev;
+awaitable<bool> wait_until(const std::function<bool()>& condition, std::chrono::milliseconds limit) {
+  for (const auto deadline = runtime::clock::now() + limit; !condition();) {
+    if (runtime::clock::now() >= deadline)
+      co_return false;
+    co_await runtime::sleep_for(10ms);
   }
-  return out;
+  co_return true;
 }
 
-awaitable<msg::view_ptr> own_node::view(msg::consistency how) {
-  const auto read = co_await config_.ask->ask(config_.replay, own_view_limit, msg::read_atom::value, how);
-  co_return read ? read.value->view : nullptr;
+awaitable<msg::view_ptr> own_node::view(msg::consistency how, std::chrono::milliseconds limit) {
+  const auto restarts = restarts_;
+  const auto read = co_await config_.ask->ask(config_.replay, limit, msg::read_atom::value, how);
+  if (!read || !read.value->view || restarts != restarts_) // it may be of the former cluster
+    co_return nullptr;
+  known_.set_records(msg::read_cluster_facts(*read.value->view));
+  co_return read.value->view;
 }
 
 awaitable<msg::consensus_status> own_node::status() {
@@ -61,6 +63,10 @@ awaitable<msg::write_result> own_node::write(msg::transaction tx) {
   tx.time = {msg::wall_ms()};
   msg::transaction_ptr sent = std::make_shared<const msg::transaction>(std::move(tx));
   auto asked = co_await config_.ask->ask(config_.replay, change_limit, msg::write_atom::value, sent);
+  if (asked && asked.value->status == msg::write_status::applied) {
+    ++changes_;
+    co_await view(msg::consistency::local);
+  }
   if (asked)
     co_return std::move(*asked.value);
   msg::write_result out;
@@ -82,6 +88,7 @@ awaitable<msg::write_result> own_node::open_gate() {
 
 awaitable<msg::admin_result> own_node::change_members(raft::membership_change change) {
   auto asked = co_await config_.ask->ask(config_.consensus, change_limit, msg::members_atom::value, change);
+  changes_ += asked && asked.value->done ? 1U : 0U;
   if (asked)
     co_return std::move(*asked.value);
   msg::admin_result out;
@@ -120,7 +127,8 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
   const auto guard = known_.changing_identity;
   const auto sent = std::make_shared<const msg::restart_plan>(msg::restart_plan{std::move(plan)});
   known_.set_members(nullptr);
-  known_.records = {};
+  known_.set_records({});
+  ++restarts_;
   for (const std::string name : {"consensus", "api"}) {
     auto renewal = name == "api" ? config_.ask->ask(config_.node, 2s, msg::control_atom::value,
                                                     msg::actor_command::renew, name)
@@ -132,13 +140,11 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
           .with("reason", killed ? *killed.value : killed.error)
           .warn();
   }
-  const auto deadline = runtime::clock::now() + life_limit;
-  while (!known_.closed && runtime::clock::now() < deadline) {
-    if (known_.members() && known_.members()->self == expected)
-      co_return std::string{};
-    co_await known_.members_changed(deadline);
-  }
-  co_return "the consensus group did not restart; see the log";
+  const std::function<bool()> started = [&] {
+    return known_.has_members() && known_.members().self == expected;
+  };
+  const bool in_time = co_await wait_until(started, life_limit);
+  co_return in_time ? "" : "the consensus group did not restart; see the log";
 }
 
 } // namespace holdfast::cluster

@@ -9,9 +9,9 @@
 
 namespace holdfast::cluster {
 
-/// As the object stands in `view`.
-[[nodiscard]] msg::precondition unchanged_since(const msg::object_view& view, std::string_view prefix,
-                                                std::string_view key);
+/// False if `condition` does not hold within `limit`.
+boost::asio::awaitable<bool> wait_until(const std::function<bool()>& condition,
+                                        std::chrono::milliseconds limit);
 
 class own_node {
 public:
@@ -23,8 +23,9 @@ public:
   /// Like status(), but a leader without a lease first waits briefly for one. Late heartbeats must not fail a
   /// command that only the active member can run.
   boost::asio::awaitable<msg::consensus_status> status_for_command();
-  /// Null when the store does not answer, or cannot prove that it is current.
-  boost::asio::awaitable<msg::view_ptr> view(msg::consistency how);
+  /// Null when the store does not answer, or cannot prove that it is current. Updates known_facts::records().
+  boost::asio::awaitable<msg::view_ptr> view(msg::consistency how,
+                                             std::chrono::milliseconds limit = std::chrono::seconds(2));
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx);
   /// Moves the log to the newest format. From then on no older program can read it.
   boost::asio::awaitable<msg::write_result> open_gate();
@@ -33,8 +34,12 @@ public:
   boost::asio::awaitable<msg::admin_result> change_members_surely(raft::membership_change change);
   /// Ends the consensus group and waits until its next life has spoken. Empty, or what failed.
   boost::asio::awaitable<std::string> begin_life(group_plan plan);
+  /// Counts the applied writes and membership changes.
+  [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
 private:
+  std::uint64_t changes_ = 0;
+  std::uint64_t restarts_ = 0; ///< of the consensus group, by begin_life()
   const cluster_config& config_;
   known_facts& known_;
 };

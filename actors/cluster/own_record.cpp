@@ -11,7 +11,8 @@ namespace holdfast::cluster {
 msg::member_record record_of(const msg::ha_state& as, const known_facts& known,
                              const cluster_config& config) {
   msg::member_record out;
-  if (const auto stored = known.records.members.find(as.consensus_id); stored != known.records.members.end())
+  if (const auto stored = known.records().members.find(as.consensus_id);
+      stored != known.records().members.end())
     out = stored->second;
   else
     out.joined_ms = static_cast<std::uint64_t>(msg::wall_ms());
@@ -42,34 +43,37 @@ msg::member_record record_of(const msg::ha_state& as, const known_facts& known,
 }
 
 bool has_foreign_key(const known_facts& known, const cluster_config& config) {
-  const auto stored = known.records.members.find(known.state->consensus_id);
-  return known.records.format() >= msg::member_keys_format && stored != known.records.members.end() &&
+  const auto stored = known.records().members.find(known.state->consensus_id);
+  return known.records().format() >= msg::member_keys_format && stored != known.records().members.end() &&
          !stored->second.public_key.empty() &&
          stored->second.public_key != net::to_base64(config.member_key.public_raw());
 }
 
 std::string name_of_member(const std::string& consensus_id, const known_facts& known,
                            const cluster_config& config) {
-  if (consensus_id == known.state->consensus_id && !config.name.empty())
-    return config.name;
-  const auto found = known.records.members.find(consensus_id);
-  if (found == known.records.members.end() || (found->second.name.empty() && found->second.drp_id.empty()))
+  return name_of_member(consensus_id, *known.state, known.records(), config.name);
+}
+
+std::string name_of_member(const std::string& consensus_id, const msg::ha_state& own,
+                           const msg::cluster_facts& records, const std::string& own_name) {
+  if (consensus_id == own.consensus_id && !own_name.empty())
+    return own_name;
+  const auto found = records.members.find(consensus_id);
+  if (found == records.members.end() || (found->second.name.empty() && found->second.drp_id.empty()))
     return consensus_id;
   return found->second.name.empty() ? found->second.drp_id : found->second.name;
 }
 
 std::vector<msg::routed_member> known_members(const known_facts& known, const cluster_config& config) {
   std::vector<msg::routed_member> out;
-  if (!known.members())
-    return out;
-  for (const auto& member : known.members()->members) {
+  for (const auto& member : known.members().members) {
     auto& one = out.emplace_back();
     one.raft_id = to_string(member.id);
     one.consensus_id = known.to_consensus_id(one.raft_id);
     one.name = name_of_member(one.consensus_id, known, config);
     one.api_url =
         one.consensus_id == known.state->consensus_id ? known.state->api_url : known.api_url_of(one.raft_id);
-    if (const auto* record = known.records.by_raft_id(one.raft_id))
+    if (const auto* record = known.records().by_raft_id(one.raft_id))
       one.api_fingerprint = record->api_fingerprint;
     one.observer = member.observer;
     one.votes = member.votes;
@@ -119,12 +123,13 @@ msg::result<msg::member_record> find_named_member(const msg::cluster_facts& clus
   return *found;
 }
 
-std::string needs_setup_format(const known_facts& known, std::string_view feature) {
-  if (!known.state->consensus_enabled)
+std::string needs_setup_format(const msg::ha_state& state, const msg::cluster_facts& records,
+                               std::string_view feature) {
+  if (!state.consensus_enabled)
     return "This node is not in a cluster: run the command on a member, or holdfast ha init to create one";
-  if (!known.records.global)
+  if (!records.global)
     return "This node has not loaded the cluster's settings yet: try again in a moment";
-  if (known.records.format() >= msg::setup_format)
+  if (records.format() >= msg::setup_format)
     return {};
   return "The cluster's log format does not support " + std::string(feature) +
          ": upgrade all members, then run holdfast ha upgrade --finish";

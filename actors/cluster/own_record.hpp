@@ -17,6 +17,8 @@ namespace holdfast::cluster {
 /// What people call a member. Of one that told no name it is the id of its server, and before that is known its ConsensusID.
 [[nodiscard]] std::string name_of_member(const std::string& consensus_id, const known_facts& known,
                                          const cluster_config& config);
+[[nodiscard]] std::string name_of_member(const std::string& consensus_id, const msg::ha_state& own,
+                                         const msg::cluster_facts& records, const std::string& own_name);
 /// The members of the configuration in effect; empty while consensus has not spoken.
 [[nodiscard]] std::vector<msg::routed_member> known_members(const known_facts& known,
                                                             const cluster_config& config);
@@ -33,7 +35,8 @@ namespace holdfast::cluster {
 [[nodiscard]] msg::result<msg::member_record> find_named_member(const msg::cluster_facts& cluster,
                                                                 const std::string& name);
 /// Why `feature` must wait for the format gate; empty if it is available.
-[[nodiscard]] std::string needs_setup_format(const known_facts& known, std::string_view feature);
+[[nodiscard]] std::string needs_setup_format(const msg::ha_state& state, const msg::cluster_facts& records,
+                                             std::string_view feature);
 /// The stage is "waiting" if `progress` is not empty.
 [[nodiscard]] msg::cluster_answer report_setup(const known_facts& known, const cluster_config& config,
                                                const std::string& progress);

@@ -30,9 +30,9 @@ void routing::show() {
   if (const auto own = net::parse_endpoint(known_.state->local_addr()))
     now->own_ip = own->address;
   now->removed = life_.is_removed();
-  if (known_.members()) {
-    now->joint = known_.members()->joint;
-    for (const auto& member : known_.members()->members) {
+  if (known_.has_members()) {
+    now->joint = known_.members().joint;
+    for (const auto& member : known_.members().members) {
       now->members.insert(to_string(member.id));
       if (member.votes)
         now->voters.insert(to_string(member.id));
@@ -49,7 +49,7 @@ void routing::show() {
     now->active_id = known_.to_consensus_id(now->active_raft);
     now->active = known_.role.active == known_.role.self && known_.role.role == raft::role::leader;
     now->active_silent = known_.role.leader_silent && known_.role.active == known_.role.leader;
-    if (const auto* record = known_.records.by_raft_id(now->active_raft))
+    if (const auto* record = known_.records().by_raft_id(now->active_raft))
       now->active_url = record->api_url;
   }
   now->credentials = links_.shown();
@@ -73,13 +73,13 @@ void routing::show() {
 }
 
 void routing::journal_members(const std::vector<msg::routed_member>& now) {
-  if (now.empty() || !known_.members())
+  if (now.empty() || !known_.has_members())
     return;
   const auto tell = [this](const char* event, const msg::routed_member& one, const char* what) {
     msg::log_line(event)
         .with("member", one.consensus_id)
         .with("name", one.name)
-        .with("index", known_.members()->index)
+        .with("index", known_.members().index)
         .journal(one.name + what)
         .info();
   };
@@ -106,7 +106,7 @@ void routing::journal_active(const std::string& active_id) {
   if (active_id.empty() || (active_id == active_ && term == active_term_))
     return;
   // A newcomer hears who is active before its store has that member's name. A later look writes the entry.
-  if (active_id != known_.state->consensus_id && !known_.records.members.contains(active_id))
+  if (active_id != known_.state->consensus_id && !known_.records().members.contains(active_id))
     return;
   const auto before = std::exchange(active_, active_id);
   active_term_ = term;

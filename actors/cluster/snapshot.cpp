@@ -11,8 +11,8 @@ msg::member_row routing::row_of(const msg::member_info& member) const {
   msg::member_row row;
   row.consensus_id = known_.to_consensus_id(raft_id);
   row.name = name_of_member(row.consensus_id, known_, config_);
-  if (const auto found = known_.records.members.find(row.consensus_id);
-      found != known_.records.members.end()) {
+  if (const auto found = known_.records().members.find(row.consensus_id);
+      found != known_.records().members.end()) {
     const auto& record = found->second;
     row.virt_interface = record.virt_interface;
     row.virt_interface_script = record.virt_interface_script;
@@ -28,8 +28,8 @@ msg::member_row routing::row_of(const msg::member_info& member) const {
     row.api_fingerprint = config_.api_fingerprint();
     row.observer = known_.state->observer;
   }
-  if (known_.records.global)
-    row.cluster_fingerprint = known_.records.global->api_fingerprint;
+  if (known_.records().global)
+    row.cluster_fingerprint = known_.records().global->api_fingerprint;
   row.learner = !member.votes;
   if (own) {
     row.handled = known_.own_handled;
@@ -47,11 +47,11 @@ msg::member_row routing::row_of(const msg::member_info& member) const {
 msg::member_health routing::health_facts() const {
   msg::member_health out;
   out.name = name_of_member(known_.state->consensus_id, known_, config_);
-  out.joining = known_.enrolment.join() != nullptr;
+  out.joining = known_.join.has_value();
   out.copied = known_.copied;
   out.key_unknown = has_foreign_key(known_, config_);
-  out.format = known_.records.format();
-  out.upgraded_s = known_.records.global ? known_.records.global->upgraded_ms / 1000 : 0;
+  out.format = known_.records().format();
+  out.upgraded_s = known_.records().global ? known_.records().global->upgraded_ms / 1000 : 0;
   out.backup_bytes = backups_.bytes();
   const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
   if (known_.backup_made_ms != 0)
@@ -65,7 +65,7 @@ msg::member_health routing::health_facts() const {
     const bool went_back = link != known_.protocols.end() && link->second == 1;
     if (went_back)
       row.without_console = true;
-    if (const auto* record = known_.records.by_raft_id(member.raft_id)) {
+    if (const auto* record = known_.records().by_raft_id(member.raft_id)) {
       row.version = record->version;
       row.silent = false;
       // Members with a name send digests, unless they went back to 0.1.0 and left their record as it was.
@@ -101,24 +101,24 @@ void routing::publish() const {
     next->consensus_ids[raft_id] = known_.to_consensus_id(raft_id);
   };
   next->removed = life_.is_removed();
-  if (known_.members())
+  if (known_.has_members())
     add_id(known_.own_raft_id());
-  if (known_.members() && next->removed) {
-    auto own = row_of({known_.members()->self, known_.state->consensus_addr, false, known_.state->observer});
+  if (known_.has_members() && next->removed) {
+    auto own = row_of({known_.members().self, known_.state->consensus_addr, false, known_.state->observer});
     own.api_fingerprint = config_.api_fingerprint(); // the record may name the former cluster's certificate
     next->rows.emplace_back(known_.own_raft_id(), std::move(own));
-  } else if (known_.members() && next->rows.empty()) {
-    for (const auto& member : known_.members()->members)
+  } else if (known_.has_members() && next->rows.empty()) {
+    for (const auto& member : known_.members().members)
       next->rows.emplace_back(to_string(member.id), row_of(member));
   }
-  for (const auto& [id, record] : known_.records.members)
+  for (const auto& [id, record] : known_.records().members)
     add_id(record.raft_id);
   for (const auto& member : known_.noted_members())
     add_id(member.raft_id);
   next->health = health_facts();
   next->trust = trust_.status();
   next->backup_bytes = backups_.bytes();
-  next->format = known_.records.format();
+  next->format = known_.records().format();
   next->counted_term = known_.role.leader.is_nil() ? previous->counted_term : known_.role.term.value;
   next->elections = previous->elections + (next->counted_term != previous->counted_term ? 1 : 0);
   config_.snapshot->set(std::move(next));

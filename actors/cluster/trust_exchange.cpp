@@ -7,6 +7,7 @@
 #include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
 #include "util/base64.hpp"
+#include "util/ip_text.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -81,17 +82,16 @@ net::client_request to_request(std::string body) {
 } // namespace
 
 std::optional<net::public_key> trust_exchange::key_of(const std::string& raft_id) const {
-  const auto* record = known_.records.by_raft_id(raft_id);
+  const auto* record = known_.records().by_raft_id(raft_id);
   const auto raw = record != nullptr ? net::from_base64(record->public_key) : std::nullopt;
-  const bool member =
-      known_.members() && std::ranges::any_of(known_.members()->members,
-                                              [&](const auto& one) { return to_string(one.id) == raft_id; });
+  const bool member = std::ranges::any_of(known_.members().members,
+                                          [&](const auto& one) { return to_string(one.id) == raft_id; });
   return member && raw ? net::public_key::from_raw(*raw) : std::nullopt;
 }
 
 bool trust_exchange::was_removed(const std::string& raft_id) const {
   const auto id = raft::parse_node_id(raft_id);
-  return id && known_.members() && known_.members()->is_gone(*id);
+  return id && known_.members().is_gone(*id);
 }
 
 trust_exchange::trust_exchange(const cluster_tools& with)
@@ -128,7 +128,7 @@ bool trust_exchange::is_open(const std::string& challenge, const std::string& ra
 /// A node that was removed while it was down believes nobody's certificate, so no link can tell it.
 awaitable<msg::cluster_answer> trust_exchange::tell_removed(const std::string& raft_id,
                                                             const std::string& nonce) {
-  const exchange_terms terms{.cluster = to_string(known_.members()->cluster),
+  const exchange_terms terms{.cluster = to_string(known_.members().cluster),
                              .asker = raft_id,
                              .answerer = known_.own_raft_id(),
                              .nonce = nonce,
@@ -145,6 +145,8 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
   const auto& nonce = call.nonce;
   if (known_.state->consensus_enabled && was_removed(asker) && nonce.size() >= shortest_nonce)
     co_return co_await tell_removed(asker, nonce);
+  if (ticket.empty() && !follows_leader() && !known_.public_key_of(asker).empty())
+    callers_at_[asker] = call.from;
   const auto key = key_of(asker);
   if (!known_.state->consensus_enabled || !key)
     co_return refused(outcome::forbidden,
@@ -156,7 +158,7 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
         msg::trust_reply{make_challenge(asker, steady_ms(ends)), known_.own_raft_id()});
   }
   const bool good = is_open(ticket, asker);
-  const exchange_terms terms{.cluster = to_string(known_.members()->cluster),
+  const exchange_terms terms{.cluster = to_string(known_.members().cluster),
                              .asker = asker,
                              .answerer = known_.own_raft_id(),
                              .nonce = nonce,
@@ -176,8 +178,12 @@ awaitable<msg::cluster_answer> trust_exchange::answer(msg::exchange_trust call) 
 std::vector<std::string> trust_exchange::whom_to_ask() const {
   // Who follows a leader gets new roots with the log. To ask others would give a removed member that this node does not
   // know as such a way to hand out roots of its own.
-  const bool follows = !known_.role.leader.is_nil() && !known_.role.leader_silent;
+  const bool follows = follows_leader();
   auto out = follows ? std::vector<std::string>() : known_.untrusted;
+  for (const auto& [raft_id, address] : callers_at_) {
+    if (!follows)
+      out.push_back(raft_id);
+  }
   if (!config_.verdict || config_.verdict->trouble().empty())
     return out;
   for (const auto& [raft_id, up] : known_.link_up) {
@@ -191,7 +197,8 @@ awaitable<bool> trust_exchange::renew() {
   asking_ = true;
   const std::shared_ptr<void> done(nullptr, [this](void*) { asking_ = false; });
   const auto now = runtime::clock::now();
-  const auto others = whom_to_ask(); // links may change meanwhile
+  const bool leads = known_.role.role == raft::role::leader && whom_to_ask().empty();
+  const auto others = leads ? known_.untrusted : whom_to_ask(); // links may change meanwhile
   for (const auto& raft_id : others) {
     auto& last = asked_[raft_id];
     if (now - last < ask_again)
@@ -200,12 +207,12 @@ awaitable<bool> trust_exchange::renew() {
     bool renewed = false;
     std::string trouble;
     try {
-      trouble = co_await ask(raft_id, renewed);
+      trouble = co_await ask(raft_id, leads, renewed);
     } catch (const std::exception& failure) { // a root or key that cannot be read
       runtime::rethrow_cancellation(failure);
       trouble = failure.what();
     }
-    const auto held = trouble.empty() ? std::nullopt : lines_.allow(raft_id, runtime::clock::now());
+    const auto held = trouble.empty() || leads ? std::nullopt : lines_.allow(raft_id, runtime::clock::now());
     if (held)
       msg::log_line("trust_not_renewed")
           .with("member", known_.to_consensus_id(raft_id))
@@ -218,9 +225,9 @@ awaitable<bool> trust_exchange::renew() {
   co_return false;
 }
 
-awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
+awaitable<std::string> trust_exchange::ask(std::string raft_id, bool only_calls, bool& renewed) {
   const auto members = known_.members();
-  if (!members)
+  if (!known_.has_members())
     co_return "consensus is restarting";
   const auto raw = net::from_base64(known_.public_key_of(raft_id));
   const auto key = raw ? net::public_key::from_raw(*raw) : std::nullopt;
@@ -231,17 +238,23 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
               "ha enroll): " +
         why;
   url->own_certificate = true; // removed members have the key of the cluster's
-  net::http_client client(config_.executor, {});
+  if (const auto hint = callers_at_.extract(raft_id);
+      hint && !only_calls && !hint.mapped().empty() && std::ranges::count(known_.untrusted, raft_id) == 0)
+    url->host = hint.mapped();
+  net::http_client_options options;
+  if (const auto own = net::parse_endpoint(known_.state->local_addr()); own && only_calls)
+    options.bind_ip = own->address;
+  net::http_client client(config_.executor, options);
   const auto self = known_.own_raft_id();
   const auto nonce = net::random_hex(16);
   const auto first = to_request(msg::json_object().text("RaftID", self).text("Nonce", nonce).take());
   const auto given = co_await client.send(*url, first, exchange_limit, longest_exchange);
   rapidjson::Document doc;
-  if (given.failure)
+  if (given.failure || only_calls)
     co_return given.failure.message;
   if (given.status != 200 || !msg::parse_object(given.body, doc))
     co_return "it returned status " + std::to_string(given.status) + " " + given.body.substr(0, 300);
-  const exchange_terms terms{.cluster = to_string(members->cluster),
+  const exchange_terms terms{.cluster = to_string(members.cluster),
                              .asker = self,
                              .answerer = raft_id,
                              .nonce = nonce,
@@ -266,8 +279,7 @@ awaitable<std::string> trust_exchange::ask(std::string raft_id, bool& renewed) {
       !holds(*key, answer_text(terms, roots), msg::text_at(body, "Signature")))
     co_return unsigned_answer;
   // A join may have begun meanwhile, and the roots of the former cluster must not replace those of the new one.
-  const auto current = known_.members();
-  if (!current || current->cluster != members->cluster || current->self != members->self)
+  if (known_.members().cluster != members.cluster || known_.members().self != members.self)
     co_return "this node's membership changed during the exchange";
   co_return co_await take(roots, renewed);
 }

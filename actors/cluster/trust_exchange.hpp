@@ -10,7 +10,10 @@
 //
 // f is the fingerprint of the node's own certificate, which is shown on this connection: nobody can stand in its path.
 // A challenge is good once, for 30 s, and nothing is kept of it until it was answered: whoever asks for many keeps
-// nobody out. Loop thread only.
+// nobody out.
+//
+// The leader sends step 1 to members that distrust it. One that has missed new addresses too learns from that where to ask.
+// Loop thread only.
 // Requirements: TLS-07, TLS-08.
 #pragma once
 
@@ -27,7 +30,10 @@ public:
 
   answer_t answer(msg::exchange_trust call);
   /// Others may have newer roots, and nobody is being asked about them.
-  [[nodiscard]] bool is_due() const { return !asking_ && !known_.closed && !whom_to_ask().empty(); }
+  [[nodiscard]] bool is_due() const {
+    const bool calls = known_.role.role == raft::role::leader && !known_.untrusted.empty();
+    return !asking_ && !known_.closed && (calls || !whom_to_ask().empty());
+  }
   /// Asks them, each at most every 5 s. True: this node goes by newer roots now.
   boost::asio::awaitable<bool> renew();
 
@@ -35,6 +41,9 @@ private:
   /// Members whose links fail for want of a root in common. Of a node whose state is wrong all members, for it follows
   /// no log and hears of new roots in no other way.
   [[nodiscard]] std::vector<std::string> whom_to_ask() const;
+  [[nodiscard]] bool follows_leader() const {
+    return !known_.role.leader.is_nil() && !known_.role.leader_silent;
+  }
   using time_point = std::chrono::steady_clock::time_point;
   struct caller {
     time_point second_began;
@@ -49,13 +58,15 @@ private:
   [[nodiscard]] bool was_removed(const std::string& raft_id) const;
   /// The member's public key; nothing when it is no member or has none.
   [[nodiscard]] std::optional<net::public_key> key_of(const std::string& raft_id) const;
-  /// Empty: the present list was taken, or was no newer one.
-  boost::asio::awaitable<std::string> ask(std::string raft_id, bool& renewed);
+  /// Empty: the present list was taken, or was no newer one. `only_calls` ends after step 1.
+  boost::asio::awaitable<std::string> ask(std::string raft_id, bool only_calls, bool& renewed);
   boost::asio::awaitable<std::string> take(const std::string& roots, bool& renewed);
 
   const std::string secret_;                   ///< behind the challenges of this life
   std::map<std::string, time_point> answered_; ///< challenges, until they end by themselves
   std::map<std::string, caller> callers_;      ///< by IP address
+  /// The IP address from which a member last called, by raft id. Unproven: it only says where to try once.
+  std::map<std::string, std::string> callers_at_;
   bool asking_ = false;
   net::log_limiter lines_{std::chrono::minutes(10)};
   std::map<std::string, std::chrono::steady_clock::time_point> asked_; ///< by raft id

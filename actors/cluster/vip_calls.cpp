@@ -14,26 +14,26 @@ msg::standby_place_ptr vip_calls::place_in_pair() const {
 
 /// From the replicated facts alone (VIP-12, HST-25..27): a node outside its cluster guards nothing.
 void vip_calls::tell() {
-  if (known_.closed || !config_.vip || known_.enrolment.busy())
+  if (known_.closed || !config_.vip || known_.commands.runs(command_kind::enrolment))
     return;
   const auto& state = *known_.state;
   msg::vip_setup out;
-  const bool member = known_.members() && !known_.members()->removed && !known_.members()->members.empty() &&
-                      known_.enrolment.join() == nullptr;
+  const bool member =
+      known_.has_members() && !known_.members().removed && !known_.members().members.empty() && !known_.join;
   const auto pair = place_in_pair();
   if (member && (state.consensus_enabled || pair) && !state.virt_addr.empty()) {
-    out.cluster_id = to_string(known_.members()->cluster);
+    out.cluster_id = to_string(known_.members().cluster);
     out.self = known_.own_raft_id();
     out.own_address = state.local_addr();
-    for (const auto& one : known_.members()->members) {
+    for (const auto& one : known_.members().members) {
       out.members.emplace(to_string(one.id), known_.to_consensus_id(to_string(one.id)));
-      const auto target = one.id != known_.members()->self ? net::parse_host_port(one.address) : std::nullopt;
+      const auto target = one.id != known_.members().self ? net::parse_host_port(one.address) : std::nullopt;
       if (!target)
         continue;
       for (const auto& ip : net::last_resolved(target->address, {})) // the guard must not wait for DNS
         out.targets.push_back(to_string(net::ip_endpoint{ip, target->port}));
     }
-    out.root_keys = keys_for_tickets(state.roots, known_.records.trust.cut_below);
+    out.root_keys = keys_for_tickets(state.roots, known_.records().trust.cut_below);
     if (!state.load_balanced) {
       out.managed = !state.virt_interface.empty() && (pair ? pair->carries : !state.observer);
       out.cidr = state.virt_addr;

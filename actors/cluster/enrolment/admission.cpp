@@ -15,6 +15,7 @@
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 namespace holdfast::cluster {
 
@@ -24,6 +25,8 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto admission_limit = 60s;
+/// For the turn. The checks must fit into the rest of the candidate's 15 s.
+constexpr auto candidate_wait = 4s;
 
 candidate candidate_of(const msg::admit_node& call) {
   return {*call.record,
@@ -37,23 +40,20 @@ candidate candidate_of(const msg::admit_node& call) {
 }
 
 /// Without a vote, at the newcomer's address, under another id.
-std::optional<raft::node_id> stale_learner(const msg::members_ptr& members,
+std::optional<raft::node_id> stale_learner(const msg::members_info& members,
                                            const raft::membership_change& newcomer) {
-  if (members) {
-    for (const auto& member : members->members) {
-      if (!member.votes && net::same_address(member.address, newcomer.address) && member.id != newcomer.id)
-        return member.id;
-    }
+  for (const auto& member : members.members) {
+    if (!member.votes && net::same_address(member.address, newcomer.address) && member.id != newcomer.id)
+      return member.id;
   }
   return std::nullopt;
 }
 
 /// The member a change wants is there already.
-bool has_learner_or_voter(const msg::members_ptr& members, const raft::membership_change& wanted) {
-  return members &&
-         std::any_of(members->members.begin(), members->members.end(), [&](const msg::member_info& member) {
-           return member.id == wanted.id && net::same_address(member.address, wanted.address);
-         });
+bool has_learner_or_voter(const msg::members_info& members, const raft::membership_change& wanted) {
+  return std::ranges::any_of(members.members, [&](const msg::member_info& member) {
+    return member.id == wanted.id && net::same_address(member.address, wanted.address);
+  });
 }
 
 /// Without the records nobody stands behind any more, which the leader takes out when it comes to it.
@@ -88,7 +88,7 @@ awaitable<std::string> admission::reach(std::string candidate_id, std::string ad
   const auto shown = *known_.credentials; // they may be renewed meanwhile
   const auto error = co_await try_reach(config_.executor, settings, shown, candidate_id, *where);
   // A member refuses the trial's cluster id, but only after both certificates were accepted.
-  const bool member = known_.records.by_raft_id(candidate_id) != nullptr;
+  const bool member = known_.records().by_raft_id(candidate_id) != nullptr;
   co_return member&& error.starts_with(net::to_string(net::hello_verdict::wrong_cluster)) ? std::string()
                                                                                           : error;
 }
@@ -116,10 +116,10 @@ awaitable<msg::cluster_answer> admission::prove(msg::prove_cluster call) {
 
 /// One candidate at a time (ENR-16): from its check until it was added, gave up, or took too long.
 awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
-  const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
-  const auto& token = known_.records.token;
+  const auto now = co_await runner_.read();
+  const auto& token = now.records.token;
   const bool known = (!token.current.empty() && net::same_secret(call.token, token.current)) ||
-                     (!token.previous.empty() && now_ms < token.previous_until_ms &&
+                     (!token.previous.empty() && now.now_ms < token.previous_until_ms &&
                       net::same_secret(call.token, token.previous));
   if (!known)
     co_return refused(outcome::unauthenticated,
@@ -127,9 +127,8 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   if (!call.record)
     co_return refused(outcome::malformed, "The candidate's record cannot be read");
   auto who = candidate_of(call);
-  const auto raw = co_await node_.status_for_command();
-  if (raw.active_id.empty() || raw.active_id != raw.node_id) { // ENR-13
-    const auto* active = known_.records.by_raft_id(raw.active_id);
+  if (!now.is_active()) { // ENR-13
+    const auto* active = now.store ? now.records.by_raft_id(now.status.active_id) : nullptr;
     co_return refused(active != nullptr ? outcome::conflict : outcome::unavailable,
                       active != nullptr ? "This node is not the active node, which is " +
                                               member_label(active->consensus_id, *active) + " at " +
@@ -138,46 +137,47 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   }
   if (call.phase == msg::admission_phase::renew) // it is a member, and stays the same one
     co_return co_await records_.renew_key(std::move(who.record));
-  if (known_.newcomers_wait)
-    co_return refused(outcome::conflict,
-                      "The cluster is finishing an upgrade or changing its settings: try again in a moment");
-  const auto now = runtime::clock::now();
-  const bool taken = under_way_ && now < ends_ && consensus_id_ != who.record.consensus_id;
-  if (taken)
-    co_return refused(outcome::conflict,
-                      "The cluster is busy enrolling " + consensus_id_ + ": try again when that is done");
-  if (call.phase == msg::admission_phase::cancel) {
-    under_way_ = false;
+  reservation own{nullptr, who.record.consensus_id};
+  if (reserved_ && reserved_->consensus_id == own.consensus_id) {
+    own = std::move(*reserved_);
+    reserved_.reset();
+  }
+  if (call.phase == msg::admission_phase::cancel)
     co_return msg::cluster_answer{};
-  }
-  if (call.phase == msg::admission_phase::check) {
-    under_way_ = true;
-    consensus_id_ = who.record.consensus_id;
-    ends_ = now + admission_limit;
-    const auto mine = ++number_;
-    auto out = co_await check(who);
-    if (mine == number_)
-      under_way_ = out.ok() && who.replaces.empty();
-    co_return out;
-  }
-  if (call.phase != msg::admission_phase::add || !under_way_ || consensus_id_ != who.record.consensus_id)
+  if (call.phase == msg::admission_phase::add && own.turn)
+    co_return co_await add(who, own);
+  if (call.phase != msg::admission_phase::check)
     co_return refused(outcome::conflict, "No admission is in progress for this node: start again");
-  ends_ = now + admission_limit;
-  const auto mine = number_;
-  auto out = co_await add(who);
-  if (mine == number_)
-    under_way_ = false;
+  if (!own.turn) {
+    const auto activity = "enrolling " + own.consensus_id;
+    own.turn = co_await known_.commands.wait_for_turn(command_kind::admission, activity, candidate_wait);
+  }
+  if (!own.turn)
+    co_return refused(outcome::conflict, known_.commands.describe_busy("The cluster"));
+  auto out = co_await check(who, own);
+  own.checked = runtime::clock::now();
+  assert(!reserved_);
+  if (out.ok() && who.replaces.empty())
+    reserved_ = std::move(own);
   co_return out;
 }
 
-awaitable<msg::cluster_answer> admission::check(const candidate& who) {
-  const auto read =
-      co_await config_.ask->ask(config_.replay, 5s, msg::read_atom::value, msg::consistency::linear);
-  if (!read || !read.value->view)
+void admission::expire() {
+  const auto limit = known_.commands.contains(command_kind::removal) ? 5s : admission_limit;
+  if (reserved_ &&
+      (known_.role.role != raft::role::leader || runtime::clock::now() - reserved_->checked >= limit))
+    reserved_.reset();
+}
+
+awaitable<msg::cluster_answer> admission::check(const candidate& who, reservation& own) {
+  const std::function<bool()> steady = [this] { return known_.has_members() && !known_.members().joint; };
+  co_await wait_until(steady, 1s);
+  const auto now = co_await runner_.read(msg::consistency::linear);
+  if (!now.is_active())
     co_return refused(outcome::unavailable, "The cluster cannot be read now: try again in a moment");
-  if (!known_.members() || known_.members()->joint)
+  if (now.members.members.empty() || now.members.joint)
     co_return refused(outcome::conflict, "The membership is changing right now: try again in a moment");
-  auto cluster = members_only(msg::read_cluster_facts(*read.value->view), *known_.members());
+  auto cluster = members_only(now.records, now.members);
   cluster.members.erase(who.replaces);
   const auto reasons =
       refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members,
@@ -196,10 +196,8 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
   if (!api_error.empty())
     co_return refused(outcome::invalid, api_error);
   std::vector<join_member> list;
-  const auto members = known_.members(); // they may change while one is asked
-  if (!members)
-    co_return refused(outcome::unavailable, "Consensus is restarting on this member: try again in a moment");
-  for (const auto& member : members->members) {
+  const auto& members = now.members;
+  for (const auto& member : members.members) {
     const auto id = to_string(member.id);
     if (known_.to_consensus_id(id) == who.replaces)
       continue;
@@ -219,10 +217,10 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who) {
                                               ": allow traffic in both directions, then repeat the command");
   }
   const bool keeps_log = co_await has_beginning(who.log);
-  const auto incarnation = next_incarnation(*members);
-  raft_id_ = raft_id_of(who.record.consensus_id, incarnation);
+  const auto incarnation = next_incarnation(members);
+  own.raft_id = raft_id_of(who.record.consensus_id, incarnation);
   co_return msg::cluster_answer::of(
-      msg::admission_offer{to_string(members->cluster), raft_id_, incarnation, keeps_log, list});
+      msg::admission_offer{to_string(members.cluster), own.raft_id, incarnation, keeps_log, list});
 }
 
 awaitable<bool> admission::has_beginning(log_end theirs) {
@@ -235,15 +233,19 @@ awaitable<bool> admission::has_beginning(log_end theirs) {
 
 /// Learner first, so that nobody waits for a member that has yet to catch up (ENR-12); the leader promotes
 /// it.
-awaitable<msg::cluster_answer> admission::add(const candidate& who) {
-  if (who.record.format < known_.records.format()) // an upgrade was finished since its check
+awaitable<msg::cluster_answer> admission::add(const candidate& who, const reservation& own) {
+  assert(known_.commands.runs(command_kind::admission));
+  if (who.record.format < known_.records().format()) // another leader finished an upgrade since its check
     co_return refused(outcome::conflict, "The cluster moved to a newer format meanwhile: start again");
+  // The previous candidate may be getting its vote, and consensus takes one change at a time.
+  const std::function<bool()> steady = [this] { return !known_.members().joint; };
+  co_await wait_until(steady, 2s);
   raft::membership_change change;
   change.kind = raft::change_kind::add_learner;
   change.id = raft::parse_node_id(who.record.raft_id).value_or(raft::node_id{});
   change.address = who.record.consensus_addr;
   change.observer = who.record.observer;
-  if (who.record.raft_id != raft_id_ ||
+  if (who.record.raft_id != own.raft_id ||
       who.record.raft_id != raft_id_of(who.record.consensus_id, who.record.incarnation))
     co_return refused(outcome::malformed,
                       "RaftID is not the one that this admission began with: start again");
@@ -281,7 +283,7 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who) {
   msg::log_line("member_added")
       .with("member", who.record.consensus_id)
       .with("address", who.record.consensus_addr)
-      .with("warning", msg::size_warning(known_.members() ? known_.members()->members.size() : 0))
+      .with("warning", msg::size_warning(known_.members().members.size()))
       .info();
   co_return msg::cluster_answer{};
 }

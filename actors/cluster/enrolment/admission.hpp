@@ -2,6 +2,7 @@
 // only.
 #pragma once
 
+#include "actors/cluster/commands/command_runner.hpp"
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/entitlement_check.hpp"
 #include "actors/cluster/upkeep/member_records.hpp"
@@ -17,27 +18,34 @@ inline constexpr std::string_view own_certificate_nonce = "own-";
 
 class admission : cluster_part {
 public:
-  admission(const cluster_tools& with, entitlement_check& entitlement, member_records& records)
-      : cluster_part(with), entitlement_(entitlement), records_(records) {}
+  admission(const cluster_tools& with, command_runner& runner, entitlement_check& entitlement,
+            member_records& records)
+      : cluster_part(with), runner_(runner), entitlement_(entitlement), records_(records) {}
 
   answer_t prove(msg::prove_cluster call);
   answer_t admit(msg::admit_node call);
   /// Tries the candidate's address for a fellow member. Empty, or why it cannot be reached.
   boost::asio::awaitable<std::string> reach(std::string candidate_id, std::string address);
-  [[nodiscard]] bool under_way() const { return under_way_ && runtime::clock::now() < ends_; }
+  /// Takes the turn from a candidate that has not returned: after a minute, or after 5 s if a removal waits.
+  void expire();
 
 private:
-  answer_t check(const candidate& who);
-  answer_t add(const candidate& who);
+  /// A candidate keeps its turn between its two calls.
+  struct reservation {
+    command_turn turn;
+    std::string consensus_id;
+    std::string raft_id{}; ///< what it was told to be
+    std::chrono::steady_clock::time_point checked{};
+  };
+
+  answer_t check(const candidate& who, reservation& own);
+  answer_t add(const candidate& who, const reservation& own);
   boost::asio::awaitable<bool> has_beginning(log_end theirs);
 
+  command_runner& runner_;
   entitlement_check& entitlement_;
   member_records& records_;
-  bool under_way_ = false;
-  std::chrono::steady_clock::time_point ends_;
-  std::string consensus_id_; ///< of whom it is for
-  std::string raft_id_;      ///< what it was told to be
-  std::uint64_t number_ = 0; ///< counts them: what outlived its time ends no later one
+  std::optional<reservation> reserved_; ///< a running call owns its reservation instead
 };
 
 } // namespace holdfast::cluster

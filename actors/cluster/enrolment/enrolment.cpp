@@ -18,6 +18,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include <algorithm>
+#include <cassert>
 
 namespace holdfast::cluster {
 
@@ -47,7 +48,9 @@ std::string try_listen(const boost::asio::any_io_executor& executor, const std::
   return error ? error.message() : std::string();
 }
 
-constexpr auto again_limit = std::chrono::seconds(50);
+/// Long enough for a repeated request to get the outcome of the first one.
+constexpr auto enrolment_wait = std::chrono::seconds(50);
+constexpr auto vote_limit = std::chrono::seconds(30);
 
 /// Identifies the ticket; empty without one.
 std::string ticket_of(const msg::enrol_node& call) {
@@ -90,8 +93,8 @@ awaitable<enrolment_ground> enrolment::ground() {
   }
   out.current = without_inferred_url(*known_.state, config_);
   out.drp_id = config_.drp_id;
-  out.members = known_.members() ? known_.members()->members.size() : 1;
-  out.removed = (known_.members() && known_.members()->removed) || known_.told_out;
+  out.members = known_.has_members() ? known_.members().members.size() : 1;
+  out.removed = known_.members().removed || known_.told_out;
   // With ip_nonlocal_bind any address can be bound, but the next start would wait for it.
   out.can_bind = [host](const std::string& ip) { return host->has_address(ip) && net::can_bind(ip); };
   co_return out;
@@ -129,7 +132,8 @@ awaitable<std::string> enrolment::in_use(msg::ha_state state, std::string addres
       state.virt_interface;
 }
 
-awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, bool force) {
+awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, bool force,
+                                                const std::string& force_option) {
   if (!config_.join_token_file.empty())
     co_return "This node is set to join a cluster, so it creates none: remove RS_HA_JOIN_TOKEN_FILE and "
               "restart it first";
@@ -139,13 +143,36 @@ awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, bool 
     const auto used = co_await in_use(next, address);
     if (!used.empty())
       co_return "VirtAddr " + used +
-          ". Choose a free address, or remove it from that host. To use it anyway, add Force true";
+          ". Choose a free address, or remove it from that host. To use it anyway, add " + force_option;
   }
   const auto error = co_await try_api(config_.executor, next.api_url);
-  co_return error.empty() ? error : error + ". If only other hosts can reach that address, add Force true";
+  co_return error.empty() ? error
+                          : error + ". If only other hosts can reach that address, add " + force_option;
 }
 
 awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
+  const auto ticket = ticket_of(call);
+  auto turn = co_await known_.commands.wait_for_turn(command_kind::enrolment, "with another enrolment",
+                                                     enrolment_wait);
+  if (!turn)
+    co_return refused(outcome::conflict, known_.commands.describe_busy("This node"));
+  auto out = co_await enrol_in_turn(std::move(call), "Force true");
+  turn.reset(); // the saved intent keeps other enrolments out from here on
+  if (out.status != outcome::pending)
+    co_return out;
+  const std::function<bool()> settled = [this] { return !known_.is_enrolling(); };
+  co_await wait_until(settled, vote_limit);
+  if (!known_.join && !known_.state->consensus_enabled)
+    co_return refused(outcome::unavailable,
+                      "The cluster did not admit this node, which is standalone again with its old "
+                      "data: check the cluster, then repeat the command");
+  out = finished(*known_.state, ticket);
+  out.status = known_.join ? outcome::pending : outcome::done;
+  co_return out;
+}
+
+awaitable<msg::cluster_answer> enrolment::enrol_in_turn(msg::enrol_node call, std::string force_option) {
+  assert(known_.commands.runs(command_kind::enrolment));
   auto& posted = call.state;
   if (posted.consensus_addr.empty())
     posted.consensus_addr = known_.state->consensus_addr; // of --ha-consensus-addr (HST-13)
@@ -160,31 +187,19 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
   if (!posted
            .consensus_enabled) // a joining node repeats the cluster's spelling, which older members compare as text
     posted.virt_addr = net::canonical_address(posted.virt_addr);
-  if (known_.enrolment.busy() || known_.enrolment.join() != nullptr) {
-    const bool again = asked_ && ticket_of(call) == ticket_of(*asked_) &&
-                       posted.consensus_enabled == asked_->state.consensus_enabled &&
-                       repeats_enrolment(posted, asked_->state, !ticket_of(call).empty());
-    if (again)
-      co_return co_await answer_again(ticket_of(call));
+  if (known_.join) {
+    const auto ticket = ticket_of(call);
+    if ((ticket.empty() ? posted.consensus_enabled : ticket == used_ticket_) &&
+        repeats_enrolment(posted, *known_.state, !ticket.empty()))
+      co_return msg::cluster_answer{outcome::pending};
     co_return refused(outcome::conflict,
                       "This node is busy with another enrolment: wait for it to finish, then check ha state");
   }
-  known_.enrolment.begin();
-  const auto mine = ++attempts_;
-  asked_ = call;
-  msg::cluster_answer out;
-  try {
-    out = co_await enrol_anew(std::move(call));
-  } catch (const std::exception& failure) {
-    runtime::rethrow_cancellation(failure);
-    out = refused(outcome::failed, std::string("The enrolment failed: ") + failure.what());
-  }
-  if (mine == attempts_) // else this one waited for its vote, and another one has begun
-    known_.enrolment.end_enrolment();
-  co_return out;
+  const std::shared_ptr<void> restore_links(nullptr, [this](void*) { known_.links_off = false; });
+  co_return co_await enrol_anew(std::move(call), std::move(force_option));
 }
 
-awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
+awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call, std::string force_option) {
   auto& posted = call.state;
   const auto ticket = ticket_of(call);
   auto here = co_await ground();
@@ -217,7 +232,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
     co_return word == membership::member ? finished(*known_.state, ticket) : unconfirmed(*known_.state);
   const bool joins = posted.consensus_enabled;
   if (joins && here.removed) { // the address is to answer for the node that asks to come back
-    known_.enrolment.take_links_off();
+    known_.links_off = true;
     co_await links_.drop();
   }
   here.script_defect = co_await script_defect(posted.virt_interface_script);
@@ -233,7 +248,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call) {
   auto obstacle = config_.listen_for(posted); // undone by own_addresses if the enrolment fails
   const auto next = enrolled_state(here.current, posted, config_.api_port);
   if (obstacle.empty() && !joins)
-    obstacle = co_await check_founder(next, call.force);
+    obstacle = co_await check_founder(next, call.force, force_option);
   if (!obstacle.empty())
     co_return refused(outcome::invalid, obstacle);
   msg::cluster_answer out;
@@ -263,39 +278,18 @@ awaitable<std::optional<msg::cluster_answer>> enrolment::renew(msg::ha_state pos
   co_return finished(*known_.state, ticket);
 }
 
-/// Waits for the end of what was asked for in the same words before, and answers as that is.
-awaitable<msg::cluster_answer> enrolment::answer_again(std::string ticket) {
-  const auto deadline = runtime::clock::now() + again_limit;
-  auto& progress = known_.enrolment;
-  while ((progress.busy() || progress.join() != nullptr) && !known_.closed &&
-         runtime::clock::now() < deadline)
-    co_await progress.changed(deadline);
-  if (progress.busy())
-    co_return refused(
-        outcome::conflict,
-        "This node is still busy with this enrolment: wait for it to finish, then check ha state");
-  if (!known_.state->consensus_enabled)
-    co_return refused(outcome::unavailable,
-                      "The enrolment in progress did not succeed: check the cluster and this node's "
-                      "log, then repeat the command");
-  auto out = finished(*known_.state, ticket);
-  if (progress.join() != nullptr)
-    out.status = outcome::pending;
-  co_return out;
-}
-
 /// A node may ask to come back before it heard that it was removed, and its data may be older than it knows:
 /// the active of its cluster decides, and without it whoever is linked with this node or counts it in.
 awaitable<enrolment::membership> enrolment::ask_membership() {
   const auto self = known_.own_raft_id();
   const auto members = known_.members();
-  const bool alone = members && members->members.size() == 1 && members->members.front().id == members->self;
+  const bool alone = members.members.size() == 1 && members.members.front().id == members.self;
   if ((alone && !known_.copied) ||
       (!known_.role.active.is_nil() &&
        known_.role.active == known_.role.self)) // a majority stands behind the active
     co_return membership::member;
   const msg::member_request request = msg::get_membership{self};
-  const auto known = known_.records.members;
+  const auto known = known_.records().members;
   bool counted =
       std::any_of(known_.link_up.begin(), known_.link_up.end(), [](const auto& link) { return link.second; });
   for (const auto& [id, record] : known) {
@@ -315,7 +309,7 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
 /// One transaction makes the cluster; what follows it is completed by the next start if this one ends here.
 awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
   const auto before = co_await node_.status_for_command();
-  if (before.active_id.empty() || before.active_id != before.node_id || !known_.members())
+  if (before.active_id.empty() || before.active_id != before.node_id || !known_.has_members())
     co_return refused(outcome::unavailable, "This node does not serve writes yet: try again in a moment");
   auto allowed = co_await entitlement_.allowed(posted.ha_id, std::nullopt); // LIC-02
   if (!allowed.ok())
@@ -326,14 +320,14 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
                                                 gate.reason + "): try again in a moment");
   const auto view = co_await node_.view(msg::consistency::local);
   const auto members = known_.members();
-  if (!view || !members)
+  if (!view || !known_.has_members())
     co_return refused(outcome::unavailable, "This node's store does not respond: try again in a moment");
   const auto next = founded_state(posted, dissolved_roots(*view));
   const auto guard = known_.changing_identity;
-  auto written = co_await write_founding(next, members->cluster);
+  auto written = co_await write_founding(next, members.cluster);
   if (!written.ok())
     co_return written;
-  co_return co_await settle_founding(next, members->self);
+  co_return co_await settle_founding(next, members.self);
 }
 
 /// What the operator's settings make of this node's own state, with the first root and token of the cluster.
@@ -343,10 +337,10 @@ msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
   // HST-10: the address clients use.
   next.active_uri = net::https_url(net::without_prefix(posted.virt_addr), config_.api_port);
   next.consensus_join = next.api_url;
-  const auto cluster = to_string(known_.members()->cluster);
+  const auto cluster = to_string(known_.members().cluster);
   // The standbys of a pair go on streaming, so they must believe what this node shows from now on (SYN-17).
   if (!msg::synchronous(*known_.state) || next.roots.empty())
-    next.roots = {net::first_root(cluster, {known_.state->roots, known_.records.roots, earlier})}; // TLS-13
+    next.roots = {net::first_root(cluster, {known_.state->roots, known_.records().roots, earlier})}; // TLS-13
   next.token = net::random_hex(32);
   next.passive = false;
   return next;
@@ -368,7 +362,7 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
     co_return refused(outcome::unavailable, "The settings of this node could not be saved: " + error);
   auto tx =
       founding_transaction(next, to_string(cluster_id), config_.hostname, record_of(next, known_, config_));
-  const auto& global = known_.records.global;
+  const auto& global = known_.records().global;
   const bool of_pair = global && !global->consensus_enabled; // its record becomes the cluster's
   tx.preconditions.push_back({std::string(msg::cluster_prefix),
                               std::string(msg::global_key),

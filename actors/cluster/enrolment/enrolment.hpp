@@ -15,7 +15,10 @@ public:
             join_tickets& tickets, join& joins)
       : cluster_part(with), links_(links), entitlement_(entitlement), tickets_(tickets), joins_(joins) {}
 
+  /// Waits for its turn, and after a join for the vote.
   answer_t enrol(msg::enrol_node call);
+  /// For a command that has its turn. A join is pending afterwards. Advice names `force_option`.
+  answer_t enrol_in_turn(msg::enrol_node call, std::string force_option);
   boost::asio::awaitable<enrolment_ground> ground();
   /// The MAC of the host that answers for the virtual address of `state` on its link; empty: nobody does.
   boost::asio::awaitable<std::string> owner_of(msg::ha_state state);
@@ -26,8 +29,7 @@ private:
   /// What the cluster says of this node; its own settings and log may be old.
   enum class membership : std::uint8_t { member, removed, unknown };
 
-  answer_t enrol_anew(msg::enrol_node call);
-  answer_t answer_again(std::string ticket);
+  answer_t enrol_anew(msg::enrol_node call, std::string force_option);
   boost::asio::awaitable<membership> ask_membership();
   /// For a member that no other one knows by what it shows. Nothing: it is none any more, and may be enrolled anew.
   boost::asio::awaitable<std::optional<msg::cluster_answer>> renew(msg::ha_state posted, std::string ticket);
@@ -38,14 +40,13 @@ private:
   answer_t settle_founding(msg::ha_state next, raft::node_id self);
   boost::asio::awaitable<std::string> script_defect(std::string path);
   /// Empty if this node may create a cluster with that state.
-  boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, bool force);
+  boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, bool force,
+                                                    const std::string& force_option);
 
   member_links& links_;
   entitlement_check& entitlement_;
   join_tickets& tickets_;
   join& joins_;
-  std::optional<msg::enrol_node> asked_; ///< the enrolment that is under way, or was the last one, as posted
-  std::uint64_t attempts_ = 0;
   std::string used_ticket_; ///< of the last enrolment that succeeded by one; secret, but spent
 };
 

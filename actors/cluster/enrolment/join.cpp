@@ -19,6 +19,7 @@
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 namespace holdfast::cluster {
 
@@ -28,10 +29,26 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto call_limit = 15s;
-constexpr auto vote_limit = 30s;
 constexpr std::size_t answer_limit = std::size_t{1} << 20;
 
+struct listed_peer {
+  std::string consensus_id;
+  static void fields(auto& self, auto&& map) { map("ConsensusID", self.consensus_id); }
+};
+
 } // namespace
+
+awaitable<bool> join::cluster_has_id(net::http_client& client, const join_intent& intent) {
+  std::string why;
+  auto url = net::parse_url(intent.join_url, 8092, why).value();
+  url.own_certificate = true;
+  net::client_request request;
+  request.target = "/api/v3/system/consensus/peers";
+  request.headers.emplace_back("Authorization", "Bearer " + intent.state.token);
+  const auto response = co_await client.send(url, request, call_limit, answer_limit);
+  const auto peers = json::decode<std::vector<listed_peer>>(response.body);
+  co_return peers&& std::ranges::count(*peers, intent.state.consensus_id, &listed_peer::consensus_id) > 0;
+}
 
 /// Pins `client` to the node at intent.join_url, if that holds a root's key. Empty, or why not.
 awaitable<std::string> join::prove(net::http_client& client, join_intent& intent) {
@@ -142,12 +159,11 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const m
     co_return refused(outcome::bad_peer, error);
 
   auto agreed = co_await agree(client, intent, posted);
-  const auto names_own_id = [&intent](const std::string& reason) {
-    return reason.starts_with("ConsensusID " + intent.state.consensus_id);
-  };
   // A node that was never enrolled can share a member's id only by being its clone.
-  if (agreed.status == outcome::invalid && intent.before.roots.empty() &&
-      std::ranges::any_of(agreed.messages, names_own_id)) {
+  bool is_clone = false;
+  if (agreed.status == outcome::invalid && intent.before.roots.empty())
+    is_clone = co_await cluster_has_id(client, intent);
+  if (is_clone) {
     intent.state.consensus_id = net::random_uuid();
     msg::log_line("clone_joins")
         .with("old_id", intent.before.consensus_id)
@@ -167,7 +183,8 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const m
     const auto back = co_await go_back(intent);
     co_return back.empty() ? added : refused(outcome::unknown, back + ": check ha state, then repeat the command");
   }
-  co_return co_await await_vote(intent);
+  msg::log_line("join_catching_up").with("raft_id", intent.raft_id).info();
+  co_return msg::cluster_answer{outcome::pending};
 }
 
 /// Nothing is touched yet: the active judges this node, and every pair of addresses is tried both ways
@@ -219,29 +236,9 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
   co_return checked;
 }
 
-/// The cluster was asked to take this node in; whether it did is found out by settle().
-awaitable<msg::cluster_answer> join::await_vote(const join_intent& intent) {
-  auto& progress = known_.enrolment;
-  progress.end_enrolment(); // the join that is under way keeps others out from here on
-  const auto deadline =
-      runtime::clock::now() + (intent.token_hash.empty() ? vote_limit : 0s); // a token's holder polls
-  while ((progress.join() != nullptr || progress.returns()) && runtime::clock::now() < deadline &&
-         !known_.closed)
-    co_await progress.changed(deadline);
-  if (progress.join() == nullptr && !known_.state->consensus_enabled)
-    co_return refused(outcome::unavailable,
-                      "The cluster did not admit this node, which is standalone again with its old "
-                      "data: check the cluster, then repeat the command");
-  auto out = msg::cluster_answer::of(msg::node_settings{*known_.state, msg::secrets::keep});
-  if (progress.join() != nullptr) {
-    out.status = outcome::pending;
-    msg::log_line("join_catching_up").with("raft_id", intent.raft_id).info();
-  }
-  co_return out;
-}
-
 /// From here on the old data stand in the backup; the intent on disk says how to go on or back.
 awaitable<std::string> join::enter(join_intent intent) {
+  assert(known_.commands.runs(command_kind::enrolment) && !known_.join);
   const auto guard = known_.changing_identity;
   const auto root = config_.base_root;
   auto save = [root, intent] {
@@ -260,7 +257,8 @@ awaitable<std::string> join::enter(join_intent intent) {
   plan.intent = intent;
   known_.incarnation = intent.incarnation;
   intent.phase = join_phase::waiting;
-  known_.enrolment.enter(intent);
+  known_.join = intent;
+  known_.links_off = false;
   known_.told_out = false;
   repair_.forget();
   if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty()) {
@@ -273,6 +271,7 @@ awaitable<std::string> join::enter(join_intent intent) {
 }
 
 awaitable<std::string> join::go_back(join_intent intent) {
+  assert(known_.commands.runs(command_kind::enrolment));
   const auto guard = known_.changing_identity;
   group_plan plan;
   plan.self = raft::parse_node_id(intent.old_raft_id).value_or(raft::node_id{});
@@ -280,7 +279,7 @@ awaitable<std::string> join::go_back(join_intent intent) {
   plan.follows = !plan.founder;
   plan.move = msg::data_move::undo_join;
   plan.intent = intent;
-  known_.enrolment.end_join();
+  known_.join.reset();
   backups_.look_again();
   known_.told_out = false;
   if (const auto error = co_await files_.keep_state(intent.before); !error.empty())
@@ -292,29 +291,27 @@ awaitable<std::string> join::go_back(join_intent intent) {
 
 /// Nothing here says that the cluster took this node in. A log that was kept names the members of before.
 bool join::seems_out() const {
-  const auto& members = known_.members();
-  if (!members || known_.told_out || members->members.empty())
-    return members != nullptr;
-  const auto* intent = known_.enrolment.join();
-  return intent != nullptr && intent->keeps_log &&
-         std::ranges::none_of(members->members,
-                              [&](const msg::member_info& one) { return one.id == members->self; });
+  if (known_.told_out || known_.members().members.empty())
+    return known_.has_members();
+  return known_.join && known_.join->keeps_log &&
+         std::ranges::count(known_.members().members, known_.members().self, &msg::member_info::id) == 0;
 }
 
 awaitable<bool> join::settle(const msg::consensus_status& status) {
-  if (known_.enrolment.join() == nullptr || !known_.members())
+  if (!known_.join || !known_.has_members())
     co_return false;
   const auto members = known_.members();
-  const auto self = std::find_if(members->members.begin(), members->members.end(),
-                                 [&](const msg::member_info& member) { return member.id == members->self; });
-  const bool inside = self != members->members.end();
+  const auto self = std::find_if(members.members.begin(), members.members.end(),
+                                 [&](const msg::member_info& member) { return member.id == members.self; });
+  const bool inside = self != members.members.end();
   const bool may_be_out = seems_out();
-  const bool recorded = known_.records.members.contains(known_.state->consensus_id);
-  const bool busy = known_.enrolment.busy();
-  if (inside && self->votes && recorded && !members->joint) // until then, the former voters still need a majority
+  const bool recorded = known_.records().members.contains(known_.state->consensus_id);
+  const bool busy = known_.commands.runs(command_kind::enrolment);
+  if (inside && self->votes && recorded &&
+      !members.joint) // until then, the former voters still need a majority
     co_return co_await finish();
-  if (!busy && (members->removed || known_.was_told_removed()))
-    co_await undo(*known_.enrolment.join()); // taken in, and out again before it had its vote
+  if (!busy && (members.removed || known_.was_told_removed()))
+    co_await undo(*known_.join); // taken in, and out again before it had its vote
   else if (!busy && may_be_out)
     co_await resume();
   else if (inside && !recorded)
@@ -325,7 +322,7 @@ awaitable<bool> join::settle(const msg::consensus_status& status) {
 /// A voter with a record: the join is over.
 awaitable<bool> join::finish() {
   const auto root = config_.base_root;
-  const auto raft_id = known_.enrolment.join()->raft_id;
+  const auto raft_id = known_.join->raft_id;
   auto error = co_await files_.keep_state(*known_.state); // a start in the middle had it in memory alone
   if (error.empty()) {
     auto drop = [root] { return drop_join_intent(real_files(), root); };
@@ -336,14 +333,14 @@ awaitable<bool> join::finish() {
     co_return false;
   }
   msg::log_line("joined").with("raft_id", raft_id).info();
-  known_.enrolment.end_join();
+  known_.join.reset();
   backups_.look_again();
   co_return true;
 }
 
 /// After a crash: the active says whether it took this node in (ENR-11).
 awaitable<void> join::resume() {
-  const auto intent = *known_.enrolment.join();
+  const auto intent = *known_.join;
   for (const auto& member : intent.members) {
     msg::member_record who;
     who.raft_id = member.raft_id;
@@ -353,7 +350,7 @@ awaitable<void> join::resume() {
     const auto* reply = answer.get<msg::membership_reply>();
     if (!reply || !reply->active)
       continue;
-    if (!reply->member && known_.enrolment.join() != nullptr && seems_out())
+    if (!reply->member && known_.join.has_value() && seems_out())
       co_await undo(intent);
     co_return;
   }
@@ -361,9 +358,10 @@ awaitable<void> join::resume() {
 
 /// Its old data are in the backup and come back, while no enrolment begins.
 awaitable<void> join::undo(join_intent intent) {
-  known_.enrolment.go_back();
+  const auto turn = co_await known_.commands.wait_for_turn(command_kind::enrolment, "undoing a join", 0s);
+  if (!turn || !known_.join) // the next look tries again
+    co_return;
   const auto error = co_await go_back(std::move(intent));
-  known_.enrolment.end_return();
   msg::log_line("join_not_undone").track(error);
 }
 

@@ -17,7 +17,7 @@ public:
        backup_care& backups)
       : cluster_part(with), links_(links), records_(records), repair_(repair), backups_(backups) {}
 
-  /// Goes into the cluster at posted.consensus_join. Status 202: it is still catching up.
+  /// Goes into the cluster at posted.consensus_join. Pending: settle() finds out whether it was admitted.
   answer_t enter_cluster(msg::ha_state posted, const msg::token_join& by_token = without_token);
   /// Tells the cluster at posted.consensus_join this member's key, and takes the trust that was posted; id and log
   /// stay. Status 404: the cluster has no such member (any more).
@@ -32,7 +32,7 @@ private:
   boost::asio::awaitable<log_end> find_log_end();
   [[nodiscard]] bool seems_out() const;
   answer_t agree(net::http_client& client, join_intent& intent, const msg::ha_state& posted);
-  answer_t await_vote(const join_intent& intent);
+  boost::asio::awaitable<bool> cluster_has_id(net::http_client& client, const join_intent& intent);
   boost::asio::awaitable<std::string> enter(join_intent intent);
   boost::asio::awaitable<std::string> go_back(join_intent intent);
   boost::asio::awaitable<bool> finish();

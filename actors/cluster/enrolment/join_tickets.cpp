@@ -1,5 +1,6 @@
 #include "actors/cluster/enrolment/join_tickets.hpp"
 
+#include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/trust_view.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
@@ -32,20 +33,19 @@ std::string ticket_text(const std::string& id, const std::string& nonce, const s
 
 /// A removed member may have made tickets, and read those of others.
 std::string join_tickets::mark_of_trust() const {
-  return net::sha256_hex(known_.records.token.holder + "|" + std::to_string(known_.records.trust.cut_below))
+  return net::sha256_hex(known_.records().token.holder + "|" +
+                         std::to_string(known_.records().trust.cut_below))
       .substr(0, 16);
 }
 
 awaitable<bool> join_tickets::trust_is_settled(bool for_ticket) {
-  const auto deadline = runtime::clock::now() + longest_settling;
-  // The token of the founding has no holder, and is replaced within a second.
-  while (!opens_cluster(*known_.state, known_.records) ||
-         (for_ticket && known_.records.token.holder.empty())) {
-    if (known_.closed || runtime::clock::now() >= deadline)
-      co_return false;
-    co_await runtime::sleep_for(50ms);
-  }
-  co_return true;
+  const std::function<bool()> settled = [this, for_ticket] {
+    // The token of the founding has no holder, and is replaced within a second.
+    return opens_cluster(*known_.state, known_.records()) &&
+           !(for_ticket && known_.records().token.holder.empty());
+  };
+  co_await node_.view(msg::consistency::local);
+  co_return co_await wait_until(settled, longest_settling);
 }
 
 std::vector<std::string> find_expired_tickets(const msg::object_view& view, std::uint64_t now_ms) {
@@ -71,8 +71,8 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
   const auto raw = co_await node_.status();
   const auto* to_join = known_.active_record(raw);
   std::string hostname;
-  if (known_.records.global)
-    hostname = known_.records.global->server_hostname;
+  if (known_.records().global)
+    hostname = known_.records().global->server_hostname;
   co_return msg::cluster_answer::of(msg::introduction{
       state.load_balanced, state.enabled, state.consensus_enabled,
       to_join != nullptr ? to_join->api_url : state.consensus_join, state.virt_addr, hostname,
@@ -81,12 +81,13 @@ awaitable<msg::cluster_answer> join_tickets::introduction() {
 }
 
 awaitable<msg::cluster_answer> join_tickets::make(msg::make_ticket call) {
-  const auto raw = co_await node_.status_for_command();
   if (!known_.state->consensus_enabled)
     co_return refused(outcome::conflict,
                       "This node is not in a cluster yet: enroll it with its own URL first");
-  if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay(call);
+  const command what{call, plan_on_active};
+  const auto begun = co_await runner_.run(what);
+  if (!begun.proceeds)
+    co_return begun.answer;
   const auto life_s = call.seconds.value_or(ticket_life_s);
   if (life_s < 1 || life_s > ticket_life_s)
     co_return refused(outcome::invalid, "Seconds must be from 1 to " + std::to_string(ticket_life_s) +

@@ -2,7 +2,7 @@
 // operator's hands. Loop thread only.
 #pragma once
 
-#include "actors/cluster/cluster_part.hpp"
+#include "actors/cluster/commands/command_runner.hpp"
 
 namespace holdfast::cluster {
 
@@ -15,7 +15,7 @@ void adopt_introduction(const msg::introduction& from, msg::ha_state& posted);
 
 class join_tickets : cluster_part {
 public:
-  explicit join_tickets(const cluster_tools& with) : cluster_part(with) {}
+  join_tickets(const cluster_tools& with, command_runner& runner) : cluster_part(with), runner_(runner) {}
 
   answer_t make(msg::make_ticket call);
   answer_t redeem(msg::redeem_ticket call);
@@ -26,6 +26,9 @@ public:
   [[nodiscard]] std::string mark_of_trust() const;
   /// The newcomer's half: fills the global part of what was posted to it. Empty, or why it cannot.
   boost::asio::awaitable<std::string> use(const msg::join_ticket& ticket, msg::ha_state& posted);
+
+private:
+  command_runner& runner_;
 };
 
 } // namespace holdfast::cluster

@@ -31,7 +31,7 @@ life_cycle::life_cycle(const cluster_tools& with, std::function<std::shared_ptr<
 }
 
 life_state life_cycle::derived_state() const {
-  const bool joining = known_.enrolment.join() != nullptr;
+  const bool joining = known_.join.has_value();
   return life_state_of(*known_.state, {joining, is_removed(), memory_.restored, memory_.holds_data});
 }
 
@@ -42,9 +42,9 @@ removal_level life_cycle::known_removal() const {
   const auto self = known_.own_raft_id();
   // Until consensus has started, the ID is not known and the record stands.
   auto level = self.empty() || self == memory_.removed_id ? memory_.removal : removal_level::none;
-  if (members && members->removed)
+  if (members.removed)
     return removal_level::confirmed;
-  if (known_.told_out || known_.was_told_removed() || (members && members->is_gone(members->self)))
+  if (known_.told_out || known_.was_told_removed() || members.is_gone(members.self))
     level = std::max(level, removal_level::reported);
   return level;
 }
@@ -59,8 +59,7 @@ bool life_cycle::is_counted_in() const {
 
 /// While a join runs or is undone, the files move and belong to either membership.
 bool life_cycle::is_settled() const {
-  return known_.members() && !known_.own_raft_id().empty() && !known_.enrolment.busy() &&
-         known_.enrolment.join() == nullptr;
+  return known_.has_members() && !known_.own_raft_id().empty() && !known_.is_enrolling();
 }
 
 void life_cycle::note_removal() {
@@ -89,7 +88,7 @@ void life_cycle::observe() {
   if (is_settled())
     note_removal();
   // The steps of an enrolment pass through settings that are no state of their own.
-  if (known_.enrolment.join() != nullptr || !known_.enrolment.busy())
+  if (known_.join.has_value() || !known_.commands.runs(command_kind::enrolment))
     enter(derived_state());
   if (!is_settled() || std::exchange(updating_, true))
     return;

@@ -59,6 +59,22 @@ std::vector<std::string> refuse_address_call(const msg::global_record& global,
                              global.load_balanced);
 }
 
+command_step plan_address_change(const cluster_view& now, const msg::change_address& call) {
+  if (!now.state->consensus_enabled || !now.records.global)
+    return refused(outcome::conflict,
+                   now.name + " is not in a cluster: set the virtual IP when you enroll it");
+  if (auto why = needs_setup_format(*now.state, now.records, "several virtual IPs");
+      !why.empty() && (call.extra || call.add || call.remove))
+    return refused(outcome::conflict, std::move(why));
+  if (!now.is_active())
+    return step::relay{};
+  if (now.records.has_standbys)
+    return refused(outcome::conflict,
+                   "Standbys follow this cluster at its address: enroll or remove them first");
+  auto reasons = refuse_address_call(*now.records.global, call);
+  return reasons.empty() ? command_step(step::proceed{}) : refused(outcome::invalid, std::move(reasons));
+}
+
 } // namespace
 
 awaitable<msg::cluster_answer> address_change::judge(std::string address, bool extra) {
@@ -71,7 +87,7 @@ awaitable<msg::cluster_answer> address_change::judge(std::string address, bool e
 awaitable<std::vector<std::string>> address_change::objections(std::string address, bool extra, bool force) {
   std::vector<std::string> out;
   const msg::member_request request = msg::check_address{address, extra};
-  const auto members = known_.records.members;
+  const auto members = known_.records().members;
   for (const auto& [id, record] : members) {
     msg::cluster_answer told;
     if (id == known_.state->consensus_id)
@@ -108,27 +124,18 @@ awaitable<std::vector<std::string>> address_change::objections(std::string addre
 
 awaitable<msg::cluster_answer> address_change::change(msg::change_address call) {
   call.address = net::canonical_address(call.address);
-  if (!known_.state->consensus_enabled || !known_.records.global)
-    co_return refused(outcome::conflict,
-                      config_.name + " is not in a cluster: set the virtual IP when you enroll it");
-  if (const auto why = needs_setup_format(known_, "several virtual IPs");
-      !why.empty() && (call.extra || call.add || call.remove))
-    co_return refused(outcome::conflict, why);
-  const auto raw = co_await node_.status_for_command();
-  if (raw.active_id.empty() || raw.active_id != raw.node_id)
-    co_return co_await others_.relay(call, address_change_limit);
-  if (known_.records.has_standbys)
-    co_return refused(outcome::conflict,
-                      "Standbys follow this cluster at its address: enroll or remove them first");
-  const auto closed = gate_.keep_newcomers_out();
-  if (!closed || !known_.records.global)
-    co_return refused(outcome::conflict, std::string(format_gate::busy_text));
-  const auto view = co_await node_.view(msg::consistency::local); // known_ may lack the previous change
-  const auto present = view ? msg::read_cluster_facts(*view).global : std::nullopt;
-  if (!present)
-    co_return refused(outcome::unavailable,
-                      "The cluster's settings cannot be read now: try again in a moment");
-  auto reasons = refuse_address_call(*present, call);
+  const auto plan = [&call](const cluster_view& now) { return plan_address_change(now, call); };
+  const command what{call,
+                     plan,
+                     "changing its virtual IPs",
+                     command_kind::settings,
+                     msg::consistency::local,
+                     address_change_limit};
+  const auto begun = co_await runner_.run(what);
+  const auto& present = begun.view.records.global;
+  if (!begun.proceeds || !present)
+    co_return begun.answer;
+  std::vector<std::string> reasons;
   const auto before = addresses_after(*present, {});
   const auto asked = addresses_after(*present, call);
   const auto after = as_stored(asked, present->load_balanced);
@@ -148,12 +155,8 @@ awaitable<msg::cluster_answer> address_change::change(msg::change_address call) 
     msg::set_virt_addrs(global, after);
   };
   const auto written = co_await gate_.change_global(std::move(move_it), call.principal);
-  if (written.status == msg::write_status::unknown)
-    co_return refused(outcome::unknown, "It is not known whether the address was changed (" + written.reason +
-                                            "): it is safe to repeat the command");
   if (written.status != msg::write_status::applied)
-    co_return refused(outcome::unavailable,
-                      "The address was not changed (" + written.reason + "): try again in a moment");
+    co_return not_written(written);
   const auto from = fmt::format("{}", fmt::join(before, ", "));
   const auto to = fmt::format("{}", fmt::join(after, ", "));
   msg::log_line("address_changed")

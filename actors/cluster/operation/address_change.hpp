@@ -11,8 +11,8 @@ namespace holdfast::cluster {
 
 class address_change : cluster_part {
 public:
-  address_change(const cluster_tools& with, enrolment& enrols, format_gate& gate)
-      : cluster_part(with), enrols_(enrols), gate_(gate) {}
+  address_change(const cluster_tools& with, enrolment& enrols, format_gate& gate, command_runner& runner)
+      : cluster_part(with), enrols_(enrols), gate_(gate), runner_(runner) {}
 
   /// On the active, also when another member was asked.
   answer_t change(msg::change_address call);
@@ -24,6 +24,7 @@ private:
 
   enrolment& enrols_;
   format_gate& gate_;
+  command_runner& runner_;
 };
 
 } // namespace holdfast::cluster

@@ -4,6 +4,7 @@
 #include "actors/runtime/tasks.hpp"
 #include "nodefiles/vip_interface.hpp"
 #include "util/error_table.hpp"
+#include "util/json_fields.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::cluster {
@@ -11,37 +12,61 @@ namespace holdfast::cluster {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
+namespace {
+
+constexpr const char* renumber_file = "renumber.json";
+
+renumber_intent addresses_of(const msg::ha_state& state, std::string new_address = {}) {
+  return {std::move(new_address), state.consensus_addr,   state.bind_addr,  state.api_url,
+          state.virt_interface,   state.option_overrides, state.renumbering};
+}
+
+} // namespace
+
 awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) {
+  const auto turn =
+      co_await known_.commands.wait_for_turn(command_kind::settings, "changing an address", turn_limit);
+  if (!turn || known_.join)
+    co_return refused(outcome::conflict, turn
+                                             ? config_.name + " is still joining: try again when that is done"
+                                             : known_.commands.describe_busy(config_.name));
+  co_await resolve_intent();
   const auto here = co_await enrols_.ground();
   // A member without a quorum may have no records, and must be able to regain it.
-  if (const auto why = needs_setup_format(known_, "changing addresses");
-      !why.empty() && (known_.records.global || !call.advertise.empty()))
+  if (const auto why = needs_setup_format(*known_.state, known_.records(), "changing addresses");
+      !why.empty() && (known_.records().global || !call.advertise.empty()))
     co_return refused(outcome::conflict, why);
-  if (changing_ || known_.enrolment.busy() || known_.enrolment.join() != nullptr)
-    co_return refused(outcome::conflict, std::string(format_gate::busy_text));
   const auto before = *known_.state;
   auto next = plan_renumbering(before, call, known_.seeds, here.host);
   if (!next)
     co_return refused(outcome::invalid, next.error());
   next->api_url = advertised_api_url(*next, config_.static_ip, config_.api_port);
-  changing_ = true;
-  const std::shared_ptr<void> done(nullptr, [this](void*) { changing_ = false; });
-  const bool site = !next->renumbering.empty();
-  auto error = co_await apply(*next);
+  const bool site = !next->renumbering.empty(); // its rules in ha-state.json are its intent
+  const auto old = addresses_of(before, next->consensus_addr);
+  const auto wanted = addresses_of(*next);
+  auto error = co_await save_intent(site ? std::nullopt : std::optional(old));
+  if (!error.empty())
+    co_return refused(outcome::unavailable, "Nothing was changed: " + error + ": check the disk");
+  error = co_await apply(wanted);
   const bool applied = error.empty();
   if (applied && !site)
     error = co_await check_reachable();
+  const std::function<bool()> recorded = [this] { return is_recorded(); };
   if (error.empty())
-    error = co_await await_record(site ? 3s : 10s);
+    co_await wait_until(recorded, site ? 3s : 10s);
+  if (error.empty() && !is_recorded())
+    error = "The cluster did not record the new address of " + config_.name +
+            ": check the firewall and holdfast status";
   if (!error.empty() && !(site && applied)) {
     if (applied && !here.host.has_address(net::without_port(before.local_addr())))
       co_return refused(outcome::unknown, error + ". The new address is saved, because the old one is gone");
-    const auto undone = co_await apply(before);
+    const auto undone = co_await apply(old);
     co_return refused(undone.empty() ? outcome::invalid : outcome::unknown,
                       error + (undone.empty() ? ". The old address is in use again"
                                               : ". The old address failed too: " + undone +
                                                     ": check ha state, then repeat the command"));
   }
+  co_await save_intent(std::nullopt);
   msg::log_line("renumbered")
       .with("from", before.consensus_addr)
       .with("to", next->consensus_addr)
@@ -51,7 +76,49 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
                          error.empty() ? "" : "saved; run the same command on the other members");
 }
 
-awaitable<std::string> own_addresses::apply(const msg::ha_state& addresses) {
+awaitable<std::string> own_addresses::save_intent(std::optional<renumber_intent> intent) {
+  auto work = [folder = config_.base_root + "/raft", &intent] {
+    if (intent)
+      return write_atomically(real_files(), folder, renumber_file, json::encode(*intent));
+    const auto error = remove_state_file(real_files(), folder + "/" + renumber_file);
+    return error.empty() ? sync_state_directory(real_files(), folder) : error;
+  };
+  auto error = co_await files_.run(std::move(work));
+  may_have_intent_ = intent || !error.empty();
+  co_return error;
+}
+
+/// The change stays if the cluster has recorded it, or if the host has lost the old one. The caller has the turn.
+awaitable<void> own_addresses::resolve_intent() {
+  if (!may_have_intent_ || !known_.has_members())
+    co_return;
+  std::optional<std::string> text;
+  auto load = [path = config_.base_root + "/raft/" + renumber_file, &text] {
+    io_error error;
+    text = read_state_file(real_files(), path, std::size_t{1} << 20, error);
+    return error;
+  };
+  co_await files_.run(std::move(load));
+  may_have_intent_ = text.has_value();
+  if (!text)
+    co_return;
+  const auto old = json::decode<renumber_intent>(*text).value_or(renumber_intent());
+  const auto here = co_await enrols_.ground();
+  if (old.new_address == known_.state->consensus_addr && !is_recorded() &&
+      here.host.has_address(net::without_port(old.bind_addr.empty() ? old.consensus_addr : old.bind_addr))) {
+    const auto error = co_await apply(old);
+    msg::log_line("renumbering_undone")
+        .with("address", old.consensus_addr)
+        .with("error", error)
+        .journal("An interrupted renumbering was undone: this member's address is " + old.consensus_addr +
+                 ".")
+        .warn();
+  }
+  if (!files_.unsaved())
+    co_await save_intent(std::nullopt);
+}
+
+awaitable<std::string> own_addresses::apply(const renumber_intent& addresses) {
   auto next = *known_.state; // its trust may have changed meanwhile
   next.consensus_addr = addresses.consensus_addr;
   next.bind_addr = addresses.bind_addr;
@@ -59,7 +126,6 @@ awaitable<std::string> own_addresses::apply(const msg::ha_state& addresses) {
   next.virt_interface = addresses.virt_interface;
   next.option_overrides = addresses.option_overrides;
   next.renumbering = addresses.renumbering;
-  old_urls_ = true;
   auto error = config_.listen_for(next);
   if (error.empty())
     error = co_await files_.keep_state(next);
@@ -71,29 +137,19 @@ awaitable<std::string> own_addresses::apply(const msg::ha_state& addresses) {
 
 bool own_addresses::is_recorded() const {
   const auto& state = *known_.state;
-  const auto* record = known_.records.by_raft_id(known_.own_raft_id());
+  const auto* record = known_.records().by_raft_id(known_.own_raft_id());
   return record != nullptr && record->api_url == state.api_url &&
-         record->virt_interface == state.virt_interface && known_.members() &&
-         std::ranges::any_of(known_.members()->members, [&](const msg::member_info& one) {
-           return one.id == known_.members()->self && net::same_address(one.address, state.consensus_addr);
+         record->virt_interface == state.virt_interface &&
+         std::ranges::any_of(known_.members().members, [&](const msg::member_info& one) {
+           return one.id == known_.members().self && net::same_address(one.address, state.consensus_addr);
          });
-}
-
-awaitable<std::string> own_addresses::await_record(std::chrono::seconds limit) {
-  for (const auto deadline = runtime::clock::now() + limit; !is_recorded();) {
-    if (runtime::clock::now() >= deadline)
-      co_return "The cluster did not record the new address of " + config_.name +
-          ": check the firewall and holdfast status";
-    co_await runtime::sleep_for(50ms);
-  }
-  co_return std::string();
 }
 
 awaitable<std::string> own_addresses::check_reachable() {
   const auto state = known_.state;
   const msg::member_request request =
       msg::check_reach{known_.own_raft_id(), state->consensus_addr, state->api_url};
-  auto members = known_.records.members;
+  auto members = known_.records().members;
   members.erase(state->consensus_id);
   const auto linked = known_.link_up; // before the change
   for (const auto& [id, record] : members) {
@@ -107,21 +163,10 @@ awaitable<std::string> own_addresses::check_reachable() {
   co_return std::string();
 }
 
-void own_addresses::map_records() {
-  old_urls_ = false;
-  for (auto& [id, record] : known_.records.members) {
-    if (id == known_.state->consensus_id)
-      continue;
-    const auto stored =
-        std::exchange(record.api_url, net::map_address(known_.state->renumbering, record.api_url));
-    old_urls_ = old_urls_ || stored != record.api_url;
-  }
-}
-
 awaitable<void> own_addresses::follow_first_vip() {
   const auto state = known_.state;
   const bool holds = state->consensus_enabled && !state->load_balanced && !state->observer;
-  if (!holds || changing_ || known_.enrolment.busy() ||
+  if (!holds || !known_.commands.is_idle() ||
       (first_vip_ == state->virt_addr && runtime::clock::now() < next_first_search_))
     co_return;
   const auto here = co_await enrols_.ground();
@@ -156,19 +201,28 @@ awaitable<void> own_addresses::find_interfaces() {
   }
 }
 
-awaitable<void> own_addresses::follow(const msg::consensus_status& status) {
-  if (!known_.enrolment.busy())
+awaitable<void> own_addresses::follow(msg::view_ptr view, const msg::consensus_status& status) {
+  if (may_have_intent_ && known_.commands.is_idle()) {
+    const auto turn =
+        co_await known_.commands.wait_for_turn(command_kind::settings, "changing an address", 0s);
+    co_await resolve_intent();
+  }
+  if (!known_.commands.runs(command_kind::enrolment))
     msg::log_line("api_not_bound").track(config_.listen_for(*known_.state));
   co_await follow_first_vip();
   co_await find_interfaces();
   const auto rules = known_.state->renumbering;
   // An active member is known only once the log is applied up to the current term.
-  if (rules.empty() || status.active_id.empty() || !known_.records.global || !is_recorded())
+  if (rules.empty() || !view || status.active_id.empty() || !known_.records().global || !is_recorded())
     co_return;
   const auto is_old = [&rules](const std::string& address) {
     return !net::same_address(net::map_address(rules, address), address);
   };
-  if (std::ranges::any_of(msg::all_virt_addrs(*known_.records.global), is_old)) {
+  const auto has_old_url = [&](const auto& row) {
+    return row.first != known_.state->consensus_id &&
+           net::map_address(rules, row.second.api_url) != row.second.api_url;
+  };
+  if (std::ranges::any_of(msg::all_virt_addrs(*known_.records().global), is_old)) {
     std::function<void(msg::global_record&)> change = [&rules](msg::global_record& global) {
       auto addresses = msg::all_virt_addrs(global);
       for (auto& address : addresses)
@@ -177,8 +231,8 @@ awaitable<void> own_addresses::follow(const msg::consensus_status& status) {
     };
     if (status.active_id == status.node_id)
       co_await gate_.change_global(std::move(change), "system");
-  } else if (!old_urls_ &&
-             std::ranges::none_of(known_.members()->members, is_old, &msg::member_info::address)) {
+  } else if (std::ranges::none_of(msg::read_cluster_facts(*view).members, has_old_url) &&
+             std::ranges::none_of(known_.members().members, is_old, &msg::member_info::address)) {
     auto next = *known_.state;
     next.renumbering.clear();
     co_await files_.keep_state(next); // upkeep repeats a write that fails

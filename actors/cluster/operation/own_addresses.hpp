@@ -8,6 +8,23 @@
 
 namespace holdfast::cluster {
 
+/// raft/renumber.json: saved before one member's address changes, and deleted once the change is confirmed or undone.
+struct renumber_intent {
+  std::string new_address{};
+  // As they were before.
+  std::string consensus_addr{};
+  std::string bind_addr{};
+  std::string api_url{};
+  std::string virt_interface{};
+  net::address_rules option_overrides{};
+  net::address_rules renumbering{};
+  static void fields(auto& self, auto&& map) {
+    map("NewAddress", self.new_address, "ConsensusAddr", self.consensus_addr, "BindAddr", self.bind_addr,
+        "ApiUrl", self.api_url, "VirtInterface", self.virt_interface, "OptionOverrides",
+        self.option_overrides, "Renumbering", self.renumbering);
+  }
+};
+
 class own_addresses : cluster_part {
 public:
   own_addresses(const cluster_tools& with, enrolment& enrols, member_links& links, format_gate& gate)
@@ -15,26 +32,26 @@ public:
 
   /// A change of this member alone is undone unless the others reach it. That of a site stays pending until a majority has made it.
   answer_t renumber(msg::renumber_node call);
-  /// Call after each read of known_facts::records. Puts the new URLs of other members there.
-  void map_records();
-  /// Call at each look. Moves the API's listener, finds the interfaces of virtual IPs, and completes a site's renumbering.
-  boost::asio::awaitable<void> follow(const msg::consensus_status& status);
+  /// Call at each look. Moves the API's listener, finds the interfaces of virtual IPs, and completes or undoes a
+  /// renumbering. `view` may be null.
+  boost::asio::awaitable<void> follow(msg::view_ptr view, const msg::consensus_status& status);
 
 private:
   // These return an empty string, or what failed.
-  boost::asio::awaitable<std::string> apply(const msg::ha_state& addresses);
-  boost::asio::awaitable<std::string> await_record(std::chrono::seconds limit);
+  boost::asio::awaitable<std::string> apply(const renumber_intent& addresses);
+  /// Nothing deletes it.
+  boost::asio::awaitable<std::string> save_intent(std::optional<renumber_intent> intent);
   boost::asio::awaitable<std::string> check_reachable();
   [[nodiscard]] bool is_recorded() const;
   /// Moves VirtInterface to the subnet of the first virtual IP.
   boost::asio::awaitable<void> follow_first_vip();
   boost::asio::awaitable<void> find_interfaces();
+  boost::asio::awaitable<void> resolve_intent();
 
   enrolment& enrols_;
   member_links& links_;
   format_gate& gate_;
-  bool old_urls_ = true; ///< the stored records have some
-  bool changing_ = false;
+  bool may_have_intent_ = true; ///< on the disk
   std::chrono::steady_clock::time_point next_search_;
   std::string first_vip_; ///< for which follow_first_vip() last searched
   std::chrono::steady_clock::time_point next_first_search_;

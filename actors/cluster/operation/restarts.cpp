@@ -1,5 +1,6 @@
 #include "actors/cluster/operation/restarts.hpp"
 
+#include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/operation/turn_rules.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
@@ -59,17 +60,16 @@ awaitable<std::string> restarts::program_defect() {
   }
   if (!program.trouble.empty())
     co_return program.trouble + ". Install the package again";
-  if (program.format < known_.records.format())
+  if (program.format < known_.records().format())
     co_return "the installed version " + program.version + " reads format " + std::to_string(program.format) +
-        " of the log, and the cluster writes format " + std::to_string(known_.records.format()) +
+        " of the log, and the cluster writes format " + std::to_string(known_.records().format()) +
         ". Install version " HOLDFAST_VERSION " or a later one";
   co_return std::string{};
 }
 
 awaitable<msg::cluster_answer> restarts::ask_for_turn() {
   const auto raw = co_await node_.status_for_command();
-  const auto members = known_.members();
-  if (members && members->removed) // nobody counts on it
+  if (known_.members().removed) // nobody counts on it
     co_return msg::cluster_answer{};
   if (!known_.state->consensus_enabled || raw.members.size() < 2)
     co_return refused(
@@ -98,7 +98,7 @@ awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::stead
     const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(runtime::clock::now() - asked);
     const auto raw = co_await node_.status();
     index = index == 0 ? raw.commit_index : index;
-    if (known_.members() && majority_without(raft_id, *known_.members(), raw, index, since.count()))
+    if (known_.has_members() && majority_without(raft_id, known_.members(), raw, index, since.count()))
       co_return true;
     if (since > patience || known_.closed)
       co_return false;

@@ -1,5 +1,7 @@
 #include "actors/cluster/setup/join_tokens.hpp"
 
+#include "actors/cluster/commands/removal_plan.hpp"
+#include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/cluster/setup/preflight.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -52,20 +54,22 @@ std::optional<msg::ticket_record> find_join_token(const msg::object_view& view, 
 /// A removal revokes all tokens, because the removed member may have kept one. The token that caused it stays.
 bool join_tokens::is_trusted(const msg::ticket_record& record) const {
   return record.trust == tickets_.mark_of_trust() ||
-         (!record.removing.empty() && known_.records.trust.why == "removed " + record.removing);
+         (!record.removing.empty() && known_.records().trust.why == removal_mark(record.removing));
 }
 
 awaitable<msg::cluster_answer> join_tokens::manage(msg::manage_join_tokens call) {
-  if (const auto why = needs_setup_format(known_, "join tokens"); !why.empty())
-    co_return refused(outcome::conflict, why);
-  if (call.seconds && (*call.seconds < 1 || *call.seconds > max_join_token_seconds))
-    co_return refused(outcome::invalid, "The lifetime of a join token must be from 1 second to 30 days");
-  const auto status = co_await node_.status_for_command();
-  if (status.active_id.empty() || status.active_id != status.node_id)
-    co_return co_await others_.relay(call, 30s);
-  const auto view = co_await node_.view(msg::consistency::linear);
-  if (!view)
-    co_return tokens_unavailable();
+  const auto plan = [&call](const cluster_view& now) -> command_step {
+    if (auto why = needs_setup_format(*now.state, now.records, "join tokens"); !why.empty())
+      return refused(outcome::conflict, std::move(why));
+    if (call.seconds && (*call.seconds < 1 || *call.seconds > max_join_token_seconds))
+      return refused(outcome::invalid, "The lifetime of a join token must be from 1 second to 30 days");
+    return plan_on_active(now);
+  };
+  const command what{call, plan, "", command_kind::settings, msg::consistency::linear};
+  const auto begun = co_await runner_.run(what);
+  if (!begun.proceeds)
+    co_return begun.answer;
+  const auto& view = begun.view.store;
   msg::join_token_list out;
   const auto first = msg::ticket_key("");
   view->scan(msg::cluster_prefix, first, [&](std::string_view key, const msg::object_ref& object) {
@@ -100,15 +104,15 @@ awaitable<msg::cluster_answer> join_tokens::manage(msg::manage_join_tokens call)
 
 awaitable<msg::cluster_answer> join_tokens::create(std::uint64_t seconds, std::string principal) {
   const bool settled = co_await tickets_.trust_is_settled(true);
-  if (!settled || !known_.members())
+  if (!settled || !known_.has_members())
     co_return tokens_unavailable();
   const auto state = known_.state;
   join_token token{net::random_hex(6),
                    net::random_hex(16),
-                   to_string(known_.members()->cluster),
+                   to_string(known_.members().cluster),
                    net::to_certificate(state->roots.front()).info().fingerprint,
                    {state->api_url}};
-  for (const auto& [id, member] : known_.records.members) {
+  for (const auto& [id, member] : known_.records().members) {
     if (id != state->consensus_id)
       token.urls.push_back(member.api_url);
   }
@@ -149,9 +153,10 @@ awaitable<msg::cluster_answer> join_tokens::redeem(msg::redeem_join_token call) 
   auto record = find_join_token(*view, call.id, call.secret);
   if (!record)
     co_return invalid;
-  const auto status = co_await node_.status_for_command();
-  if (status.active_id.empty() || status.active_id != status.node_id)
-    co_return co_await others_.relay(call, 30s);
+  const command what{call, plan_on_active};
+  const auto begun = co_await runner_.run(what);
+  if (!begun.proceeds)
+    co_return begun.answer;
   if (!is_trusted(*record))
     co_return invalid;
   msg::cluster_answer replaced;
@@ -191,7 +196,7 @@ awaitable<bool> join_tokens::is_dead(std::string raft_id) {
 /// The body of the answer is the member's ConsensusID if it has yet to be removed.
 awaitable<msg::cluster_answer> join_tokens::replace(const msg::redeem_join_token& call,
                                                     msg::ticket_record& record) {
-  const auto member = find_named_member(known_.records, call.replace);
+  const auto member = find_named_member(known_.records(), call.replace);
   if (!member) // an interrupted attempt may have removed it
     co_return record.replaced == call.replace ? msg::cluster_answer()
                                               : refused(outcome::not_found, member.error());
@@ -217,7 +222,7 @@ awaitable<msg::cluster_answer> join_tokens::grant(std::string replaces) {
     co_return introduced;
   msg::join_grant out{*introduced.get<msg::introduction>(), {}, replaces, config_.name};
   for (const auto& member : known_members(known_, config_)) {
-    if (const auto* record = known_.records.by_raft_id(member.raft_id);
+    if (const auto* record = known_.records().by_raft_id(member.raft_id);
         record != nullptr && member.votes && member.consensus_id != replaces)
       out.members.push_back({member.raft_id, record->consensus_addr, member.api_url});
   }

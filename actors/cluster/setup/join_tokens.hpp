@@ -2,8 +2,8 @@
 // Loop thread only.
 #pragma once
 
+#include "actors/cluster/commands/member_commands.hpp"
 #include "actors/cluster/enrolment/join_tickets.hpp"
-#include "actors/cluster/removal.hpp"
 
 namespace holdfast::cluster {
 
@@ -13,8 +13,9 @@ find_join_token(const msg::object_view& view, const std::string& id, const std::
 
 class join_tokens : cluster_part {
 public:
-  join_tokens(const cluster_tools& with, join_tickets& tickets, removal& removes)
-      : cluster_part(with), tickets_(tickets), removes_(removes) {}
+  join_tokens(const cluster_tools& with, command_runner& runner, join_tickets& tickets,
+              member_commands& removes)
+      : cluster_part(with), runner_(runner), tickets_(tickets), removes_(removes) {}
 
   // Both run on the active member, also when another one was asked.
   answer_t manage(msg::manage_join_tokens call);
@@ -29,8 +30,9 @@ private:
   answer_t grant(std::string replaces);
   [[nodiscard]] bool is_trusted(const msg::ticket_record& record) const;
 
+  command_runner& runner_;
   join_tickets& tickets_;
-  removal& removes_;
+  member_commands& removes_;
 };
 
 } // namespace holdfast::cluster

@@ -5,7 +5,6 @@
 #include "crypto/random.hpp"
 #include "util/log_line.hpp"
 
-#include <boost/algorithm/string/replace.hpp>
 #include <fmt/ranges.h>
 
 namespace holdfast::cluster {
@@ -14,14 +13,8 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 bool node_setup::is_member() const {
-  return known_.enrolment.join() != nullptr || (known_.state->consensus_enabled && !known_.told_out &&
-                                                !(known_.members() && known_.members()->removed));
-}
-
-std::shared_ptr<void> node_setup::begin_command() {
-  if (std::exchange(running_, true))
-    return nullptr;
-  return {this, [this](void*) { running_ = false; }};
+  return known_.join.has_value() ||
+         (known_.state->consensus_enabled && !known_.told_out && !known_.members().removed);
 }
 
 msg::result<void> node_setup::place(msg::ha_state& state, const msg::node_options& options,
@@ -96,10 +89,10 @@ awaitable<msg::cluster_answer> node_setup::init(msg::init_cluster call) {
   if (auto reasons = refuse_address_list(call.vips, state.load_balanced); !reasons.empty())
     co_return refused(outcome::invalid, reasons);
   msg::set_virt_addrs(state, call.vips);
-  const auto command = begin_command();
-  if (!command)
-    co_return refused(outcome::conflict,
-                      config_.name + " is busy creating or joining a cluster: try again in a moment");
+  auto turn =
+      co_await known_.commands.wait_for_turn(command_kind::enrolment, "creating a cluster", turn_limit);
+  if (!turn)
+    co_return refused(outcome::conflict, known_.commands.describe_busy(config_.name));
   const auto own = known_.state;
   msg::cluster_answer out;
   if (!is_member())
@@ -114,6 +107,7 @@ awaitable<msg::cluster_answer> node_setup::init(msg::init_cluster call) {
     out = compare(call.node);
   if (!out.ok())
     co_return out;
+  turn.reset();
   co_return co_await await_service();
 }
 
@@ -133,10 +127,7 @@ awaitable<msg::cluster_answer> node_setup::create(const msg::init_cluster& call,
   if (!expected.empty())
     co_return refused(outcome::conflict, expected);
   const msg::enrol_node enrol{state, std::nullopt, call.force};
-  auto out = co_await enrols_.enrol(enrol);
-  for (auto& message : out.messages)
-    boost::replace_all(message, "add Force true", "add --force");
-  co_return out;
+  co_return co_await enrols_.enrol_in_turn(enrol, "--force");
 }
 
 /// Success means that clients can use the cluster's address and pin its certificate.
@@ -147,7 +138,7 @@ awaitable<msg::cluster_answer> node_setup::await_service() {
     const auto vip = co_await config_.ask->ask(config_.vip, 1s, msg::status_atom::value);
     const bool held =
         known_.state->load_balanced || status.active_id != status.node_id || (vip && vip.value->holding);
-    const auto& global = known_.records.global;
+    const auto& global = known_.records().global;
     if (!status.active_id.empty() && held && global && !global->api_fingerprint.empty())
       co_return report_setup(known_, config_, {});
     if (vip && !vip.value->trouble.empty())

@@ -27,11 +27,11 @@ private:
   [[nodiscard]] bool is_member() const;
   /// Fails if a repeated command asks for other settings than this member has.
   [[nodiscard]] msg::cluster_answer compare(const msg::node_options& options) const;
-  /// Null while another command runs.
-  [[nodiscard]] std::shared_ptr<void> begin_command();
   answer_t create(const msg::init_cluster& call, msg::ha_state state);
   answer_t await_service();
-  answer_t attempt_join(const msg::join_cluster& call, const join_token& token);
+  /// `granted` gets what the token was exchanged for.
+  answer_t attempt_join(const msg::join_cluster& call, const join_token& token,
+                        std::optional<msg::join_grant>& granted);
   answer_t fetch_grant(const msg::join_cluster& call, const join_token& token, bool remove);
   answer_t require_no_data();
   answer_t report_join(const msg::node_options& options, const std::string& replace, const join_token& token);
@@ -39,7 +39,6 @@ private:
   enrolment& enrols_;
   preflight checks_;
   std::string secret_hash_; ///< of the token of the latest join
-  bool running_ = false;
 };
 
 } // namespace holdfast::cluster

@@ -80,20 +80,25 @@ std::string preflight::check_disk(const msg::join_grant& grant) const {
 }
 
 awaitable<std::string> preflight::check_path(std::string api_url, const std::vector<std::string>& skipped) {
-  net::http_client client(config_.executor);
-  msg::prove_cluster call{net::random_hex(16)};
-  const auto small = co_await post_to_node(client, api_url, "prove", json::encode(call), 5s);
-  if (small.failure)
-    co_return config_.name + " cannot reach the member at " + api_url + " (" + small.failure.message +
-        "): open that TCP port and check the path MTU. If the member is dead, give --replace NAME";
-  if (std::ranges::count(skipped, "mtu") > 0)
-    co_return std::string();
-  call.padding.emplace(mtu_padding_bytes, ' ');
-  const auto large = co_await post_to_node(client, api_url, "prove", json::encode(call), 5s);
-  if (!large.failure)
-    co_return std::string();
+  const auto small = json::encode(msg::prove_cluster{net::random_hex(16)});
+  const auto large =
+      json::encode(msg::prove_cluster{net::random_hex(16), "", std::string(mtu_padding_bytes, ' ')});
+  std::string lost;
+  for (int round = 0; round < 2; ++round) { // a member that stops between the two requests is no MTU problem
+    net::http_client client(config_.executor);
+    auto response = co_await post_to_node(client, api_url, "prove", small, 5s);
+    if (response.failure)
+      co_return config_.name + " cannot reach the member at " + api_url + " (" + response.failure.message +
+          "): check that it runs, open that TCP port and check the path MTU. If the member is dead, give "
+          "--replace NAME";
+    if (std::ranges::count(skipped, "mtu") == 0)
+      response = co_await post_to_node(client, api_url, "prove", large, round == 0 ? 5s : 3s);
+    if (!response.failure)
+      co_return std::string();
+    lost = response.failure.message;
+  }
   co_return "Small packets pass between " + config_.name + " and " + api_url +
-      ", but full-size ones do not (" + large.failure.message +
+      ", but full-size ones do not (" + lost +
       "): lower the MTU of both hosts to that of the path, or allow ICMP on it";
 }
 

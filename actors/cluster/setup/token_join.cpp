@@ -28,21 +28,34 @@ awaitable<msg::cluster_answer> node_setup::join_with_token(msg::join_cluster cal
     if (std::ranges::count(skippable_checks, check) == 0)
       co_return refused(outcome::invalid, "--skip-check takes clock, disk, mtu or udp");
   }
-  // The cluster admits one node at a time, and hosts are often set up in parallel.
-  const auto deadline = runtime::clock::now() + 30s;
-  while (running_ && runtime::clock::now() < deadline)
-    co_await runtime::sleep_for(50ms);
-  const auto command = begin_command();
-  if (!command)
-    co_return refused(outcome::conflict,
-                      config_.name + " is busy creating or joining a cluster: try again in a moment");
-  secret_hash_ = net::sha256_hex(token->secret);
+  // The cluster admits one node at a time, and hosts are often set up in parallel. The API waits for 120 s.
+  const auto began = runtime::clock::now();
+  auto deadline = began + 30s;
+  std::size_t members = 0;
+  if (is_member())
+    secret_hash_ = net::sha256_hex(token->secret);
   while (!is_member()) {
-    auto out = co_await attempt_join(call, *token);
+    auto turn = co_await known_.commands.wait_for_turn(command_kind::enrolment, "joining a cluster", 30s);
+    if (!turn)
+      co_return refused(outcome::conflict, known_.commands.describe_busy(config_.name));
+    if (is_member())
+      break;
+    secret_hash_ = net::sha256_hex(token->secret);
+    std::optional<msg::join_grant> grant;
+    auto out = co_await attempt_join(call, *token, grant);
+    turn.reset();
     if (out.ok())
       break;
-    if ((out.status != outcome::conflict && out.status != outcome::unavailable) ||
-        runtime::clock::now() >= deadline)
+    if (grant && std::exchange(members, grant->members.size()) != grant->members.size()) // the queue advances
+      deadline = std::min(runtime::clock::now() + 30s, began + 90s);
+    bool repeats = out.status == outcome::conflict || out.status == outcome::unavailable;
+    if (!repeats && grant) { // a rotation makes the checks fail as a firewall or a wrong token would
+      const auto again = co_await fetch_grant(call, *token, false);
+      const auto* newer = again.get<msg::join_grant>();
+      repeats = newer != nullptr && (newer->cluster.roots != grant->cluster.roots ||
+                                     newer->cluster.token != grant->cluster.token);
+    }
+    if (!repeats || runtime::clock::now() >= deadline)
       co_return out;
     co_await runtime::sleep_for(250ms);
   }
@@ -99,12 +112,13 @@ awaitable<msg::cluster_answer> node_setup::fetch_grant(const msg::join_cluster& 
 }
 
 awaitable<msg::cluster_answer> node_setup::attempt_join(const msg::join_cluster& call,
-                                                        const join_token& token) {
+                                                        const join_token& token,
+                                                        std::optional<msg::join_grant>& granted) {
   const auto here = co_await enrols_.ground();
   auto out = co_await fetch_grant(call, token, false);
   if (!out.ok())
     co_return out;
-  const auto grant = *out.get<msg::join_grant>();
+  const auto& grant = granted.emplace(*out.get<msg::join_grant>());
   msg::enrol_node enrol;
   enrol.by_token = {secret_hash_, grant.replaces};
   adopt_introduction(grant.cluster, enrol.state);
@@ -120,7 +134,7 @@ awaitable<msg::cluster_answer> node_setup::attempt_join(const msg::join_cluster&
   if (!call.confirmed)
     out = co_await require_no_data();
   if (out.ok())
-    out = co_await enrols_.enrol(enrol);
+    out = co_await enrols_.enrol_in_turn(enrol, "--force");
   if (!out.ok() || grant.replaces.empty())
     co_return out;
   // That was a dry run. The removal rotates the cluster's trust, so the join needs a new grant.
@@ -129,7 +143,7 @@ awaitable<msg::cluster_answer> node_setup::attempt_join(const msg::join_cluster&
     co_return out;
   adopt_introduction(out.get<msg::join_grant>()->cluster, enrol.state);
   enrol.by_token.replaces.clear();
-  out = co_await enrols_.enrol(enrol);
+  out = co_await enrols_.enrol_in_turn(enrol, "--force");
   if (!out.ok())
     out.messages.push_back("Member " + call.replace + " has been removed; it is safe to repeat the command");
   co_return out;
@@ -149,13 +163,13 @@ awaitable<msg::cluster_answer> node_setup::report_join(const msg::node_options& 
   const auto status = co_await node_.status();
   const auto files = co_await config_.ask->ask(config_.files, 1s, msg::status_atom::value);
   const auto log_bytes = co_await directory_bytes(files_, config_.wal);
-  if (known_.enrolment.busy() || !known_.members())
+  if (known_.commands.runs(command_kind::enrolment) || !known_.has_members())
     co_return report_setup(known_, config_, "preparing the log");
   if (!is_member()) {
     const msg::setup_report outside{"standalone"};
     co_return msg::cluster_answer::of(outside);
   }
-  if (to_string(known_.members()->cluster) != token.cluster_id)
+  if (to_string(known_.members().cluster) != token.cluster_id)
     co_return refused(outcome::conflict, config_.name + " is a member of another cluster, " +
                                              known_.state->ha_id +
                                              ": run holdfast ha leave or holdfast ha dissolve on it first");
@@ -166,12 +180,12 @@ awaitable<msg::cluster_answer> node_setup::report_join(const msg::node_options& 
   if (copied.own.missing > copied.lost.size())
     progress = fmt::format("copying files: {} left, {} MiB; {} MiB received {}", copied.own.missing,
                            copied.own.missing_bytes >> 20U, copied.pulled >> 20U, copied.trouble);
-  else if (known_.enrolment.join() != nullptr)
+  else if (known_.join.has_value())
     progress =
         fmt::format("catching up: log entry {}, {} MiB on disk", status.applied_index, log_bytes >> 20U);
   else if (status.active_id.empty())
     progress = "waiting for an active member";
-  if (const auto old = find_named_member(known_.records, replace);
+  if (const auto old = find_named_member(known_.records(), replace);
       progress.empty() && !replace.empty() && old && old->consensus_id != known_.state->consensus_id)
     co_return refused(outcome::conflict,
                       config_.name + " is already a member, so it replaced nobody: run holdfast ha remove " +
@@ -181,8 +195,7 @@ awaitable<msg::cluster_answer> node_setup::report_join(const msg::node_options& 
 
 awaitable<void> node_setup::join_unattended() {
   // A member that was removed keeps consensus_enabled, so it does not come back by itself.
-  for (auto pause = 100ms;
-       !known_.state->consensus_enabled || known_.enrolment.busy() || known_.enrolment.join() != nullptr;
+  for (auto pause = 100ms; !known_.state->consensus_enabled || known_.is_enrolling();
        pause = std::min(2 * pause, 3000ms)) {
     co_await runtime::sleep_for(pause);
     msg::join_cluster call;

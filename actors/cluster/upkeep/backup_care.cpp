@@ -13,15 +13,14 @@ boost::asio::awaitable<void> backup_care::look() {
   using namespace std::chrono_literals;
   const auto now = runtime::clock::now();
   const bool another_day = counted_ && now - *counted_ >= 24h;
-  if (known_.enrolment.join() != nullptr || known_.enrolment.busy() || !known_.members() ||
-      known_.members()->self.is_nil() || (seen_ && !another_day))
+  if (known_.is_enrolling() || !known_.has_members() || known_.members().self.is_nil() ||
+      (seen_ && !another_day))
     co_return;
-  const auto is_voter = [self = known_.members()->self](const msg::member_info& member) {
+  const auto is_voter = [self = known_.members().self](const msg::member_info& member) {
     return member.id == self && member.votes;
   };
-  const bool votes =
-      std::any_of(known_.members()->members.begin(), known_.members()->members.end(), is_voter);
-  backup_sweep how{config_.base_root, config_.wal, to_string(known_.members()->cluster), votes,
+  const bool votes = std::any_of(known_.members().members.begin(), known_.members().members.end(), is_voter);
+  backup_sweep how{config_.base_root, config_.wal, to_string(known_.members().cluster), votes,
                    another_day,       config_.tree};
   seen_ = true;
   if (another_day || !counted_)

@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 
+#include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/upkeep/certificate_rules.hpp"
 #include "nodefiles/certificate_file.hpp"
 #include "store/certificate_names.hpp"
@@ -18,9 +19,9 @@ constexpr auto certificate_read_limit = 2s;
 
 void cluster_certificate::show(const msg::cluster_facts& facts) {
   const auto& members = known_.members();
-  if (!members || known_.enrolment.busy() || known_.enrolment.join() != nullptr)
+  if (!known_.has_members() || known_.is_enrolling())
     return;
-  const bool member = !members->removed && !members->members.empty() && known_.state->consensus_enabled;
+  const bool member = !members.removed && !members.members.empty() && known_.state->consensus_enabled;
   if (member && (!facts.global || is_locked(facts))) // what was shown last goes on
     return;
   shown_ = member ? facts.certificate : msg::certificate_record{};

@@ -49,11 +49,11 @@ bool copies::calls_of_strangers() {
 }
 
 awaitable<void> copies::judge() {
-  if (!known_.copied || known_.enrolment.join() != nullptr || known_.enrolment.busy())
+  if (!known_.copied || known_.is_enrolling())
     co_return;
   const auto seen = co_await node_.status(); // of this life: the copy may have been found out a moment ago
   const auto members = known_.members();
-  if (!members || (!has_vote(seen.role) && seen.role != "recovering"))
+  if (!known_.has_members() || (!has_vote(seen.role) && seen.role != "recovering"))
     co_return;
   const auto now = runtime::clock::now();
   if (has_vote(seen.role)) {
@@ -63,19 +63,19 @@ awaitable<void> copies::judge() {
   }
   if (!seen.leader_id.empty() || !leaderless_since_ || calls_of_strangers())
     leaderless_since_ = now;
-  if (now - *leaderless_since_ < leaderless_before || members->joint)
+  if (now - *leaderless_since_ < leaderless_before || members.joint)
     co_return;
   leaderless_since_ = now; // else in vain: asked again after the same time
   std::vector<voter_word> all;
   const msg::member_request request = msg::get_copy_state{};
-  for (const auto& member : members->members) {
+  for (const auto& member : members.members) {
     if (!member.votes)
       continue;
     msg::cluster_answer answer;
     msg::member_record where;
     where.raft_id = to_string(member.id);
     where.api_url = known_.api_url_of(where.raft_id);
-    if (member.id == members->self)
+    if (member.id == members.self)
       answer = co_await own_copy(seen);
     else
       answer = co_await others_.ask(where, request, 2s);
@@ -91,9 +91,8 @@ awaitable<void> copies::judge() {
     }
     all.push_back({where.raft_id, told->votes, told->copied, told->last_term, told->last_index});
   }
-  if (known_.enrolment.join() == nullptr && !known_.enrolment.busy() &&
-      votes_again(std::move(all), to_string(members->self)))
-    co_await vote_again(*members);
+  if (!known_.is_enrolling() && votes_again(std::move(all), to_string(members.self)))
+    co_await vote_again(members);
 }
 
 awaitable<void> copies::vote_again(const msg::members_info& members) {

@@ -35,9 +35,9 @@ void file_calls::tell() {
     out->active_raft = to_string(known_.role.active);
     out->active = known_.role.active == known_.role.self && known_.role.role == raft::role::leader;
   }
-  if (known_.members()) {
-    out->joint = known_.members()->joint;
-    for (const auto& member : known_.members()->members) {
+  if (known_.has_members()) {
+    out->joint = known_.members().joint;
+    for (const auto& member : known_.members().members) {
       const auto id = to_string(member.id);
       const bool own = id == out->self;
       const auto protocol = known_.protocols.find(id);
@@ -76,12 +76,12 @@ boost::asio::awaitable<std::uint64_t> file_calls::handled(std::uint64_t applied)
 void file_calls::watch(const msg::object_view* view, const msg::consensus_status& seen) {
   if (view != nullptr)
     named_ = last_name_in(*view);
-  if (!known_.members() || seen.active_id.empty() || seen.active_id != seen.node_id) {
+  if (!known_.has_members() || seen.active_id.empty() || seen.active_id != seen.node_id) {
     floor_ = {}; // another one may acknowledge files meanwhile
     return;
   }
-  auto change = std::to_string(seen.term) + (known_.members()->joint ? " joint" : "");
-  for (const auto& member : known_.members()->members) {
+  auto change = std::to_string(seen.term) + (known_.members().joint ? " joint" : "");
+  for (const auto& member : known_.members().members) {
     if (member.votes)
       change += " " + to_string(member.id);
   }
@@ -117,11 +117,11 @@ bool file_calls::fail_over_safe(const msg::consensus_status& seen, std::uint64_t
 
 std::vector<member_holding> file_calls::holdings(const msg::consensus_status& seen) const {
   std::vector<member_holding> out;
-  for (const auto& member : known_.members() ? known_.members()->members : std::vector<msg::member_info>{}) {
+  for (const auto& member : known_.members().members) {
     member_holding row;
     row.raft_id = to_string(member.id);
     row.votes = member.votes;
-    const auto* record = known_.records.by_raft_id(row.raft_id);
+    const auto* record = known_.records().by_raft_id(row.raft_id);
     row.observer = record == nullptr || record->observer; // unless it is known to be an ordinary one
     if (row.raft_id == seen.node_id) {
       row.match = seen.last_index;

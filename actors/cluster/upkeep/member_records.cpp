@@ -2,15 +2,11 @@
 
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/cluster/own_record.hpp"
-#include "actors/cluster/trust_view.hpp"
 #include "actors/runtime/clock.hpp"
-#include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
-#include "store/standby_records.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
-#include "util/wall_clock.hpp"
 
 #include <algorithm>
 
@@ -21,47 +17,7 @@ namespace {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
-constexpr auto record_read_limit = 800ms;
 constexpr auto seldom = 30s; ///< between records that the active may never keep
-
-/// A removed member keeps the keys of the roots it held: from now on these vouch for members with a known key alone,
-/// and the active replaces them. Nothing when the cluster has no roots.
-std::optional<msg::trust_record> distrust_after(const msg::cluster_facts& facts, const std::string& removed,
-                                                std::string principal) {
-  if (facts.roots.empty())
-    return std::nullopt;
-  const auto roots = net::to_certificates(facts.roots);
-  const auto newest = net::rank_of(roots).newest;
-  msg::trust_record out = facts.trust;
-  out.drop = facts.trust.drop && std::ranges::any_of(roots, [&facts](const net::certificate& root) {
-               return root.info().root_number < facts.trust.cut_below; // they are still to go
-             });
-  out.cut_below = newest + 1;
-  out.why = "removed " + removed;
-  out.by = std::move(principal);
-  out.time_ms = static_cast<std::uint64_t>(msg::wall_ms());
-  return out;
-}
-
-/// What that node could still do with what it keeps. A former standby of a pair is registered by its key, which opens the
-/// whole log.
-void end_trust(const msg::object_view& view, const std::string& node, msg::transaction& tx) {
-  const std::string prefix(msg::cluster_prefix);
-  const auto standby = std::string(msg::standby_keys) + node;
-  const bool follows = view.get(prefix, standby) != nullptr;
-  if (follows)
-    tx.mutations.push_back({prefix, standby, std::nullopt});
-  const auto facts = msg::read_cluster_facts(view);
-  const auto cut = distrust_after(facts, node, tx.principal);
-  if (!cut)
-    return;
-  tx.mutations.push_back({prefix, std::string(msg::trust_key), to_json(*cut)});
-  // A removed member gets no more entries, but the stream of a standby may still bring it this one.
-  std::optional<std::string> token;
-  if (const auto next = token_after_removal(facts); next && !follows)
-    token = to_json(*next);
-  tx.mutations.push_back({std::string(msg::cluster_secrets_prefix), std::string(msg::token_key), token});
-}
 
 } // namespace
 
@@ -76,7 +32,7 @@ awaitable<msg::cluster_answer> member_records::take(msg::member_record record, s
   const auto object = read.value->view->get(msg::cluster_prefix, key);
   msg::member_record stored;
   const bool known = object && msg::parse_record(object->json, stored);
-  if (!may_write_record(record, known ? &stored : nullptr, caller, known_.records.format())) {
+  if (!may_write_record(record, known ? &stored : nullptr, caller, known_.records().format())) {
     msg::log_line("foreign_record_refused").with("sender", caller).with("record", record.consensus_id).warn();
     co_return refused(outcome::forbidden,
                       "The record of " + record.consensus_id +
@@ -119,7 +75,7 @@ awaitable<msg::cluster_answer> member_records::renew_key(msg::member_record told
   msg::member_record stored;
   const auto is_it = [&told](const msg::member_info& one) { return to_string(one.id) == told.raft_id; };
   const bool member = object && msg::parse_record(object->json, stored) && stored.raft_id == told.raft_id &&
-                      known_.members() && std::ranges::any_of(known_.members()->members, is_it);
+                      std::ranges::any_of(known_.members().members, is_it);
   if (!member)
     co_return refused(outcome::not_found, "Node " + told.consensus_id + " is not a member of this cluster");
   stored.public_key = told.public_key;
@@ -127,65 +83,6 @@ awaitable<msg::cluster_answer> member_records::renew_key(msg::member_record told
   if (out.ok())
     msg::log_line("member_key_renewed").with("member", told.consensus_id).warn();
   co_return out;
-}
-
-/// Unless the record is another's by now: the same node may have come back meanwhile, under the same ConsensusID.
-/// With the record go the trust in all roots that the member knew, and the cluster's token, in whose place the
-/// rotation puts one of another holder (REM-07, TOK-04).
-awaitable<bool> member_records::forget(msg::member_record gone, std::string principal) {
-  constexpr int tries = 3; // the leader's look may do the same in this moment
-  for (int i = 0; i < tries; ++i) {
-    const auto status = co_await try_to_forget(gone, principal);
-    if (status != msg::write_status::conflict)
-      co_return status == msg::write_status::applied;
-  }
-  co_return false;
-}
-
-awaitable<msg::write_status> member_records::try_to_forget(msg::member_record gone, std::string principal) {
-  const std::string prefix(msg::cluster_prefix);
-  const auto key = msg::member_key(gone.consensus_id);
-  const auto read = co_await config_.ask->ask(config_.replay, record_read_limit, msg::read_atom::value,
-                                              msg::consistency::local);
-  if (!read || !read.value->view)
-    co_return msg::write_status::not_done;
-  const auto object = read.value->view->get(prefix, key);
-  msg::member_record record;
-  if (!object || !msg::parse_record(object->json, record) || record.raft_id != gone.raft_id)
-    co_return msg::write_status::applied;
-  msg::transaction tx;
-  tx.principal = std::move(principal);
-  tx.preconditions.push_back({prefix, key, msg::expectation::revision, object->rev});
-  tx.mutations.push_back({prefix, key, std::nullopt});
-  end_trust(*read.value->view, gone.consensus_id, tx);
-  const auto written = co_await node_.write(std::move(tx));
-  co_return written.status;
-}
-
-awaitable<msg::cluster_answer> member_records::forget_standby(std::string node, std::string principal) {
-  const auto read = co_await config_.ask->ask(config_.replay, record_read_limit, msg::read_atom::value,
-                                              msg::consistency::local);
-  if (!read || !read.value->view)
-    co_return refused(outcome::unavailable,
-                      "The records of the standbys cannot be read now: try again in a moment");
-  const auto& view = *read.value->view;
-  if (!view.get(msg::cluster_prefix, std::string(msg::standby_keys) + node))
-    co_return refused(outcome::not_found,
-                      "No such member: " + node +
-                          "; system/consensus/peers (ha peers) lists them by ConsensusID, and "
-                          "system/standby the standbys");
-  msg::transaction tx;
-  tx.principal = std::move(principal);
-  end_trust(view, node, tx);
-  const auto written = co_await node_.write(std::move(tx));
-  if (written.status != msg::write_status::applied)
-    co_return refused(outcome::unavailable, "The standby " + node + " was not removed: " + written.reason +
-                                                ": repeat the command in a moment");
-  msg::log_line("standby_removed").with("node", node).info();
-  co_return msg::cluster_answer::of(
-      msg::removed_member{.consensus_id = node,
-                          .warning = "If that node keeps running, it can rejoin with its --ha-token: stop "
-                                     "it, or restart the others with a new token"});
 }
 
 void member_records::note_foreign_key() {
@@ -202,8 +99,8 @@ void member_records::note_foreign_key() {
 /// What changed with a start (address of the API, its certificate, the version) reaches the others through
 /// the active.
 awaitable<void> member_records::refresh_own(const msg::consensus_status& status) {
-  const auto known = known_.records.members.find(known_.state->consensus_id);
-  if (known == known_.records.members.end() || !known_.members() || known_.members()->removed)
+  const auto known = known_.records().members.find(known_.state->consensus_id);
+  if (known == known_.records().members.end() || !known_.has_members() || known_.members().removed)
     co_return;
   auto own = record_of(*known_.state, known_, config_);
   const auto& stored = known->second;
@@ -236,7 +133,7 @@ awaitable<bool> member_records::announce(const msg::consensus_status& status) {
         {std::string(msg::cluster_prefix), msg::member_key(record.consensus_id), to_json(record)});
     co_return (co_await node_.write(std::move(tx))).status == msg::write_status::applied;
   }
-  if (const auto* active = known_.records.by_raft_id(status.active_id)) {
+  if (const auto* active = known_.records().by_raft_id(status.active_id)) {
     const auto where = *active;
     const msg::member_request request = msg::put_member_record{record};
     const auto answer = co_await others_.ask(where, request, 5s);

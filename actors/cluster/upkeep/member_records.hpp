@@ -16,10 +16,6 @@ public:
   /// A member that proved itself by the cluster's token has another key now (TLS-08); on the active. 404: it is
   /// no member.
   answer_t renew_key(msg::member_record told);
-  /// Deletes the record of one that is no member any more, and the trust in what it knew. False: not yet.
-  boost::asio::awaitable<bool> forget(msg::member_record gone, std::string principal);
-  /// The same for a node that follows and is no member, on the active. 404: there is none of that ConsensusID.
-  answer_t forget_standby(std::string node, std::string principal);
   /// Makes this node's own record true again where it is not.
   boost::asio::awaitable<void> refresh_own(const msg::consensus_status& status);
   /// Writes this node's record, through the active where that is another. False: it was not heard.
@@ -27,8 +23,6 @@ public:
   void note_new_active() { told_in_vain_ = 0; }
 
 private:
-  /// Applied also when somebody else did it before.
-  boost::asio::awaitable<msg::write_status> try_to_forget(msg::member_record gone, std::string principal);
   /// Unless what was `seen` there is not there any more.
   answer_t replace(msg::object_ref seen, msg::member_record record);
   void note_foreign_key();

@@ -28,8 +28,8 @@ constexpr auto ask_again_after = 100ms;
 } // namespace
 
 bool start_comparison::is_due(bool linked) {
-  if (begun_ || known_.starts_settled || !known_.state->consensus_enabled ||
-      known_.enrolment.join() != nullptr || !known_.members() || !linked)
+  if (begun_ || known_.starts_settled || !known_.state->consensus_enabled || known_.join.has_value() ||
+      !known_.has_members() || !linked)
     return false;
   begun_ = true;
   return true;
@@ -89,7 +89,7 @@ awaitable<void> start_comparison::ask_the_others() {
 awaitable<void> start_comparison::take_later_start(std::uint64_t told, bool recover) {
   const auto counted = std::exchange(known_.starts, told + 1);
   known_.starts_settled = true;
-  if (recover && known_.members()) {
+  if (recover && known_.has_members()) {
     msg::log_line("machine_rolled_back")
         .with("start", counted)
         .with("known_starts", told)
@@ -97,8 +97,8 @@ awaitable<void> start_comparison::take_later_start(std::uint64_t told, bool reco
                         "the cluster has verified its log; never restore a member, enroll it again")
         .critical();
     group_plan plan;
-    plan.self = known_.members()->self;
-    plan.cluster = known_.members()->cluster;
+    plan.self = known_.members().self;
+    plan.cluster = known_.members().cluster;
     plan.copied = true;
     if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty())
       msg::log_line("rolled_back_not_recovered")

@@ -55,12 +55,12 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
   const auto seen = co_await node_.status();
   const auto members = known_.members();
   comparison out;
-  if (!own || known_.closed || !members || seen.node_id.empty())
+  if (!own || known_.closed || !known_.has_members() || seen.node_id.empty())
     co_return out;
   std::vector<msg::state_digest> others;
   out.agreed = "this node has " + text_of(*own);
-  for (const auto& member : members->members) {
-    if (!member.votes || member.id == members->self)
+  for (const auto& member : members.members) {
+    if (!member.votes || member.id == members.self)
       continue;
     msg::member_record where;
     where.raft_id = to_string(member.id);
@@ -84,11 +84,10 @@ awaitable<state_repair::comparison> state_repair::compare(std::uint64_t index) {
 }
 
 awaitable<bool> state_repair::judge_if_doubted() {
-  if (!config_.verdict || !known_.members() ||
-      (known_.enrolment.join() != nullptr && !votes_here(*known_.members())))
+  if (!config_.verdict || !known_.has_members() || (known_.join.has_value() && !votes_here(known_.members())))
     co_return false;
   co_await take_equal_state();
-  if (known_.closed || !known_.members())
+  if (known_.closed || !known_.has_members())
     co_return false;
   const auto doubted = runtime::clock::now() >= doubt_again_ ? std::exchange(doubted_, 0) : 0;
   const auto differs = config_.verdict->differs.load();
@@ -104,7 +103,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
     co_return false;
   compare_again_ = now + compare_pause;
   const auto how = co_await compare(at);
-  if (known_.closed || !known_.members() || (mine && config_.verdict->differs != differs))
+  if (known_.closed || !known_.has_members() || (mine && config_.verdict->differs != differs))
     co_return false;
   const bool wrong = how.found == state_judgement::wrong;
   if (how.found == state_judgement::right) {
@@ -117,7 +116,7 @@ awaitable<bool> state_repair::judge_if_doubted() {
     co_return wrong;
   } else if (!may_repair && (wrong || gave_up != 0)) {
     co_await stay_out(at, how);
-  } else if (wrong && known_.enrolment.join() == nullptr && known_.role.role != raft::role::leader) {
+  } else if (wrong && !known_.join && known_.role.role != raft::role::leader) {
     co_await repair(at); // a leader has another one take over first: it serves nobody since the doubt
   }
   co_return false;
@@ -152,7 +151,7 @@ awaitable<void> state_repair::take_equal_state() {
       runtime::clock::now() < equal_again_)
     co_return;
   const auto how = co_await compare(same);
-  if (known_.closed || !known_.members() || config_.verdict->differs != differs)
+  if (known_.closed || !known_.has_members() || config_.verdict->differs != differs)
     co_return;
   if (how.found == state_judgement::undecided) {
     equal_again_ = runtime::clock::now() + undecided_pause;
@@ -178,12 +177,12 @@ awaitable<bool> state_repair::keep_repairs() {
 awaitable<void> state_repair::repair(std::uint64_t index) {
   repairs_.note_repair(index, static_cast<std::uint64_t>(msg::wall_ms()));
   const bool counted = co_await keep_repairs();
-  if (!counted || known_.closed || !known_.members())
+  if (!counted || known_.closed || !known_.has_members())
     co_return;
   msg::log_line("state_repair").with("index", index).critical();
   group_plan plan;
-  plan.self = known_.members()->self;
-  plan.cluster = known_.members()->cluster;
+  plan.self = known_.members().self;
+  plan.cluster = known_.members().cluster;
   plan.move = msg::data_move::quarantine_log;
   equal_tried_ = undecided_at_ = 0;
   if (const auto error = co_await node_.begin_life(std::move(plan)); !error.empty())

@@ -42,9 +42,9 @@ std::string plain_text(std::string text) {
 /// What a refusal is filed under. It names what made the certificate matter: the root that signed it, and the key by which the
 /// member whose name it used is known.
 std::string cause_of_refusal(const known_facts& known, const std::string& member, std::uint64_t root) {
-  const auto found = known.records.members.find(member);
+  const auto found = known.records().members.find(member);
   return member + ' ' + std::to_string(root) + ' ' +
-         (found == known.records.members.end() ? std::string() : found->second.public_key);
+         (found == known.records().members.end() ? std::string() : found->second.public_key);
 }
 
 } // namespace
@@ -56,8 +56,8 @@ void trust_watch::look() {
 }
 
 void trust_watch::note_new_keys(std::chrono::steady_clock::time_point now) {
-  std::erase_if(keys_, [this](const auto& row) { return !known_.records.members.contains(row.first); });
-  for (const auto& [member, record] : known_.records.members) {
+  std::erase_if(keys_, [this](const auto& row) { return !known_.records().members.contains(row.first); });
+  for (const auto& [member, record] : known_.records().members) {
     auto& key = keys_.try_emplace(member, member_key{record.public_key, {}}).first->second;
     if (key.public_key != record.public_key)
       key = {record.public_key, now + new_key_is_known_after};
@@ -133,7 +133,7 @@ awaitable<void> trust_watch::send() {
       waiting_.pop_front();
       continue;
     }
-    const auto* active = known_.records.by_raft_id(to_string(role.active));
+    const auto* active = known_.records().by_raft_id(to_string(role.active));
     next_try_ = runtime::clock::now() + event_pause;
     if (active == nullptr)
       co_return;

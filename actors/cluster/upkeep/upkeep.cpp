@@ -1,6 +1,6 @@
 #include "actors/cluster/upkeep/upkeep.hpp"
 
-#include "actors/cluster/enrolment/join_tickets.hpp"
+#include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/trust_roots.hpp"
@@ -10,6 +10,8 @@
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
+
+#include <caf/send.hpp>
 
 #include <algorithm>
 
@@ -27,51 +29,52 @@ constexpr auto lost_learner = 10min;
 /// And one whose record never came: the node behind it turned back before it knew that it was added.
 constexpr auto unknown_learner = 30s;
 
-const msg::member_info* find_member(const msg::members_ptr& members, const std::string& raft_id) {
-  if (members) {
-    for (const auto& member : members->members) {
-      if (to_string(member.id) == raft_id)
-        return &member;
-    }
-  }
-  return nullptr;
-}
-
 msg::trust_rank rank(const std::vector<msg::trust_root>& roots) {
   return net::rank_of(net::to_certificates(roots));
 }
 
 } // namespace
 
-awaitable<bool> upkeep::look() {
-  const auto read =
-      co_await config_.ask->ask(config_.replay, look_limit, msg::read_atom::value, msg::consistency::local);
-  if (known_.closed)
-    co_return false;
-  if (read && read.value->view) {
-    known_.records = msg::read_cluster_facts(*read.value->view);
-    with_.addresses.map_records();
-    known_.backup_made_ms = msg::read_backup_record(*read.value->view).made_ms;
-    expired_tickets_ = find_expired_tickets(*read.value->view, static_cast<std::uint64_t>(msg::wall_ms()));
-  }
-  const auto view = read ? read.value->view : nullptr;
-  with_.certificate.show(known_.records); // before anything is waited for, so that these are the newest facts
+awaitable<upkeep::published> upkeep::publish() {
+  published out;
+  out.store = co_await node_.view(msg::consistency::local, look_limit);
+  if (out.store)
+    known_.backup_made_ms = msg::read_backup_record(*out.store).made_ms;
+  with_.certificate.show(
+      known_.records()); // before anything is waited for, so that these are the newest facts
   with_.shown.publish();
-  const auto seen = co_await node_.status();
-  if (known_.closed)
-    co_return false;
+  tell_preferences();
+  out.status = co_await node_.status();
+  if (!out.status.node_id.empty()) // else consensus did not answer
+    co_await follow_with_state(out.store, out.status);
+  co_return out;
+}
+
+void upkeep::tell_preferences() const {
+  const auto& records = known_.records();
+  if (!config_.preferences || !records.global)
+    return;
+  msg::role_preferences out{{}, records.global->failback};
+  for (const auto& [id, priority] : records.global->priorities) {
+    if (const auto member = records.members.find(id); member != records.members.end())
+      out.priorities[raft::parse_node_id(member->second.raft_id).value_or(raft::node_id{})] = priority;
+  }
+  caf::anon_send(config_.preferences, msg::prefer_atom::value, std::move(out));
+}
+
+awaitable<bool> upkeep::look() {
+  with_.admits.expire();
   const auto place = config_.place ? config_.place->get() : nullptr;
   if (place && place->paired && runtime::clock::now() >= next_hand_look_) {
     next_hand_look_ = runtime::clock::now() + between_hand_looks;
     co_await files_.put_passive_back();
-    if (known_.closed)
-      co_return false;
   }
-  if (!seen.node_id.empty()) // else consensus did not answer
-    co_await follow_with_state(view, seen);
+  const auto now = co_await publish();
+  const auto& view = now.store;
+  const auto& seen = now.status;
   if (known_.closed)
     co_return false;
-  co_await with_.addresses.follow(seen);
+  co_await with_.addresses.follow(view, seen);
   const auto link_error = co_await with_.links.set_up();
   msg::log_line("links_not_set_up").track(link_error);
   with_.begin_errands();
@@ -89,10 +92,10 @@ awaitable<bool> upkeep::look() {
   const bool judged = co_await with_.repair.judge_if_doubted();
   again = again || judged;
   co_await with_.copied.judge();
-  if (known_.closed || !known_.state->consensus_enabled || known_.enrolment.join() != nullptr)
+  if (known_.closed || !known_.state->consensus_enabled || known_.join.has_value())
     co_return again;
   if (known_.role.role == raft::role::leader) {
-    const bool led = co_await lead(seen);
+    const bool led = co_await lead(view, seen);
     again = again || led;
   } else {
     known_.vote_waits.clear();
@@ -106,7 +109,7 @@ awaitable<bool> upkeep::look() {
 /// Writes ha-state.json when it says something else than the replicated facts. `view` may be null.
 awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consensus_status& status) {
   const auto dissolved = [this, &view] {
-    return view && known_.state->consensus_enabled && !known_.enrolment.busy() &&
+    return view && known_.state->consensus_enabled && !known_.commands.runs(command_kind::enrolment) &&
            is_dissolved(*view, known_.state->consensus_id);
   };
   // A log that is replayed passes a dissolution that a later founding has undone, whose roots are in the file alone.
@@ -122,13 +125,13 @@ awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consens
 /// The voting members but this one, kept where they can be read when the log cannot. Not while the log is
 /// being given back: then the configuration is one of long ago.
 awaitable<void> upkeep::keep_seeds(const msg::consensus_status& status) {
-  if (!known_.members() || (status.role != "leader" && status.role != "follower"))
+  if (!known_.has_members() || (status.role != "leader" && status.role != "follower"))
     co_return;
-  bool inside = known_.members()->removed; // else the log does not reach to where this node became a member
+  bool inside = known_.members().removed; // else the log does not reach to where this node became a member
   std::vector<join_member> others;
-  for (const auto& member : known_.members()->members) {
-    inside = inside || member.id == known_.members()->self;
-    if (!member.votes || member.id == known_.members()->self || known_.members()->removed)
+  for (const auto& member : known_.members().members) {
+    inside = inside || member.id == known_.members().self;
+    if (!member.votes || member.id == known_.members().self || known_.members().removed)
       continue;
     const auto id = to_string(member.id);
     others.push_back({id, member.address, known_.api_url_of(id), known_.starts_of(id),
@@ -159,15 +162,15 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
       take_trust(next);
     return next;
   }
-  const bool outside = known_.members() && (known_.members()->removed || known_.members()->members.empty());
-  if (!known_.records.global || !known_.records.global->consensus_enabled ||
-      known_.enrolment.join() != nullptr || outside || known_.enrolment.busy())
+  const bool outside = known_.has_members() && (known_.members().removed || known_.members().members.empty());
+  if (!known_.records().global || !known_.records().global->consensus_enabled || known_.join.has_value() ||
+      outside || known_.commands.runs(command_kind::enrolment))
     return next;
   // A node that stands alone may replay the log of a cluster that it has dissolved. A founder has noted its roots first.
-  const bool alone = !next.consensus_enabled && known_.members() && known_.members()->members.size() == 1;
-  if (alone && next.roots.empty() && known_.records.roots.empty())
+  const bool alone = !next.consensus_enabled && known_.has_members() && known_.members().members.size() == 1;
+  if (alone && next.roots.empty() && known_.records().roots.empty())
     return next;
-  const auto& global = *known_.records.global;
+  const auto& global = *known_.records().global;
   next.enabled = global.enabled;
   next.consensus_enabled = true;
   next.ha_id = global.ha_id;
@@ -177,7 +180,8 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
   next.extra_virt_addrs = global.extra_virt_addrs;
   next.active_uri = net::https_url(net::without_prefix(global.virt_addr), config_.api_port);
   take_trust(next);
-  if (const auto own = known_.records.members.find(next.consensus_id); own != known_.records.members.end()) {
+  if (const auto own = known_.records().members.find(next.consensus_id);
+      own != known_.records().members.end()) {
     next.observer = own->second.observer;
     if (next.consensus_addr.empty())
       next.consensus_addr = own->second.consensus_addr;
@@ -190,54 +194,33 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
 
 void upkeep::take_trust(msg::ha_state& next) const {
   // This log may be older than the trust that was given to this node on its way back (trust exchange).
-  if (!known_.records.roots.empty() && rank(known_.records.roots) >= rank(next.roots))
-    next.roots = known_.records.roots;
-  if (!known_.records.token.current.empty())
-    next.token = known_.records.token.current;
+  if (!known_.records().roots.empty() && rank(known_.records().roots) >= rank(next.roots))
+    next.roots = known_.records().roots;
+  if (!known_.records().token.current.empty())
+    next.token = known_.records().token.current;
 }
 
 /// The leader completes: votes for learners that caught up, addresses, records nobody stands behind.
-awaitable<bool> upkeep::lead(const msg::consensus_status& status) {
-  const auto members = known_.members();
-  if (!members || members->joint)
+awaitable<bool> upkeep::lead(msg::view_ptr view, const msg::consensus_status& status) {
+  if (!known_.has_members() || known_.members().joint)
     co_return false;
-  const bool active = !status.active_id.empty() && status.active_id == status.node_id;
-  const auto known = known_.records.members; // which may be looked up anew meanwhile
-  for (const auto& [id, record] : known) {   // before all else: it may be hostile
-    const auto gone = raft::parse_node_id(record.raft_id);
-    if (active && gone && members->is_gone(*gone))
-      co_await with_.records.forget(record, "system");
+  cluster_view now{config_.name,    known_.state, status, known_.members(),
+                   std::move(view), {},           {},     static_cast<std::uint64_t>(msg::wall_ms())};
+  if (now.store) // known_ may be newer, and the preconditions must match the records
+    now.records = msg::read_cluster_facts(*now.store);
+  auto next = plan_completion(now, known_.commands.is_idle());
+  if (auto* change = std::get_if<step::commit>(&next)) {
+    const auto written = co_await node_.write(std::move(change->tx));
+    co_return written.status == msg::write_status::applied;
   }
-  for (const auto& member : members->members) {
-    const auto* record = active ? known_.records.by_raft_id(to_string(member.id)) : nullptr;
-    const auto address = member.id == members->self ? known_.state->consensus_addr
-                         : record != nullptr        ? record->consensus_addr
-                                                    : member.address;
-    if (net::same_address(member.address, address))
-      continue;
-    raft::membership_change change;
-    change.kind = raft::change_kind::set_address;
-    change.id = member.id;
-    change.address = address;
-    const auto changed = co_await node_.change_members(change);
+  if (const auto* change = std::get_if<raft::membership_change>(&next)) {
+    const auto changed = co_await node_.change_members(*change);
     co_return changed.done;
   }
-  const auto learner = std::find_if(members->members.begin(), members->members.end(),
-                                    [](const msg::member_info& member) { return !member.votes; });
-  if (learner != members->members.end())
+  const auto learner = std::ranges::find(now.members.members, false, &msg::member_info::votes);
+  if (learner != now.members.members.end())
     co_return co_await settle_learner(*learner, status);
   known_.vote_waits.clear();
-  if (status.active_id != status.node_id || with_.admits.under_way())
-    co_return false;
-  msg::transaction tx;
-  for (const auto& [id, record] : known) {
-    if (find_member(members, record.raft_id) == nullptr)
-      co_await with_.records.forget(record, "system");
-  }
-  for (const auto& key : expired_tickets_)
-    tx.mutations.push_back({std::string(msg::cluster_prefix), key, std::nullopt});
-  if (!tx.mutations.empty())
-    co_await node_.write(std::move(tx));
   co_return false;
 }
 
@@ -246,7 +229,7 @@ awaitable<bool> upkeep::settle_learner(const msg::member_info& learner, const ms
   const auto now = runtime::clock::now();
   const auto id = to_string(learner.id);
   std::erase_if(learners_,
-                [this](const auto& row) { return find_member(known_.members(), row.first) == nullptr; });
+                [&status](const auto& row) { return std::ranges::count(status.members, row.first) == 0; });
   auto& note = learners_.try_emplace(id, learner_note{now, now}).first->second;
   bool ready = false; // it took something of the log already; the core judges whether it is enough
   for (const auto& row : status.progress) {
@@ -254,7 +237,7 @@ awaitable<bool> upkeep::settle_learner(const msg::member_info& learner, const ms
       note.heard = now;
     ready = ready || (row.id == id && row.silent_ms < 1000 && row.match > 0 && !row.snapshot);
   }
-  const bool unknown = known_.records.by_raft_id(id) == nullptr;
+  const bool unknown = known_.records().by_raft_id(id) == nullptr;
   const bool lost = now - note.heard > lost_learner || (unknown && now - note.first > unknown_learner);
   auto waits = lost || unknown || !ready ? std::string() : with_.held.vote_defect(status);
   if (known_.unsteady.raft_id == id && now < known_.unsteady.until)

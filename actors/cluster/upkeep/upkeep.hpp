@@ -23,7 +23,7 @@ public:
     vip_calls& vip;
     file_calls& held;
     join& joins;
-    const admission& admits;
+    admission& admits;
     member_records& records;
     cluster_certificate& certificate;
     state_repair& repair;
@@ -34,6 +34,12 @@ public:
   };
   upkeep(const cluster_tools& with, parts others) : cluster_part(with), with_(std::move(others)) {}
 
+  struct published {
+    msg::view_ptr store; ///< may be null
+    msg::consensus_status status;
+  };
+  /// Makes the store's newest records take effect in the API, in consensus and in ha-state.json.
+  boost::asio::awaitable<published> publish();
   /// Looks at everything once. True: once more at once.
   boost::asio::awaitable<bool> look();
 
@@ -42,7 +48,8 @@ private:
   boost::asio::awaitable<void> keep_seeds(const msg::consensus_status& status);
   [[nodiscard]] msg::ha_state derived_state(const msg::consensus_status& status) const;
   void take_trust(msg::ha_state& next) const;
-  boost::asio::awaitable<bool> lead(const msg::consensus_status& status);
+  boost::asio::awaitable<bool> lead(msg::view_ptr view, const msg::consensus_status& status);
+  void tell_preferences() const;
   boost::asio::awaitable<bool> settle_learner(const msg::member_info& learner,
                                               const msg::consensus_status& status);
 
@@ -53,7 +60,6 @@ private:
 
   parts with_;
   std::map<std::string, learner_note> learners_; ///< by raft id
-  std::vector<std::string> expired_tickets_;     ///< keys, as of the last look
   std::string saved_seeds_;
   std::chrono::steady_clock::time_point next_hand_look_; ///< whether somebody edited ha-state.json
 };

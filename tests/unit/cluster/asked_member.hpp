@@ -39,7 +39,9 @@ public:
     other.consensus_id = "other";
     other.raft_id = to_string(asking_id);
     other.public_key = net::to_base64(asking_key.public_raw());
-    known_.records.members.emplace(other.consensus_id, other);
+    msg::cluster_facts records;
+    records.members.emplace(other.consensus_id, other);
+    known_.set_records(records);
     msg::members_info members;
     members.self = asked_id;
     members.cluster = {7, 7};
@@ -69,7 +71,7 @@ public:
 
   /// The other one is taken out of the cluster.
   void remove_asking() {
-    auto members = *known_.members();
+    auto members = known_.members();
     members.members.pop_back();
     members.gone = {asking_id};
     known_.set_members(std::make_shared<const msg::members_info>(std::move(members)));
@@ -84,7 +86,7 @@ public:
   [[nodiscard]] net::public_key own_key() const {
     return *net::public_key::from_raw(config_.member_key.public_raw());
   }
-  [[nodiscard]] std::string cluster_id() const { return to_string(known_.members()->cluster); }
+  [[nodiscard]] std::string cluster_id() const { return to_string(known_.members().cluster); }
 
 private:
   static cluster_config make_config(boost::asio::io_context& io) {

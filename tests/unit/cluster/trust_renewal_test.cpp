@@ -36,10 +36,12 @@ struct trust_member {
   }
 
   void add_record(const trust_member& other, const std::string& api_url) {
-    auto& record = known.records.members["other"];
+    msg::cluster_facts records;
+    auto& record = records.members["other"];
     record.raft_id = other.known.own_raft_id();
     record.public_key = net::to_base64(other.config.member_key.public_raw());
     record.api_url = api_url;
+    known.set_records(records);
   }
 
   /// Nothing can be created below /dev/null, so new roots stay in memory.
@@ -128,13 +130,16 @@ TEST_CASE("a refusal just after a member got a new key is not held against the n
   const auto refusals_shown = [](const char* key) {
     boost::asio::io_context io;
     trust_member self(io, outdated_id, 1);
-    auto& record = self.known.records.members["other"];
+    msg::cluster_facts records;
+    auto& record = records.members["other"];
     record.consensus_id = "other";
     record.raft_id = to_string(current_id);
     record.public_key = "first";
+    self.known.set_records(records);
     trust_watch watch(self.tools);
     watch.look();
     record.public_key = key;
+    self.known.set_records(records);
     self.known.refusals->note({net::refusal::wrong_key, record.raft_id, 1, "wrong key"});
     watch.look();
     msg::member_health health;

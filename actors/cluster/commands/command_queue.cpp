@@ -1,0 +1,33 @@
+#include "actors/cluster/commands/command_queue.hpp"
+
+#include <algorithm>
+
+namespace holdfast::cluster {
+
+boost::asio::awaitable<command_turn> command_queue::wait_for_turn(command_kind kind, std::string activity,
+                                                                  std::chrono::milliseconds limit) {
+  const auto all = entries_;
+  const auto deadline = runtime::clock::now() + limit;
+  const auto own = all->list.insert(all->list.end(), {kind, std::move(activity)});
+  command_turn turn(&*own, [all, own](const void*) { // also runs after a timeout or a cancellation
+    all->list.erase(own);
+    all->departures.wake();
+  });
+  while (own != all->list.begin()) {
+    if (runtime::clock::now() >= deadline)
+      co_return command_turn();
+    co_await all->departures.changed(all->departures.version(), deadline);
+  }
+  co_return turn;
+}
+
+bool command_queue::contains(command_kind kind) const {
+  return std::ranges::count(entries_->list, kind, &entry::kind) > 0;
+}
+
+std::string command_queue::describe_busy(const std::string& node) const {
+  return node + " is busy" + (is_idle() ? "" : " " + entries_->list.front().activity) +
+         ": try again when that is done";
+}
+
+} // namespace holdfast::cluster
