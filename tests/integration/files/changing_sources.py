@@ -52,7 +52,8 @@ class Site:
         return data if status == 200 else None
 
     def run(self, *words, **options):
-        return subprocess.run([self.cli.binary, *words], env=self.cli.variables(self.node), capture_output=True, timeout=DEADLINE, **options)
+        return subprocess.run([self.cli.binary, *words], env=self.cli.variables(self.node), capture_output=True, timeout=DEADLINE,
+                              **options)
 
     def interrupted(self, action, *words):
         """(exit code, stderr) of a command during whose transfer `action` runs."""
@@ -96,7 +97,8 @@ def replace(path):
 def changes(site):
     source = site.path / "source"
     site.node.client().call("POST", "isos/image", b"old", {"Content-Type": "application/octet-stream"})
-    for size, change in ((RESUMABLE, grow), (RESUMABLE, truncate), (RESUMABLE, replace), (RESUMABLE, rewrite_keeping_time), (WHOLE, rewrite)):
+    for size, change in ((RESUMABLE, grow), (RESUMABLE, truncate), (RESUMABLE, replace), (RESUMABLE, rewrite_keeping_time),
+                         (WHOLE, rewrite)):
         source.write_bytes(bytes(size))
         code, error = site.interrupted(lambda change=change: change(source), "isos", "upload", source, "as", "image")
         expect(code == 1 and "it was not stored" in error, f"{change.__name__}: {code} {error}")
@@ -133,8 +135,9 @@ def paused_writers(site):
     source.write_text("Name: pack\n")
     document = site.path / "pack.json"
     document.write_text(json.dumps({"meta": {"Name": "pack"}}))
-    commands = (("files", "upload", source), ("files", "upload", folder), ("plugin_providers", "upload", source), ("contents", "upload", document),
-                ("kv", "put", "key", "--file", source), ("kv", "push", folder, "pack"), ("contents", "bundle", site.path / "bundle.yaml"))
+    commands = (("files", "upload", source), ("files", "upload", folder), ("plugin_providers", "upload", source),
+                ("contents", "upload", document), ("kv", "put", "key", "--file", source), ("kv", "push", folder, "pack"),
+                ("contents", "bundle", site.path / "bundle.yaml"))
     with paused_writer(source), paused_writer(document):
         for words in commands:
             done = site.run(*words, cwd=folder)
@@ -154,7 +157,8 @@ def other_sources(site):
         own.flush()
         os.utime(own.name, (0, os.stat(own.name).st_mtime - 5))
         for name, given in (("-", content), ("/dev/stdin", content), (own.name, None)):
-            for words, path in ((("files", "upload", name, "as", "other"), "files/other"), (("kv", "put", "other", "--file", name), "kv/other")):
+            for words, path in ((("files", "upload", name, "as", "other"), "files/other"),
+                                (("kv", "put", "other", "--file", name), "kv/other")):
                 done = site.run(*words, input=given)
                 expect(done.returncode == 0 and site.stored(path) == content, f"{words}: {done.stderr}")
                 site.node.client().call("DELETE", path)

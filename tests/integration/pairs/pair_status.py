@@ -58,7 +58,9 @@ def older_peer(place, binary):
     new.terminate()
     new.start(wait=False)
     wait_whole(old, new)
-    expect([bool(peer["ApiFingerprint"]) for peer in new.client().call("GET", "system/consensus/peers")].count(False) == 1, "the mock")
+    wait_for(lambda: len(new.client().call("GET", "system/consensus/peers")) == 2, DEADLINE, "both nodes to be listed")
+    peers = new.client().call("GET", "system/consensus/peers")
+    expect([peer["ApiFingerprint"] for peer in peers].count("") == 1, f"one node should lack a fingerprint: {peers}")
 
     def shows(*words, unavailable=False):
         def look():

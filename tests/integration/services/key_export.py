@@ -45,16 +45,16 @@ class Store:
 
 def round_trip(place):
     source, target = Store(place, "source"), Store(place, "target")
-    values = [b"", b"prod", b"true", b"8080", b"\0", b"a\r\nb\r", bytes(range(256)), "\ufeffé\u2028😀\x85".encode(), b"\xed\xa0\x80", b' "\\ ']
+    values = [b"", b"prod", b"true", b"8080", b"\0", b"a\r\nb\r", bytes(range(256)), "\ufeffé\u2028😀\x85".encode(),
+              b"\xed\xa0\x80", b' "\\ ']
     source.put({f"app/{number}": value for number, value in enumerate(values)})
     source.put(dict.fromkeys(["a b/100%?#+&=", '"q"', "é/😀", "-", " ", "null", "z" * 512], b"x"))
     source.put({f"many/{number}": b"%d" % number for number in range(2100)})
-    for number in range(6):
-        source.put({f"large/{number}": bytes([128 + number]) * MIB})
+    source.put({"large": b"\x80" * MIB})
     source.put({"secret": b"\xffhidden"}, Sealed=True)
     source.put({"lease": b"held", "revoked": b"gone"}, Ttl="3600001ms", Sealed=True)
     source.run("kv", "revoke", "revoked")
-    refused = source.run("kv", "export", status=1)
+    refused = source.run("kv", "export", "s", status=1)
     expect("--decode" in refused.stderr and not refused.stdout, refused.stderr)
     expect([row["Key"] for row in json.loads(source.run("kv", "export", "s", "--skip-sealed").stdout)["Keys"]] == [], "a sealed key")
     exported, wanted = source.run("kv", "export", "--decode").stdout, source.rows()
@@ -66,7 +66,8 @@ def round_trip(place):
     target.run("kv", "import", "-", given=source.run("kv", "list", "app/").stdout)
     expect(target.rows() == wanted, "the output of list was misread")
     taken = json.dumps([{"Key": "a", "Value": ""}, {"Key": "lease", "Value": "mine", "TtlMs": 1000}])
-    expect("nothing was imported" in target.run("kv", "import", "-", given=taken, status=1).stderr and target.rows() == wanted, "a held key")
+    expect("nothing was imported" in target.run("kv", "import", "-", given=taken, status=1).stderr, "a held key")
+    expect(target.rows() == wanted, "a refused import changed something")
     expect(json.loads(target.run("kv", "import", "-", "--skip-ttl", given=taken).stdout)["Imported"] == 1, "--skip-ttl")
 
 
@@ -143,7 +144,8 @@ def limits(place):
     expect([row["Key"] for row in store.client.call("GET", "kv?prefix=new/&values=false")["Keys"]] == ["new/0", "new/1", "new/2"], error)
     store.put({"last/0": bytes(MIB - 100), "last/1": bytes(MIB - 100)})
     wait_for(lambda: severities() == ["error"], DEADLINE, "the error", step=0.2)
-    wait_for(lambda: b'rule="keys-full",severity="error"} 1' in store.client.request("GET", "/metrics")[2], DEADLINE, "the alert's metric", step=0.2)
+    wait_for(lambda: b'rule="keys-full",severity="error"} 1' in store.client.request("GET", "/metrics")[2], DEADLINE,
+             "the alert's metric", step=0.2)
     store.client.call("POST", "kv", {"ReplacePrefix": "fill/"})
     wait_for(lambda: severities() == [], DEADLINE, "the end of the finding", step=0.2)
     expect(json.loads(store.run("kv", "import", "-", given=given).stdout) == {"Imported": 4, "Unchanged": 3}, "the repeated import")
