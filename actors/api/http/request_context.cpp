@@ -1,5 +1,6 @@
 #include "actors/api/http/request_context.hpp"
 
+#include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/http/write_book.hpp"
@@ -124,7 +125,7 @@ bool request_context::query_flag(std::string_view name) const {
       continue;
     if (const auto flag = util::parse_bool(text))
       return *flag;
-    if (!text.empty() || head().target.find(key + '=') == std::string::npos)
+    if (!is_lenient_flag(name) && (!text.empty() || head().target.find(key + '=') == std::string::npos))
       throw api_error(undecodable(head().method_name, key + " must be true or false, not '" + text + "'"));
   }
   return false;

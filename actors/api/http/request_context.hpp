@@ -224,7 +224,8 @@ struct request_context {
 
   [[nodiscard]] const net::http_head& head() const { return exchange->head(); }
   [[nodiscard]] std::string_view param(std::string_view name) const { return params.get(name); }
-  /// `?NAME=true` in any spelling of util::parse_bool. Absent or `NAME=` is false; anything else is api_error 400.
+  /// `?NAME=true` in any spelling of util::parse_bool. Absent or `NAME=` is false; anything else is api_error 400,
+  /// except for the options in lenient_flags.hpp.
   [[nodiscard]] bool query_flag(std::string_view name) const;
   [[nodiscard]] bool force() const { return query_flag("force"); }
   /// Idempotency-Key, checked: at most 200 printable ASCII characters, else api_error 400. "" when absent.

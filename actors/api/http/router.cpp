@@ -1,6 +1,7 @@
 #include "actors/api/http/router.hpp"
 
 #include "actors/api/http/agent_proxy.hpp"
+#include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
@@ -255,6 +256,7 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
 }
 
 boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> exchange) {
+  exchange = with_flag_warnings(std::move(exchange));
   const auto& head = exchange->head();
   net::http_response answer;
   bool answering = false; // a raw handler has the exchange

@@ -147,6 +147,12 @@ std::optional<std::int64_t> whole_number(std::string_view text) {
   return error == std::errc() && end == text.data() + text.size() ? std::optional(out) : std::nullopt;
 }
 
+void add_query_warning(list_query& query, std::string text) {
+  constexpr std::size_t most_warnings = 4; // proxies limit the size of headers
+  if (query.warnings.size() < most_warnings)
+    query.warnings.push_back(std::move(text));
+}
+
 /// Fills `out` from a key that is a meta-filter. False when the key is none; a refusal goes to `why`.
 bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, list_query& out,
                std::string& why) {
@@ -159,7 +165,7 @@ bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, 
   } else if (key == "reverse" || key == "reduced" || key == "range-only") {
     const auto flag = util::parse_bool(wanted);
     if (!flag && !wanted.empty())
-      why = std::string(key) + " must be true or false";
+      add_query_warning(out, std::string(key) + " must be true or false, and was read as false");
     (key == "reverse"   ? out.reverse
      : key == "reduced" ? out.reduced
                         : out.counts_only) = flag.value_or(false);
@@ -178,7 +184,7 @@ bool read_meta(const kind& desc, std::string_view key, std::string_view wanted, 
     for (const auto& entry : split(util::to_lower(wanted), ',')) {
       const auto part = util::trim(entry);
       if (!part.empty() && part != "meta" && part != "params")
-        why = "slim takes Meta and Params, not " + entry;
+        add_query_warning(out, "slim takes Meta and Params, and ignores " + entry);
       out.slim_meta = out.slim_meta || part == "meta";
       out.slim_params = out.slim_params || part == "params";
     }
@@ -388,16 +394,16 @@ msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pai
   return out;
 }
 
-void refuse_misspelled_filters(const kind& desc, const std::vector<filter>& filters,
-                               const msg::object_view& view, std::string_view method) {
+void warn_of_misspelled_filter(list_query& query, const msg::object_view& view) {
   const auto stop = [](const kind&, std::string_view, json::document&) { return false; };
-  for (const auto& one : filters)
-    if (one.may_be_misspelled && negative(one.op) && !installed_model().params.is_defined(view, one.param) &&
-        each_param_holder(view, one.param, stop))
-      throw api_error(
-          refused(desc, method,
-                  "Filter not found: " + one.param + ". Check its spelling, or write Params." + one.param)
-              .why);
+  const auto unknown = std::ranges::find_if(query.filters, [&](const filter& one) {
+    return one.may_be_misspelled && negative(one.op) &&
+           !installed_model().params.is_defined(view, one.param) && each_param_holder(view, one.param, stop);
+  });
+  if (unknown != query.filters.end())
+    query.warnings.push_back(fmt::format("no field or param is named {0}, so its filter matches every "
+                                         "object. Check its spelling, or write Params.{0}",
+                                         unknown->param));
 }
 
 bool passes(const std::vector<filter>& filters, const json::value& object) {

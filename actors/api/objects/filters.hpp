@@ -59,6 +59,7 @@ struct list_query {
   std::function<void(json::value& object, json::allocator& memory)> decode;
   bool only_params = false;        ///< `params=` was given
   std::vector<std::string> params; ///< keep these alone
+  std::vector<std::string> warnings{}; ///< for the response; their number is bounded
 
   [[nodiscard]] bool reshapes() const { return slim_meta || slim_params || only_params || reduced || decode; }
 };
@@ -71,9 +72,9 @@ using query_pairs = std::span<const std::pair<std::string, std::string>>;
 [[nodiscard]] msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pairs query,
                                                                    std::string_view method);
 
-/// Throws api_error 406 if a filter would match objects because nothing at all has its name.
-void refuse_misspelled_filters(const kind& desc, const std::vector<filter>& filters,
-                               const msg::object_view& view, std::string_view method);
+/// Adds a warning if a filter matches every object because nothing at all has its name. That cannot be an error, because the
+/// same request would then fail or succeed depending on the stored params.
+void warn_of_misspelled_filter(list_query& query, const msg::object_view& view);
 
 /// True when the object passes every filter.
 [[nodiscard]] bool passes(const std::vector<filter>& filters, const json::value& object);

@@ -50,6 +50,10 @@ std::string_view extra_characters(key_rule rule) {
   }
 }
 
+bool may_start_with_number(key_rule rule) {
+  return rule == key_rule::number_name || rule == key_rule::endpoint;
+}
+
 } // namespace
 
 bool valid_name(key_rule rule, std::string_view name) {
@@ -59,7 +63,7 @@ bool valid_name(key_rule rule, std::string_view name) {
     return msg::is_uuid(name);
   if (rule == key_rule::address)
     return address_key(name).has_value();
-  const bool number_first = rule == key_rule::number_name || rule == key_rule::endpoint;
+  const bool number_first = may_start_with_number(rule);
   const auto extra = extra_characters(rule);
   rapidjson::MemoryStream in(name.data(), name.size());
   std::size_t count = 0;
@@ -72,6 +76,22 @@ bool valid_name(key_rule rule, std::string_view name) {
       return false;
   }
   return count >= 2;
+}
+
+std::string name_rule_text(key_rule rule) {
+  if (rule == key_rule::any)
+    return "it must not be empty";
+  if (rule == key_rule::uuid)
+    return "it must be a UUID";
+  if (rule == key_rule::address)
+    return "it must be an IPv4 address";
+  std::string text = may_start_with_number(rule) ? "it must start with a letter or digit"
+                                                 : "it must start with a letter";
+  text += ", have at least two characters, and contain only letters, digits, spaces and";
+  for (const char c : extra_characters(rule))
+    if (c != ' ')
+      text += {' ', c};
+  return text;
 }
 
 std::optional<std::string> address_key(std::string_view text) {

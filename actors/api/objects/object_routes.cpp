@@ -36,7 +36,7 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
   auto decoded = parse_list_query(desc, pairs, ctx.head().method_name);
   if (!decoded)
     throw api_error(decoded.error());
-  refuse_misspelled_filters(desc, decoded->filters, view, ctx.head().method_name);
+  warn_of_misspelled_filter(*decoded, view);
   if (desc.has_params && ctx.query_flag("decode"))
     decoded->decode = [&desc, who = ctx.who, decrypt = installed_model().params.decryptor(desc, view)](
                           json::value& object, json::allocator& memory) {
@@ -47,8 +47,11 @@ list_query decode_query(const request_context& ctx, const kind& desc, const msg:
   return std::move(*decoded);
 }
 
-/// Newer clients send these options, so they cannot be refused.
-void warn_of_unsupported_options(const request_context& ctx, http_response& response) {
+void add_query_warnings(const request_context& ctx, const std::vector<std::string>& of_query,
+                        http_response& response) {
+  for (const auto& text : of_query)
+    add_warning(response, text);
+  // Newer clients send these options, so they cannot be refused.
   for (const std::string_view name : {"aggregate", "expand", "commented", "exclude-self"})
     if (const auto text = ctx.head().query_value(name); text && util::parse_bool(*text).value_or(true))
       add_warning(response, std::string(name) + " is not supported on this route and has no effect");
@@ -73,11 +76,12 @@ std::function<bool(std::string_view)> blanked(const request_context& ctx, const 
 }
 
 /// The view ends with this call, so that a slow client keeps no version of the whole store alive.
-awaitable<list_answer> make_list(request_context& ctx, bool head) {
+awaitable<list_answer> make_list(request_context& ctx, bool head, std::vector<std::string>& warnings) {
   const auto& desc = kind_of(ctx);
   const auto view = co_await ctx.view();
   auto make = [&] {
     auto query = decode_query(ctx, desc, *view);
+    warnings = query.warnings;
     if (query.counts_only)
       query.limit = 0;
     list_maker maker(view, desc, std::move(query), {visibility(ctx, desc), blanked(ctx, desc)}, head);
@@ -97,10 +101,11 @@ awaitable<std::string> next_list_piece(stored_array& body, boost::asio::any_io_e
 
 awaitable<void> list_objects(request_context& ctx) {
   const bool head = ctx.head().method == http_method::head;
-  auto list = co_await make_list(ctx, head);
+  std::vector<std::string> warnings;
+  auto list = co_await make_list(ctx, head, warnings);
   const auto size = list.body.size();
   auto answer = json_response({});
-  warn_of_unsupported_options(ctx, answer);
+  add_query_warnings(ctx, warnings, answer);
   answer.headers.emplace_back("X-DRP-LIST-COUNT", std::to_string(list.returned));
   answer.headers.emplace_back("X-DRP-LIST-FILTER-COUNT", std::to_string(list.matched));
   answer.headers.emplace_back("X-DRP-LIST-TOTAL-COUNT", std::to_string(list.total));
@@ -139,6 +144,7 @@ awaitable<http_response> get_object(request_context& ctx) {
     refuse_foreign_object(ctx.who.get(), *state.object);
   const auto etag = etag_of(state.object->rev);
   http_response answer;
+  std::vector<std::string> warnings;
   if (state.unchanged) {
     answer = empty_response(http_status::not_modified);
   } else if (ctx.head().query.empty() && !hides_secret(ctx.who.get(), desc.name, state.key) &&
@@ -149,6 +155,7 @@ awaitable<http_response> get_object(request_context& ctx) {
   } else {
     auto present = [&] {
       const auto query = ctx.head().query.empty() ? list_query() : decode_query(ctx, desc, *state.view);
+      warnings = query.warnings;
       auto text = shown_to(ctx.who.get(), desc.name, state.key,
                            availability(state.view, desc).refreshed_text(*state.object));
       return query.reshapes() ? present_object(desc, query, text) : text;
@@ -156,7 +163,7 @@ awaitable<http_response> get_object(request_context& ctx) {
     answer = json_response(co_await ctx.made(std::move(present)));
   }
   answer.headers.emplace_back("ETag", etag);
-  warn_of_unsupported_options(ctx, answer);
+  add_query_warnings(ctx, warnings, answer);
   co_return answer;
 }
 

@@ -67,10 +67,14 @@ private:
     const bool named = !desc_.name_field.empty();
     const auto field = named ? desc_.name_field : desc_.key_field;
     const auto name = json::text_at(object_, field);
-    if (valid_name(named ? key_rule::number_name : desc_.rule, name) &&
-        (!named || valid_name(desc_.rule, key_)))
-      return;
-    refuse("Invalid " + std::string(field) + " `" + std::string(name) + "`");
+    const auto check = [this](std::string_view what, key_rule rule, std::string_view text) {
+      const bool valid = valid_name(rule, text);
+      if (!valid)
+        refuse("Invalid " + std::string(what) + " `" + std::string(text) + "`: " + name_rule_text(rule));
+      return valid;
+    };
+    if (check(field, named ? key_rule::number_name : desc_.rule, name) && named)
+      check(desc_.key_field, desc_.rule, key_);
   }
 
   void check_claims() {

@@ -10,7 +10,7 @@ import sys
 
 import _paths  # noqa: F401
 from harness import client_context, skip_part
-from input_tools import contains, equal, headers_of, replace, status_of, write_file
+from input_tools import RAW, contains, equal, headers_of, replace, status_of, write_file
 from pair_tools import options, run_apart
 from recovery_tools import Operator
 from websocket_client import WebSocket
@@ -51,10 +51,17 @@ def test_filters(place, _):
                          "declared=Ne(1)": "m1 m2", "Params.new=Ne(1)": "m1 m2", "reverse=1": "m2 m1",
                          "Secret=" + first["Secret"]: ""}.items():
         equal((query, [one["Name"] for one in client.call("GET", "machines?sort=Name&" + query)]), (query, names.split()))
-    for query in ("Nmae=Ne(m1)", "stage=Nin(none)", "rakc=Except(1,2)", "reverse=maybe", "slim=Parms"):
-        equal((query, status_of(client, "GET", "machines?" + query)), (query, 406))
-    equal(status_of(client, "POST", "pools/default/allocateMachines", {"pool/filter": ["Nmae=Ne(m1)"]}), 406)
-    equal(status_of(client, "GET", "machines/Name:m1/params?aggregate=maybe"), 400)
+    for query in ("Nmae=Ne(m1)", "stage=Nin(none)", "rakc=Except(1,2)", "reverse=maybe", "slim=Parms", "decode=None", "force"):
+        equal((query, [one["Name"] for one in client.call("GET", "machines?sort=Name&" + query)]), (query, ["m1", "m2"]))
+        contains(headers_of(client, "GET", "machines?" + query)["warning"], query.partition("=")[0])
+    for query in ("Params.new=Ne(1)", "declared=Ne(1)", "decode=", "move=x"):
+        equal((query, headers_of(client, "GET", "machines?" + query).get("warning")), (query, None))
+    contains(headers_of(client, "POST", "pools/default/allocateMachines", {"pool/filter": ["retired=Ne(true)"]})["warning"], "retired")
+    client.call("POST", "profiles/global/params/inherited", "1")
+    equal(client.call("GET", "machines/Name:m1/params/inherited?aggregate=None"), None)
+    contains(headers_of(client, "GET", "machines/Name:m1/params?aggregate=None")["warning"], "aggregate")
+    contains(headers_of(client, "POST", "files/f?explode=None", b"data", RAW)["warning"], "explode")
+    equal(status_of(client, "DELETE", "files/f?recursive=maybe"), 400)
     contains(headers_of(client, "GET", "machines?aggregate=true")["warning"], "aggregate")
     equal(client.call("POST", "whoami", {"MacAddrs": ["aa:bb:0c:00:11:22"]})["Result"]["Uuid"], first["Uuid"])
 

@@ -52,7 +52,7 @@ def test_conditions(place):
     equal(status_of(node.client(), "POST", "files/f", None, huge), 412)
     md5 = {"Content-MD5": base64.b64encode(hashlib.md5(b"right").digest()).decode()}
     for query, headers, status in (("", {"Content-Range": "bytes 96-99/100"}, 400), ("", {"Content-Encoding": "gzip"}, 400),
-                                   ("", {"Upload-Length": "5"}, 400), ("", md5, 422), ("?explode=maybe", {}, 400), ("?move=1", {}, 400)):
+                                   ("", {"Upload-Length": "5"}, 400), ("", md5, 422), ("?move=1", {}, 400)):
         equal((query, headers, status_of(client, "POST", "files/f" + query, b"data", RAW | headers)), (query, headers, status))
     client.call("POST", "files/g?from=f&move=True")
     equal([download(node, "files/f"), download(node, "files/g")], [None, b"second"])

@@ -96,8 +96,10 @@ public:
       growth = std::max(growth, std::max(draft_.bytes(), expected_bytes) - expected_bytes);
       changes = std::max(changes, draft_.changes() - changes_before);
     }
-    return {draft_.take(), results.size() < keys.size() ? pool_move_continues : http_status::ok,
-            msg::json_list(results)};
+    write_plan out{draft_.take(), results.size() < keys.size() ? pool_move_continues : http_status::ok,
+                   msg::json_list(results)};
+    out.warnings = std::move(warnings_);
+    return out;
   }
 
 private:
@@ -135,18 +137,19 @@ private:
     return given && given->IsUint() && given->GetUint() != 0 ? given->GetUint() : otherwise;
   }
 
-  [[nodiscard]] std::vector<filter> wished_filters() const {
+  [[nodiscard]] std::vector<filter> wished_filters() {
     owned_query pairs;
     for (const auto& text : json::texts_at(order_.wishes, "pool/filter"))
       add_filter_text(*request_.desc, text, pairs);
     auto query = parse_list_query(*request_.desc, pairs, request_.method);
     if (!query)
       throw api_error(query.error());
-    refuse_misspelled_filters(*request_.desc, query->filters, draft_.base(), request_.method);
+    warn_of_misspelled_filter(*query, draft_.base());
+    warnings_ = std::move(query->warnings);
     return std::move(query->filters);
   }
 
-  [[nodiscard]] std::vector<std::string> any_machines() const {
+  [[nodiscard]] std::vector<std::string> any_machines() {
     const bool all = json::flag_at(order_.wishes, "pool/all-machines");
     const auto count = all ? std::numeric_limits<std::size_t>::max() : wished_count("pool/count", 1);
     const auto least = wished_count("pool/minimum", all ? 0 : count);
@@ -276,6 +279,7 @@ private:
   const pool_move_row& row_;
   msg::result<json::document> pool_; ///< a failure: the pool has no object
   std::string from_;                 ///< the pool that the machines are in now
+  std::vector<std::string> warnings_;
 };
 
 } // namespace
