@@ -44,7 +44,7 @@ def set_secret(api, cli, prefix, key, value, param="word"):
 def test_06_secure_params(api, cli):
     """API-06: sealed for one object, stored as it came, opened with the right alone."""
     api.post("contents", {"meta": {"Name": "vault", "RequiredFeatures": "secure-params"},
-                          "sections": {"params": {"word": {"Name": "word", "Secure": True, "Schema": {"type": "string"}}}}})
+                          "sections": {"params": {"word": {"Name": "word", "Secure": True, "Schema": {"type": "string", "pattern": "^[^[]"}}}}})
     api.make("profiles", "safe", "other")
     api.make("stages", "safe")
     api.make("plugins", "safe", Provider="none")

@@ -62,7 +62,8 @@ def test_two_meanings(place, holdfast):
 
     def stores(words, wanted, warns):
         output = operator.ok(node, "profiles", *words, typed="typed\n")
-        equal((words, json.dumps(client.call("GET", "profiles/global/params/any")), "warning" in output), (words, json.dumps(wanted), warns))
+        stored = client.call("GET", "profiles/global/params/any")
+        equal((words, json.dumps(stored), "warning" in output), (words, json.dumps(wanted), warns))
 
     motd, program = str(write_file(place.path / "motd", "hello\n")), str(write_file(place.path / "program", b"\x7fELF\0"))
     set_to = ["set", "global", "param", "any", "to"]
@@ -70,7 +71,8 @@ def test_two_meanings(place, holdfast):
             *(([*set_to, word], newer, word) for word, newer in (
                 ("012345", 5349), ("NO", False), ("+49151", 49151), ("Warning: keep out", {"Warning": "keep out"}),
                 ("#cloud-config\nusers: []\n", {"users": []}), (motd, "hello"), ("-", "typed"))),
-            (["update", "global", "Params: {any: [01234, 1e3, '010', 7, ~]}\n---\n"], [668, "1e3", "010", 7, None], ["01234", 1e3, "010", 7, None]),
+            (["update", "global", "Params: {any: [01234, 1e3, '010', 7, ~]}\n---\n"],
+             [668, "1e3", "010", 7, None], ["01234", 1e3, "010", 7, None]),
             (["params", "global", "any: {beta: on}"], {"beta": True}, {"beta": "on"})]:
         stores(words, newer, True)
         stores([*words, "--as-json"], older, False)
@@ -105,7 +107,8 @@ def test_secure_values(place, holdfast):
     named = str(write_file(place.path / "hush", "0777\n"))
     for param, word, wanted, *flags in [
             *(("any", word, word) for word in ("012345", "123456", "true", "null", "hush: b", '{"hush":1}', '["hush', "hush.yaml")),
-            ("any", "012345", "012345", "--as-yaml"), ("any", "1.10", "1.10", "--as-json"), ("any", named, "0777"), ("any", '"hush"', "hush"),
+            ("any", "012345", "012345", "--as-yaml"), ("any", "1.10", "1.10", "--as-json"),
+            ("any", named, "0777"), ("any", '"hush"', "hush"),
             ("text", "123456", "123456"), ("either", "123456", "123456"), ("number", "123456", 123456),
             ("map", "hush: 1\nhush: 2\n", {"hush": 2})]:
         output = operator.ok(node, "profiles", "set", "global", "param", param, "to", word, *flags)

@@ -1,5 +1,6 @@
 #include "tools/holdfast/client/document.hpp"
 
+#include "tools/holdfast/input/type_choice.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
 #include "util/json_reader.hpp"
 #include "util/text_input.hpp"
@@ -117,7 +118,7 @@ bool names_document(std::string_view argument) {
          (name.ends_with(".json") || name.ends_with(".yaml") || name.ends_with(".yml"));
 }
 
-document parse_input(const input_text& input, const warning_sink& warn, document* as_written) {
+document parse_input(const input_text& input, const warning_sink& warn, bool* is_yaml) {
   if (input.is_literal && names_document(input.text))
     throw failure{"cannot read " + input.text + ": there is no such file"};
   document parsed;
@@ -136,8 +137,8 @@ document parse_input(const input_text& input, const warning_sink& warn, document
     throw failure{util::locate_offset(input.source, input.text, error->offset) +
                   ": invalid JSON: " + error->cause};
   }
-  if (as_written)
-    *as_written = read_yaml(input.text, input.source, yaml_scalars::as_written, [](const std::string&) {});
+  if (is_yaml)
+    *is_yaml = true;
   return parsed;
 }
 
@@ -155,19 +156,26 @@ std::string read_bytes(const std::string& path) {
   }
 }
 
-input_text read_input(const std::string& argument) {
+input_text read_input(const std::string& argument, value_types types) {
   struct stat info {};
   const bool is_stdin = argument == "-" || argument == "/dev/stdin";
   if (!is_stdin &&
       (::stat(argument.c_str(), &info) != 0 || !(S_ISREG(info.st_mode) || S_ISFIFO(info.st_mode))))
-    return {argument, "the argument", true};
+    return {argument, "the argument", true, types};
   const auto source = is_stdin ? "standard input" : argument;
-  return {util::decode_text(read_bytes(is_stdin ? "-" : argument), source), source};
+  return {util::decode_text(read_bytes(is_stdin ? "-" : argument), source), source, false, types};
 }
 
-document read_argument(const std::string& argument, const warning_sink& warn) {
-  const auto input = read_input(argument);
-  return require_collection(parse_input(input, warn), input.source);
+document read_argument(const std::string& argument, const warning_sink& warn, value_types types) {
+  const auto input = read_input(argument, types);
+  bool is_yaml = false;
+  auto parsed = require_collection(parse_input(input, warn, &is_yaml), input.source);
+  if (is_yaml) {
+    type_choice choice(input, parsed.GetAllocator());
+    choice.apply(parsed, reread_yaml(input, yaml_scalars::json_types), "");
+    choice.report(warn);
+  }
+  return parsed;
 }
 
 document word_to_json(const std::string& word) {

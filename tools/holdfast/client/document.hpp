@@ -29,23 +29,31 @@ using warning_sink = std::function<void(const std::string&)>;
 inline constexpr auto& string_value = json::make_text;
 [[nodiscard]] std::string string_of(const value& string);
 
+/// The types of values that are not JSON. Releases 0.2.0 and 0.3.0 differ in them.
+enum class value_types {
+  unset, ///< as `yaml`, with a warning wherever `json` would give another value
+  yaml,  ///< --as-yaml: YAML 1.1, as in drpcli and 0.3.0
+  json,  ///< --as-json: whatever is not JSON is a string, as in 0.2.0
+};
+
 /// The text behind an argument, after util::decode_text unless it is the argument itself.
 struct input_text {
   std::string text;
   std::string source;      ///< for errors
   bool is_literal = false; ///< the argument names neither a file nor standard input
+  value_types types = value_types::unset;
 };
 
 /// `-` is standard input, and the name of a regular file or a pipe is its content.
-[[nodiscard]] input_text read_input(const std::string& argument);
+[[nodiscard]] input_text read_input(const std::string& argument, value_types types = value_types::unset);
 /// Whether the argument is a file name that ends in .json, .yaml or .yml.
 [[nodiscard]] bool names_document(std::string_view argument);
 /// Whether the text starts as JSON does, with a bracket and a double quote.
 [[nodiscard]] bool looks_like_json(std::string_view text);
 
-/// Any JSON or YAML value. `as_written` gets the same tree with the spelling of its scalars, or stays null for JSON.
+/// Any JSON or YAML value, with the types of YAML whatever `input.types` says. `is_yaml` reports that it was not JSON.
 [[nodiscard]] document parse_input(const input_text& input, const warning_sink& warn,
-                                   document* as_written = nullptr);
+                                   bool* is_yaml = nullptr);
 
 /// Parses JSON; `where` names the source in the error text.
 [[nodiscard]] document parse_json(std::string_view text, std::string_view where);
@@ -56,7 +64,8 @@ struct input_text {
 
 /// Reads an argument: `-` is standard input, the name of a readable file is its content, anything else is the
 /// text itself. The content may be JSON or YAML (contract §9).
-[[nodiscard]] document read_argument(const std::string& argument, const warning_sink& warn = {});
+[[nodiscard]] document read_argument(const std::string& argument, const warning_sink& warn = {},
+                                     value_types types = value_types::unset);
 
 /// The bytes behind an argument that is a file name or `-`.
 [[nodiscard]] std::string read_bytes(const std::string& path);

@@ -18,8 +18,13 @@ void apply(settings& s, const environment& get) {
       into = std::move(v);
   };
   const auto flag = [&](const char* name, bool& into) {
-    if (const auto v = get(name); !v.empty())
-      into = read_bool(name, v);
+    const auto v = get(name);
+    if (v.empty())
+      return;
+    const auto parsed = util::parse_bool(v);
+    if (!parsed)
+      s.warnings.push_back(std::string(name) + " must be true or false; '" + v + "' is read as false");
+    into = parsed.value_or(false);
   };
   if (const auto v = get("RS_ENDPOINT"); !v.empty())
     s.endpoints = {v};
@@ -42,9 +47,10 @@ void apply(settings& s, const environment& get) {
   flag("RS_NO_COLOR", s.output.no_color);
   if (const auto v = get("RS_TRUNCATE_LENGTH"); !v.empty()) {
     try {
-      if (util::trim(v).find_first_not_of("0123456789-+") != std::string::npos)
-        throw std::invalid_argument(v);
       s.output.truncate_length = std::stoul(v);
+      if (util::trim(v).find_first_not_of("0123456789-+") != std::string::npos)
+        s.warnings.push_back("RS_TRUNCATE_LENGTH must be a number; '" + v + "' is read as " +
+                             std::to_string(s.output.truncate_length));
     } catch (const std::exception&) {
       throw failure{"RS_TRUNCATE_LENGTH must be a number, not '" + v + "'"};
     }
@@ -57,6 +63,11 @@ void apply(settings& s, const environment& get) {
   text("RS_CA", s.ca_file);
   text("RS_BASE_ROOT", s.base_root);
   flag("RS_INSECURE", s.insecure);
+  if (const auto v = util::to_lower(util::trim(get("RS_VALUES"))); !v.empty()) {
+    if (v != "yaml" && v != "json")
+      throw failure{"RS_VALUES must be yaml or json, not '" + v + "'"};
+    s.types = v == "yaml" ? value_types::yaml : value_types::json;
+  }
 }
 
 } // namespace

@@ -3,6 +3,7 @@
 // RS_KEY.
 #pragma once
 
+#include "tools/holdfast/client/document.hpp"
 #include "tools/holdfast/client/output.hpp"
 #include "tools/holdfast/client/terminal.hpp"
 
@@ -44,6 +45,8 @@ struct settings {
   output_options output;
   cli::person person;
   std::string base_root{}; ///< of the member on this host (local_member.hpp); empty: its token is not used
+  value_types types = value_types::unset;
+  std::vector<std::string> warnings{}; ///< about variables that load_settings() could not read
 };
 
 /// Looks a variable up; an unset one is an empty string.

@@ -37,7 +37,7 @@ void add_event_commands(CLI::App& app, context& c) {
   post->add_option("event", p->first, "JSON, YAML, a file or -")->required();
   post->callback([p, &c] {
     const document answer =
-        c.server().send("POST", "events", to_compact(read_argument(p->first, c.warnings())));
+        c.server().send("POST", "events", to_compact(read_argument(p->first, c.warnings(), c.config.types)));
     if (!answer.IsNull())
       c.print(answer);
   });

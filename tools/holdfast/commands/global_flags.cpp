@@ -6,6 +6,8 @@ namespace holdfast::cli {
 
 void add_global_flags(CLI::App& app, context& c) {
   auto& s = c.config;
+  for (const auto& text : s.warnings)
+    c.warnings()(text);
   app.fallthrough();
   app.add_option_function<std::string>(
       "-E,--endpoint", [&s](const std::string& url) { s.endpoints = {url}; }, "the server's URL");
@@ -46,6 +48,13 @@ void add_global_flags(CLI::App& app, context& c) {
   app.add_flag("-f,--force", s.force, "add ?force=true to changes");
   app.add_option("-r,--ref", s.reference,
                  "change the object only if it still matches this JSON, YAML or file");
+  auto* as_yaml = app.add_flag_callback(
+      "--as-yaml", [&s] { s.types = value_types::yaml; },
+      "values such as no and 0755 have YAML's types, and a param value may name a file; no warning");
+  app.add_flag_callback(
+         "--as-json", [&s] { s.types = value_types::json; },
+         "values that are not JSON are strings, and a param value never names a file")
+      ->excludes(as_yaml);
   app.add_option("-t,--trace", s.trace, "server log level for this request");
   app.add_option("-Z,--trace-token", s.trace_token, "marker for this request's lines in the server log");
   app.add_option("-u,--url-proxy", s.url_proxy, "path of a managed endpoint");

@@ -63,7 +63,7 @@ warning_sink context::warnings() const {
 }
 
 document context::read_object(std::string_view kind, const std::string& argument) const {
-  return parse_object_input(kind, read_input(argument), warnings());
+  return parse_object_input(kind, read_input(argument, config.types), warnings());
 }
 
 std::string join(std::string_view a, std::string_view b) {
@@ -225,7 +225,7 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   const std::string key = kind.key ? kind.key : "";
   verb->callback([w, prefix, key, &c] {
-    const auto input = read_input(w->first);
+    const auto input = read_input(w->first, c.config.types);
     const bool is_name =
         !key.empty() && input.is_literal && !names_document(input.text) && !looks_like_json(input.text) &&
         input.text.find_first_of("{\n") == std::string::npos && input.text.find(": ") == std::string::npos;
@@ -236,15 +236,8 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   });
 }
 
-/// A field without a value stays as it is, as in drpcli: `Params:` with only comments below must not delete all params.
 document read_changes(const context& c, const std::string& prefix, const std::string& argument) {
-  auto changes = c.read_object(prefix, argument);
-  for (auto field = changes.MemberBegin(); field != changes.MemberEnd();) {
-    if (field->value.IsNull())
-      c.warnings()(string_of(field->name) + " has no value and is not changed");
-    field = field->value.IsNull() ? changes.EraseMember(field) : field + 1;
-  }
-  return changes;
+  return parse_object_changes(prefix, read_input(argument, c.config.types), c.warnings());
 }
 
 void add_update(CLI::App& group, const object_kind& kind, context& c) {
@@ -382,7 +375,8 @@ void add_meta(CLI::App& group, const object_kind& kind, context& c) {
         throw CLI::ValidationError("words",
                                    removing ? "expected: ID key KEY" : "expected: ID key KEY to VALUE");
       if (!removing && s->rest[3] == "-")
-        s->rest[3] = string_of(read_param_value("-", true, c.warnings()));
+        s->rest[3] =
+            string_of(read_param_value("-", {param_traits::wanted::string}, c.config.types, c.warnings()));
       c.print(edit_object(c, join("meta", join(prefix, s->id)), [&s, removing](document& map) {
         auto& alloc = map.GetAllocator();
         map.RemoveMember(s->rest[1].c_str());
@@ -412,7 +406,8 @@ void add_actions(CLI::App& group, const object_kind& kind, context& c) {
   run->add_option("command", r->first)->required();
   run->add_option("params", r->second, "a JSON or YAML map");
   run->callback([r, prefix, below, &c] {
-    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings()));
+    const std::string body =
+        r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings(), c.config.types));
     c.print(c.server().send("POST", join(prefix, join(r->id, join(below, r->first))), body));
   });
 }

@@ -44,6 +44,10 @@ document send_if_unchanged(context& c, request what, const object_version& seen)
   return send_write(c, std::move(what));
 }
 
+document read_reference(const context& c) {
+  return read_argument(c.config.reference, c.warnings(), c.config.types);
+}
+
 void require_reference(bool matches, const std::string& path) {
   if (!matches)
     throw failure{path + " no longer matches --ref; nothing was changed. Read it again"};
@@ -59,7 +63,7 @@ bool fits_one_request(const document& patch, const std::string& text) {
 } // namespace
 
 document edit_object(context& c, const std::string& path, const std::function<void(document&)>& edit) {
-  const auto reference = c.config.reference.empty() ? document() : read_argument(c.config.reference);
+  const auto reference = c.config.reference.empty() ? document() : read_reference(c);
   const auto before = fetch_version(c, path);
   document after;
   after.CopyFrom(before.content, after.GetAllocator());
@@ -80,12 +84,16 @@ document send_guarded(context& c, const std::string& method, const std::string& 
   const auto path = below.empty() ? object_path : join(object_path, below);
   if (c.config.reference.empty())
     return send_write(c, write_request_to(method, path, body));
-  const auto reference = below.empty()
-                             ? read_argument(c.config.reference)
-                             : read_param_value(c.config.reference, false, [](const std::string&) {});
+  const auto reference =
+      below.empty() ? read_reference(c)
+                    : read_param_value(c.config.reference, {}, c.config.types, [](const std::string&) {});
   // The object is read first, so a change between the two reads fails the write.
   const auto seen = fetch_version(c, object_path);
-  require_reference(reference == seen.content || (!below.empty() && reference == c.server().get(path)), path);
+  const auto is_old_value = [&] {
+    const auto old = c.server().get(path);
+    return reference == old || (old.IsString() && string_of(old) == c.config.reference);
+  };
+  require_reference(reference == seen.content || (!below.empty() && is_old_value()), path);
   return send_if_unchanged(c, write_request_to(method, path, body), seen);
 }
 

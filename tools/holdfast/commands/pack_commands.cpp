@@ -79,7 +79,7 @@ void add_bundle(CLI::App& group, context& c) {
     for (const auto& word : w->rest)
       words.push_back(meta_word(word));
     (void)format_of(w->file);
-    write_pack(w->file, collect(read_pack_folder(w->folder), words, c.warnings()));
+    write_pack(w->file, collect(read_pack_folder(w->folder), words, c.warnings(), c.config.types));
   });
 }
 

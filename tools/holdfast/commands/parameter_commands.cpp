@@ -3,7 +3,6 @@
 #include "net/sealed_value.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/param_input.hpp"
-#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <ostream>
@@ -54,7 +53,7 @@ void add_params_verb(CLI::App& group, const std::string& prefix, context& c) {
       c.print(c.server().get(path, shape(*w)));
     else
       c.print(send_guarded(c, "POST", join(prefix, w->id), "params",
-                           to_compact(read_argument(w->json, c.warnings()))));
+                           to_compact(read_argument(w->json, c.warnings(), c.config.types))));
   });
 }
 
@@ -79,12 +78,9 @@ document value_to_send(context& c, const std::string& prefix, const param_words&
   const reply param = c.server().call_any(std::move(look));
   if (http_status::is_server_error(param.status))
     throw failure{error_text(param)};
-  const auto known = parse_json(param.status == http_status::ok ? param.body : "{}", "the response");
-  const auto schema = known.FindMember("Schema");
-  const bool wants_string = schema != known.MemberEnd() && schema->value.IsObject() &&
-                            msg::text_at(schema->value, "type") == "string";
-  auto plain = read_param_value(w.rest[3], wants_string, c.warnings());
-  if (!msg::flag_at(known, "Secure"))
+  const auto traits = traits_of(parse_json(param.status == http_status::ok ? param.body : "{}", "the response"));
+  auto plain = read_param_value(w.rest[3], traits, c.config.types, c.warnings());
+  if (!traits.secure)
     return plain;
   const document key = c.server().get(join(prefix, join(w.id, "pubkey")));
   const auto sealed = net::seal_value(key.IsString() ? key.GetString() : "", to_compact(plain));

@@ -122,7 +122,8 @@ void add_system_commands(CLI::App& app, context& c) {
   run->add_option("command", r->first)->required();
   run->add_option("params", r->second, "a JSON or YAML map");
   run->callback([r, &c] {
-    const std::string body = r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings()));
+    const std::string body =
+        r->second.empty() ? "{}" : to_compact(read_argument(r->second, c.warnings(), c.config.types));
     c.print(c.server().send("POST", join("system/actions", r->first), body));
   });
   add_signurl_command(*system, c);

@@ -1,6 +1,7 @@
 #include "tools/holdfast/input/object_input.hpp"
 
 #include "store/kind_fields.hpp"
+#include "tools/holdfast/input/type_choice.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>
@@ -14,10 +15,10 @@ namespace {
 using api::field_kind;
 using field_list = std::span<const api::field>;
 
-constexpr api::field common_fields[] = {{"Meta", field_kind::text_map}, {"Validated", field_kind::any},
-                                        {"Available", field_kind::any}, {"Errors", field_kind::any},
-                                        {"ReadOnly", field_kind::any},  {"Endpoint", field_kind::any},
-                                        {"Bundle", field_kind::any},    {"Partial", field_kind::any}};
+constexpr api::field common_fields[] = {
+    {"Meta", field_kind::text_map}, {"Validated", field_kind::boolean}, {"Available", field_kind::boolean},
+    {"Errors", field_kind::any},    {"ReadOnly", field_kind::boolean},  {"Endpoint", field_kind::any},
+    {"Bundle", field_kind::any},    {"Partial", field_kind::boolean}};
 
 /// Empty for a kind that has no commands; its objects are sent as they are.
 field_list fields_of(std::string_view kind) {
@@ -54,38 +55,55 @@ const api::field* find_field_named(field_list fields, std::string_view name) {
   return found == fields.end() ? nullptr : &*found;
 }
 
-/// Walks a value beside `written`, which has the same shape and the spelling of each scalar.
+/// One node in the other readings of its document, which have the same shape.
+struct other_readings {
+  const value& written;
+  const value& as_json;
+
+  [[nodiscard]] other_readings member(std::ptrdiff_t at) const {
+    return {written.MemberBegin()[at].value, as_json.MemberBegin()[at].value};
+  }
+};
+
+/// `place` is the path of a value, for warnings.
 struct field_converter {
   document::AllocatorType& alloc;
   const std::string& source;
   const warning_sink& warn;
+  type_choice& choice;
 
   template <class Visit>
-  static void each_member(value& map, const value& written, Visit visit) {
+  static void each_member(value& map, const other_readings& others, Visit visit) {
     for (std::ptrdiff_t at = 0; map.IsObject() && at < map.MemberCount(); ++at)
-      visit(map.MemberBegin()[at].name, map.MemberBegin()[at].value, written.MemberBegin()[at].value);
+      visit(map.MemberBegin()[at].name, map.MemberBegin()[at].value, others.member(at));
   }
 
-  void convert(const api::field& type, value& v, const value& written) const {
+  void convert(const api::field& type, value& v, const other_readings& others,
+               const std::string& place) const {
     const api::field element{type.name, type.nested.empty() ? field_kind::text : field_kind::record, false,
                              type.nested};
     if (type.kind == field_kind::text && (v.IsNumber() || v.IsBool()))
-      v = string_value(written.IsString() ? string_of(written) : to_compact(v), alloc);
+      v = string_value(others.written.IsString() ? string_of(others.written) : to_compact(v), alloc);
+    else if (type.kind == field_kind::any || type.kind == field_kind::any_map ||
+             type.kind == field_kind::any_list)
+      choice.apply(v, others.as_json, place);
     else if (type.kind == field_kind::record)
-      record(type.nested, v, written);
+      record(type.nested, v, others, place + ".");
     else if (type.kind == field_kind::text_map || type.kind == field_kind::record_map)
-      each_member(v, written,
-                  [&](value&, value& item, const value& spelled) { convert(element, item, spelled); });
+      each_member(v, others, [&](value& name, value& item, const other_readings& of_item) {
+        convert(element, item, of_item, place + "." + string_of(name));
+      });
     else if (type.kind == field_kind::text_list || type.kind == field_kind::record_list)
       for (rapidjson::SizeType at = 0; v.IsArray() && at < v.Size(); ++at)
-        convert(element, v[at], written[at]);
+        convert(element, v[at], {others.written[at], others.as_json[at]}, place);
   }
 
-  void record(field_list fields, value& object, const value& written) const {
+  void record(field_list fields, value& object, const other_readings& others,
+              const std::string& place) const {
     if (fields.empty())
       return;
     std::set<std::string_view> seen;
-    each_member(object, written, [&](value& name, value& v, const value& spelled) {
+    each_member(object, others, [&](value& name, value& v, const other_readings& of_field) {
       const auto* type = find_field_named(fields, string_of(name));
       type = type ? type : find_field_named(common_fields, string_of(name));
       if (!type) {
@@ -97,51 +115,82 @@ struct field_converter {
         throw failure{source + ": the field " + std::string(type->name) +
                       " appears twice, in different case"};
       name = string_value(type->name, alloc);
-      convert(*type, v, spelled);
+      convert(*type, v, of_field, place + string_of(name));
     });
   }
 
-  void metadata(value& map, const value& written) const {
-    each_member(map, written, [&](value& name, value& v, const value& spelled) {
+  void metadata(value& map, const other_readings& others) const {
+    each_member(map, others, [&](value& name, value& v, const other_readings& of_value) {
       if (util::equal_ignoring_case(string_of(name), "Name"))
         name = "Name";
       if (!util::to_lower(string_of(name)).ends_with("writable"))
-        convert({}, v, spelled);
+        convert({}, v, of_value, string_of(name));
     });
   }
 
-  void pack(value& root, const value& written) const {
-    each_member(root, written, [&](value& name, value& part, const value& spelled) {
+  void pack(value& root, const other_readings& others) const {
+    each_member(root, others, [&](value& name, value& part, const other_readings& of_part) {
       name = string_value(util::to_lower(string_of(name)), alloc);
       if (name == "meta")
-        return metadata(part, spelled);
-      each_member(part, spelled, [&](value& kind, value& section, const value& spelled_section) {
-        convert({{}, field_kind::record_map, false, fields_of(string_of(kind))}, section, spelled_section);
+        return metadata(part, of_part);
+      each_member(part, of_part, [&](value& kind, value& section, const other_readings& of_section) {
+        const auto fields = fields_of(string_of(kind));
+        if (fields.empty())
+          choice.apply(section, of_section.as_json, string_of(kind));
+        else
+          convert({{}, field_kind::record_map, false, fields}, section, of_section, string_of(kind));
       });
     });
   }
 };
 
-} // namespace
-
-document parse_object_input(std::string_view kind, const input_text& input, const warning_sink& warn) {
-  document as_written;
-  auto object = parse_input(input, warn, &as_written);
+/// `omitted` gets the fields that are written without a value, as opposed to `null`.
+document read_typed_object(std::string_view kind, const input_text& input, const warning_sink& warn,
+                           std::vector<std::string>& omitted) {
+  bool is_yaml = false;
+  auto object = parse_input(input, warn, &is_yaml);
   if (!object.IsObject())
     throw failure{input.source +
                   (object.IsNull()    ? " is empty"
                    : object.IsArray() ? ", line 1: found a list"
                                       : ", line 1: found a single value") +
                   "; expected a JSON or YAML object"};
-  const value& written = as_written.IsNull() ? object : as_written;
-  const field_converter converter{object.GetAllocator(), input.source, warn};
+  const auto written = is_yaml ? reread_yaml(input, yaml_scalars::as_written) : document();
+  const auto as_json = is_yaml ? reread_yaml(input, yaml_scalars::json_types) : document();
+  const auto others = is_yaml ? other_readings{written, as_json} : other_readings{object, object};
+  type_choice choice(input, object.GetAllocator());
+  const field_converter converter{object.GetAllocator(), input.source, warn, choice};
   if (kind == "contents")
-    converter.pack(object, written);
+    converter.pack(object, others);
   else if (kind == "meta" || kind == "prefs")
-    converter.metadata(object, written);
+    converter.metadata(object, others);
+  else if (fields_of(kind).empty())
+    choice.apply(object, others.as_json, "");
   else
-    converter.record(fields_of(kind), object, written);
+    converter.record(fields_of(kind), object, others, "");
+  choice.report(warn);
+  field_converter::each_member(object, others, [&](value& name, value& v, const other_readings& of_field) {
+    if (v.IsNull() && !of_field.as_json.IsNull())
+      omitted.push_back(string_of(name));
+  });
   return object;
+}
+
+} // namespace
+
+document parse_object_input(std::string_view kind, const input_text& input, const warning_sink& warn) {
+  std::vector<std::string> omitted;
+  return read_typed_object(kind, input, warn, omitted);
+}
+
+document parse_object_changes(std::string_view kind, const input_text& input, const warning_sink& warn) {
+  std::vector<std::string> omitted;
+  auto changes = read_typed_object(kind, input, warn, omitted);
+  for (const auto& name : omitted) {
+    warn(name + " has no value and is not changed; to clear it, write null");
+    changes.EraseMember(string_value(name, changes.GetAllocator()));
+  }
+  return changes;
 }
 
 } // namespace holdfast::cli

@@ -10,4 +10,9 @@ namespace holdfast::cli {
 [[nodiscard]] document parse_object_input(std::string_view kind, const input_text& input,
                                           const warning_sink& warn);
 
+/// The same for a merge patch. `null` clears a field, but a field without a value is left out: `Params:` with only comments
+/// below it must not delete all params.
+[[nodiscard]] document parse_object_changes(std::string_view kind, const input_text& input,
+                                            const warning_sink& warn);
+
 } // namespace holdfast::cli

@@ -3,10 +3,16 @@
 #include "tools/holdfast/input/yaml_scalar.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_reader.hpp"
+#include "util/json_text.hpp"
+#include "util/text_input.hpp"
 #include "util/utf8.hpp"
 #include "util/values.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cmath>
+#include <filesystem>
+#include <fstream>
 
 namespace holdfast::cli {
 
@@ -18,8 +24,16 @@ document string_document(std::string_view text) {
   return out;
 }
 
+/// An argument may be a template such as {{ "a" | upper }}, so it only gives a warning.
+void report_broken_json(const input_text& input, const failure& error, const warning_sink& warn) {
+  if (!input.is_literal || input.types == value_types::yaml)
+    throw failure{error.what()};
+  warn("the value is invalid JSON, so it is stored as a string. Give --as-json to confirm, or --as-yaml to "
+       "make this an error");
+}
+
 /// One line that is not JSON. Passwords and templates often start with a character that YAML reserves.
-document read_single_line(const input_text& input) {
+document read_single_line(const input_text& input, const warning_sink& warn) {
   const auto& text = input.text;
   auto out = string_document(text);
   if (auto typed = resolve_plain_scalar(text)) {
@@ -35,50 +49,189 @@ document read_single_line(const input_text& input) {
     auto parsed = parse_input(input, {});
     if (parsed.IsArray() || (parsed.IsObject() && text.find(':') != std::string::npos))
       return parsed;
-  } catch (const failure&) {
+  } catch (const failure& error) {
     if (looks_like_json(text))
-      throw;
+      report_broken_json(input, error, warn);
   }
   return out;
 }
 
-} // namespace
+document read_lines(const input_text& input, const warning_sink& warn) {
+  try {
+    if (auto parsed = parse_input(input, warn);
+        parsed.IsObject() || parsed.IsArray() || input.text.find_first_of("|>") == 0)
+      return parsed;
+  } catch (const failure& error) {
+    if (!input.is_literal || looks_like_json(input.text))
+      report_broken_json(
+          input, failure{std::string(error.what()) + ". To store plain text, give the param the type string"},
+          warn);
+  }
+  return string_document(input.text);
+}
 
-document read_param_value(const std::string& argument, bool wants_string, const warning_sink& warn) {
+/// `is_document`: the input is a file whose name says that it holds JSON or YAML.
+document value_of(input_text input, bool is_document, const param_traits& param, const warning_sink& warn) {
   constexpr unsigned deepest_value = 64;
-  auto input = read_input(argument);
+  using wanted = param_traits::wanted;
   auto& text = input.text;
-  if (!msg::valid_utf8(text))
-    throw failure{input.source + " is not UTF-8 text"};
-  if (!input.is_literal && util::trim(text).empty())
-    throw failure{input.source + " is empty; to store an empty string, give '' as the value"};
-  if (input.is_literal && names_document(argument))
-    warn("no file has this name, so the name itself is stored");
-  if (input.source == argument && !input.is_literal && !names_document(argument) &&
-      !argument.starts_with("/dev/"))
-    warn("the content of the file " + argument + " is stored; to store its name, write '\"" + argument +
-         "\"'");
-  const bool raw_text = wants_string && !input.is_literal;
+  const bool as_typed = param.secure && param.type != wanted::other;
+  const bool raw_text = as_typed || (param.type == wanted::string && !input.is_literal);
   if (document json; !msg::read_json(text, deepest_value, json) && (!raw_text || json.IsString()))
     return json;
   if (const auto end = text.find('\n');
       !input.is_literal && end != std::string::npos && util::trim(text.substr(end)).empty())
     text.resize(end);
-  if (wants_string)
+  if (as_typed || param.type == wanted::string || input.types == value_types::json)
     return string_document(text);
-  if (!input.is_literal && names_document(argument))
+  if (is_document)
     return parse_input(input, warn);
-  if (text.find('\n') == std::string::npos)
-    return read_single_line(input);
-  try {
-    if (auto parsed = parse_input(input, warn);
-        parsed.IsObject() || parsed.IsArray() || text.find_first_of("|>") == 0)
-      return parsed;
-  } catch (const failure& error) {
-    if (!input.is_literal || looks_like_json(text))
-      throw failure{std::string(error.what()) + ". To store plain text, give the param the type string"};
+  return text.find('\n') == std::string::npos ? read_single_line(input, warn) : read_lines(input, warn);
+}
+
+bool names_descriptor(std::string_view path) {
+  return path == "/dev/stdin" || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
+}
+
+/// Programs and images cannot be values, so such a path means itself. Reads only the start of the file.
+bool names_binary_file(const std::string& path) {
+  std::error_code absent;
+  if (names_descriptor(path) || !std::filesystem::is_regular_file(path, absent))
+    return false;
+  std::array<char, 4096> block{};
+  std::ifstream file(path, std::ios::binary);
+  file.read(block.data(), block.size());
+  const std::string_view start(block.data(), static_cast<std::size_t>(file.gcount()));
+  const bool is_utf16 = start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff");
+  return !is_utf16 && start.find('\0') != std::string_view::npos;
+}
+
+input_text read_value_text(const std::string& argument, bool secure, value_types types) {
+  auto input = read_input(argument, types);
+  if (secure && input.source == argument && !input.is_literal)
+    input.source = "the file";
+  if (!msg::valid_utf8(input.text))
+    throw failure{input.source + " is not UTF-8 text"};
+  if (!input.is_literal && util::trim(input.text).empty())
+    throw failure{input.source + " is empty; to store an empty string, give '' as the value"};
+  return input;
+}
+
+std::string type_name(const value& v) {
+  return v.IsObject()   ? "a map"
+         : v.IsArray()  ? "a list"
+         : v.IsBool()   ? "a boolean"
+         : v.IsNumber() ? "a number"
+                        : "a string";
+}
+
+/// Why `stored` may not be what the user meant, or an empty string.
+std::string doubt_about(const input_text& input, const std::string& argument, const value& stored,
+                        const param_traits& param) {
+  const bool wants_other = param.type == param_traits::wanted::other;
+  if (!input.is_literal) {
+    // Release 0.2.0 stored the name, which such a schema refuses. Nobody stores the name of a pipe.
+    if (wants_other || names_descriptor(argument))
+      return "";
+    return "the content of " + input.source +
+           " is stored, where release 0.2.0 stored the argument. Give --as-yaml to confirm, or --as-json to "
+           "store the argument";
   }
-  return string_document(text);
+  if (param.secure && !wants_other) {
+    if (string_of(stored) != argument)
+      return "the secure value is a JSON string, so it is stored without its quotes. Give --as-json to "
+             "confirm";
+    return "";
+  }
+  if (stored == word_to_json(argument))
+    return stored.IsString() && names_document(argument)
+               ? "no file has this name, so the name itself is stored"
+               : "";
+  if (wants_other && !stored.IsNumber())
+    return "";
+  return "the value is read as YAML and stored as " + type_name(stored) +
+         ", where release 0.2.0 stored the text as typed. Give --as-yaml to confirm, or --as-json to keep "
+         "the text";
+}
+
+/// Whether an earlier release gave this secure value a type, which it no longer gets.
+bool had_type(const input_text& input, bool is_document) {
+  try {
+    return !value_of(input, is_document, {}, [](const std::string&) {}).IsString();
+  } catch (const failure&) {
+    return false;
+  }
+}
+
+bool accepts_no_string(const value& schema) {
+  const auto is_string_type = [](const value& name) { return name == "string"; };
+  const auto list = [&schema](const char* keyword) {
+    const auto* found = json::member(schema, keyword);
+    return found != nullptr && found->IsArray() && !found->Empty() ? found : nullptr;
+  };
+  if (!schema.IsObject())
+    return false;
+  if (const auto* types = list("type"))
+    return std::none_of(types->Begin(), types->End(), is_string_type);
+  if (const auto* type = json::member(schema, "type"))
+    return !is_string_type(*type);
+  if (const auto* values = list("enum"))
+    return std::none_of(values->Begin(), values->End(), [](const value& one) { return one.IsString(); });
+  if (const auto* only = json::member(schema, "const"))
+    return !only->IsString();
+  for (const char* keyword : {"anyOf", "oneOf"})
+    if (const auto* choices = list(keyword))
+      return std::all_of(choices->Begin(), choices->End(), accepts_no_string);
+  if (const auto* parts = list("allOf"))
+    return std::any_of(parts->Begin(), parts->End(), accepts_no_string);
+  // These keywords let strings pass, but their author expects a map or a list.
+  return schema.HasMember("properties") || schema.HasMember("items");
+}
+
+} // namespace
+
+param_traits traits_of(const value& definition) {
+  param_traits out;
+  out.secure = msg::flag_at(definition, "Secure");
+  if (const auto* schema = json::member(definition, "Schema"); schema != nullptr && schema->IsObject())
+    out.type = msg::text_at(*schema, "type") == "string" ? param_traits::wanted::string
+               : accepts_no_string(*schema)              ? param_traits::wanted::other
+                                                         : param_traits::wanted::any;
+  return out;
+}
+
+document read_param_value(const std::string& argument, const param_traits& param, value_types types,
+                          const warning_sink& warn) {
+  const bool unset = types == value_types::unset;
+  if (unset && !param.secure && !names_document(argument) && names_binary_file(argument)) {
+    warn(argument + " is not a text file, so its name is stored. Give --as-json to confirm");
+    return string_document(argument);
+  }
+  input_text input{argument, "the argument", true, types};
+  try {
+    if (types != value_types::json || !msg::valid_utf8(argument))
+      input = read_value_text(argument, param.secure, types);
+  } catch (const std::runtime_error& error) {
+    const bool hides_name = param.secure && argument != "-" &&
+                            std::string_view(error.what()).find(argument) != std::string_view::npos;
+    throw failure{(hides_name ? "the value names a file that cannot be read as text" : error.what()) +
+                  std::string(unset && msg::valid_utf8(argument)
+                                  ? ". To store the argument itself, give --as-json"
+                                  : "")};
+  }
+  // The YAML reader's warnings name keys, which are part of a secret.
+  const warning_sink without_keys = [&warn](const std::string&) {
+    warn("the secure value is doubtful YAML; write it as JSON");
+  };
+  const bool is_document = !input.is_literal && names_document(argument);
+  auto stored = value_of(input, is_document, param,
+                         param.secure && param.type == param_traits::wanted::other ? without_keys : warn);
+  if (const auto doubt = unset ? doubt_about(input, argument, stored, param) : ""; !doubt.empty())
+    warn(doubt);
+  if (param.secure && param.type == param_traits::wanted::any && had_type(input, is_document))
+    warn("a secure value is stored as a string unless its schema asks for another type. Give the param's "
+         "Schema a type");
+  return stored;
 }
 
 } // namespace holdfast::cli

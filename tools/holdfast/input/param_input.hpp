@@ -5,10 +5,21 @@
 
 namespace holdfast::cli {
 
+/// What the definition of a param says about its values.
+struct param_traits {
+  enum class wanted { any, string, other }; ///< `other`: the schema accepts no string
+  wanted type = wanted::any;
+  bool secure = false;
+};
+
+/// `definition` is a params object, or an empty one for an undeclared param.
+[[nodiscard]] param_traits traits_of(const value& definition);
+
 /// Reads JSON or YAML from the argument, a file or standard input, as drpcli does. Text that is no other value is kept
-/// exactly, where YAML would fold its lines or cut it at a #. `wants_string`: the param's schema has that type, so nothing
-/// is read as YAML. Throws failure, which never quotes the value.
-[[nodiscard]] document read_param_value(const std::string& argument, bool wants_string,
-                                        const warning_sink& warn);
+/// exactly, where YAML would fold its lines or cut it at a #. With value_types::json, the argument is the value itself: JSON,
+/// or else a string. A secure value is a string unless its schema accepts none. Throws failure. Neither errors nor warnings
+/// quote the value, and for a secure param they do not name its file, because that name may have been meant as the value.
+[[nodiscard]] document read_param_value(const std::string& argument, const param_traits& param,
+                                        value_types types, const warning_sink& warn);
 
 } // namespace holdfast::cli

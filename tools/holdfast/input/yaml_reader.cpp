@@ -23,6 +23,12 @@ std::string yaml_text(const yaml_char_t* text) {
   return text != nullptr ? reinterpret_cast<const char*>(text) : "";
 }
 
+/// Whether an unquoted value holds a comment or half a pair of quotes.
+bool may_be_broken_json(std::string_view text) {
+  return text.find('"') != std::string_view::npos || text.find("/*") != std::string_view::npos ||
+         text.find("//") != std::string_view::npos;
+}
+
 class yaml_builder {
 public:
   yaml_builder(std::string_view text, const std::string& source, yaml_scalars scalars,
@@ -46,7 +52,7 @@ public:
       next();
       const auto start = here();
       auto root = node(0);
-      if (root.IsNull()) // as after a closing ---
+      if (root.IsNull() || (scalars_ == yaml_scalars::json_types && root == "")) // as after a closing ---
         continue;
       if (!out_.IsNull())
         throw failure{start + ": more than one YAML document; use one file for each"};
@@ -140,9 +146,15 @@ private:
     if (!typed_tag && (!tag.empty() || event_.data.scalar.style != YAML_PLAIN_SCALAR_STYLE))
       return tagged_string(tag, text);
     auto typed = resolve_plain_scalar(text);
+    if (scalars_ == yaml_scalars::json_types && !typed_tag)
+      return typed && typed->IsNull() && !text.empty() ? value()
+                                                       : value(word_to_json(text), out_.GetAllocator());
     if (!typed) {
-      if (typed_tag || scalars_ == yaml_scalars::json)
+      const bool meant_as_json = scalars_ == yaml_scalars::json;
+      if (typed_tag || (meant_as_json && may_be_broken_json(text)))
         fail("the value does not have the expected type");
+      if (meant_as_json)
+        warn("a value has no quotes, which JSON needs", "it is read as a string");
       return string(text);
     }
     if (typed_tag && !(tag == YAML_NULL_TAG   ? typed->IsNull()
@@ -151,8 +163,10 @@ private:
       fail("the value does not have the type of its tag");
     if (scalars_ == yaml_scalars::json && text.empty())
       fail("a value is missing");
-    if (typed->IsDouble() && !std::isfinite(typed->GetDouble()))
-      fail("infinity and NaN cannot be stored as numbers; quote the value");
+    if (typed->IsDouble() && !std::isfinite(typed->GetDouble())) {
+      warn("infinity and NaN cannot be stored as numbers", "the value is read as a string");
+      return string(text);
+    }
     if (typed->IsDouble() && text.find_first_of(".eE") == std::string::npos)
       warn("an integer does not fit into 64 bits", "as a number it is rounded, so quote it");
     return scalars_ == yaml_scalars::as_written && !typed->IsNull() ? string(text) : std::move(*typed);

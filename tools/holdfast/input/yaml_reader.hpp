@@ -8,7 +8,8 @@ namespace holdfast::cli {
 enum class yaml_scalars {
   typed,
   as_written, ///< every scalar but null is a string; the tree has the same shape as with `typed`
-  json,       ///< as `typed`, but an unquoted string value is an error
+  json, ///< as `typed`, but an unquoted string value gives a warning, or an error if it may be a comment
+  json_types, ///< the same shape, but only JSON's booleans and numbers have a type, and an omitted value is ""
 };
 
 /// Null if the text has no document. Throws failure with `source` and the line.

@@ -43,7 +43,7 @@ void check_pack(const value& pack);
 /// The pack that such files make. `words` replace pieces of metadata of the same key. A pack needs a Name.
 /// Folders that are no prefix, hidden files below prefixes and other files beside the folders are left out.
 [[nodiscard]] document collect(const std::vector<pack_file>& files, const meta_words& words,
-                               const warning_sink& warn = {});
+                               const warning_sink& warn = {}, value_types types = value_types::unset);
 
 /// An empty pack with this metadata, for objects to be added. Throws failure when there is no Name.
 [[nodiscard]] document empty_pack(const meta_words& words);

@@ -166,9 +166,10 @@ document bare_pack() {
 }
 
 document object_of(const pack_file& file, const std::string& prefix, const std::string& name,
-                   const warning_sink& warn) {
+                   const warning_sink& warn, value_types types) {
   if (ends_with_format(prefix == "templates" ? name : util::to_lower(name)))
-    return parse_object_input(prefix, {util::decode_text(file.bytes, file.path), file.path}, warn);
+    return parse_object_input(prefix, {util::decode_text(file.bytes, file.path), file.path, false, types},
+                              warn);
   if (prefix != "templates")
     throw failure{"unsupported file type of " + file.path + ": objects are .yaml, .yml or .json files"};
   if (!msg::valid_utf8(file.bytes))
@@ -181,10 +182,10 @@ document object_of(const pack_file& file, const std::string& prefix, const std::
 }
 
 void take_object(document& pack, const pack_file& file, const std::string& prefix, const std::string& name,
-                 const warning_sink& warn) {
+                 const warning_sink& warn, value_types types) {
   auto& alloc = pack.GetAllocator();
   value& section = pack["sections"][prefix.c_str()];
-  const document object = object_of(file, prefix, name, warn);
+  const document object = object_of(file, prefix, name, warn, types);
   const std::string key = key_in_pack(prefix, object, file.path);
   if (section.EraseMember(string_value(key, alloc))) {
     const auto cause = file.path + ": another file in " + prefix + " is the object " + key + " too";
@@ -208,7 +209,7 @@ void take_frame(document& pack, const pack_file& file, const warning_sink& warn)
   }
 }
 
-void take_content(document& pack, const pack_file& file, const warning_sink& warn) {
+void take_content(document& pack, const pack_file& file, const warning_sink& warn, value_types types) {
   const auto slash = file.path.find('/');
   if (slash == std::string::npos) {
     if (file.path.starts_with(meta_head) && file.path.ends_with(meta_tail) &&
@@ -224,7 +225,7 @@ void take_content(document& pack, const pack_file& file, const warning_sink& war
   const std::string prefix = file.path.substr(0, slash);
   const std::string name = file.path.substr(slash + 1);
   if (is_pack_section(prefix) && !name.empty() && name.front() != '.')
-    take_object(pack, file, prefix, name, warn);
+    take_object(pack, file, prefix, name, warn, types);
 }
 
 } // namespace
@@ -258,12 +259,13 @@ std::vector<pack_file> explode(const value& pack, const std::string& format) {
   return out;
 }
 
-document collect(const std::vector<pack_file>& files, const meta_words& words, const warning_sink& warn) {
+document collect(const std::vector<pack_file>& files, const meta_words& words, const warning_sink& warn,
+                 value_types types) {
   document pack = bare_pack();
   for (const auto& file : files)
     take_frame(pack, file, warn);
   for (const auto& file : files)
-    take_content(pack, file, warn);
+    take_content(pack, file, warn, types);
   take_words(pack, words);
   return pack;
 }
