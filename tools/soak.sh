@@ -17,6 +17,7 @@ mutants         -   planted faults in raft, wal and the actors, which the tests 
 slopes          -   memory, descriptors and disk use must not grow under steady load
 full-size       60  every test at full size on a real disk, with floods, swarms and the Python client
 upgrades        40  mixed clusters with releases 0.1.0, 0.2.0 and 0.3.0
+compatibility   20  one script of commands gives the same results on 0.2.0, 0.3.0 and this build
 sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
 operating       45  web UI, alerts with Prometheus, and packages under systemd
@@ -157,6 +158,8 @@ run_part() {
     slopes) slopes ;;
     full-size) suite --no-suite upgrades --no-suite check ;;
     upgrades) suite --suite upgrades ;;
+    compatibility)
+      for release in 0.2.0 0.3.0; do step python3 tests/previous/same_commands.py "$daemon" "$cli" "$release"; done ;;
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
     operating)
