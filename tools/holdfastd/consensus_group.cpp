@@ -107,6 +107,7 @@ std::vector<caf::actor> consensus_group::start() {
     setup_.disk.first = {plan_->self, plan_->cluster,     plan_->founder,
                          false,       plan_->votes_again, plan_->copied};
     setup_.follows = plan_->follows.value_or(setup_.follows);
+    setup_.consensus.memory->removed = {}; // IDs are unique only within a cluster
     forget_told();
     plan_.reset();
   }

@@ -78,6 +78,13 @@ void life_cycle::enter(life_state next) {
     memory_.restored = false;
   if (before == next)
     return;
+  if (next == life_state::joining) { // another cluster may give this node the same ID again
+    memory_.removal = removal_level::none;
+    memory_.removed_id.clear();
+    known_.removed_id.clear();
+    known_.told_out = false;
+    read_for_.clear();
+  }
   msg::log_line("life_cycle").with("from", life_state_name(before)).with("to", life_state_name(next)).info();
   assert(may_become(before, next));
 }

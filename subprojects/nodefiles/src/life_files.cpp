@@ -17,8 +17,16 @@ constexpr std::size_t longest_removal_file = 4096;
 struct removal_record {
   std::string raft_id{};
   bool confirmed = false;
-  static void fields(auto& self, auto&& map) { map("RaftID", self.raft_id, "Confirmed", self.confirmed); }
+  std::string cluster_id{}; ///< a membership ID is unique only within its cluster
+  static void fields(auto& self, auto&& map) {
+    map("RaftID", self.raft_id, "Confirmed", self.confirmed, "ClusterID", self.cluster_id);
+  }
 };
+
+std::string stored_cluster_id(const std::string& root) {
+  const auto meta = wal::read_meta(wal::posix_file_system(), root + "/raft");
+  return meta ? meta->cluster_id : std::string();
+}
 
 io_error delete_life_file(const std::string& directory, const char* name) {
   std::error_code error;
@@ -45,7 +53,9 @@ removal_level load_removal(const std::string& root, const std::string& raft_id) 
   const auto record = json::decode<removal_record>(*text).value_or(removal_record{});
   if (record.raft_id.empty())
     return removal_level::reported;
-  if (record.raft_id != raft_id)
+  const auto cluster_id = stored_cluster_id(root);
+  if (record.raft_id != raft_id ||
+      (!cluster_id.empty() && !record.cluster_id.empty() && record.cluster_id != cluster_id))
     return removal_level::none;
   return record.confirmed ? removal_level::confirmed : removal_level::reported;
 }
@@ -53,8 +63,8 @@ removal_level load_removal(const std::string& root, const std::string& raft_id) 
 io_error save_removal(const std::string& root, const std::string& raft_id, removal_level level) {
   if (level == removal_level::none)
     return delete_life_file(root + "/raft", removal_file_name);
-  return write_atomically(real_files(), root + "/raft", removal_file_name,
-                          json::encode(removal_record{raft_id, level == removal_level::confirmed}));
+  const removal_record record{raft_id, level == removal_level::confirmed, stored_cluster_id(root)};
+  return write_atomically(real_files(), root + "/raft", removal_file_name, json::encode(record));
 }
 
 bool is_marked_restored(const std::string& root) {
