@@ -1,6 +1,7 @@
 #include "tools/holdfast/client/document.hpp"
 
 #include "tools/holdfast/input/type_choice.hpp"
+#include "tools/holdfast/input/source_file.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
 #include "util/json_reader.hpp"
 #include "util/text_input.hpp"
@@ -148,7 +149,7 @@ document parse_document(const std::string& text, const std::string& where, const
 
 std::string read_bytes(const std::string& path) {
   if (path == "-")
-    return {std::istreambuf_iterator<char>{std::cin}, {}};
+    return read_source_file(path, largest_input);
   try {
     return util::read_file(path, largest_input);
   } catch (const util::input_error& error) {
@@ -163,7 +164,8 @@ input_text read_input(const std::string& argument, value_types types) {
       (::stat(argument.c_str(), &info) != 0 || !(S_ISREG(info.st_mode) || S_ISFIFO(info.st_mode))))
     return {argument, "the argument", true, types};
   const auto source = is_stdin ? "standard input" : argument;
-  return {util::decode_text(read_bytes(is_stdin ? "-" : argument), source), source, false, types};
+  const auto bytes = read_source_file(is_stdin ? "-" : argument, largest_input);
+  return {util::decode_text(bytes, source), source, false, types};
 }
 
 document read_argument(const std::string& argument, const warning_sink& warn, value_types types) {
