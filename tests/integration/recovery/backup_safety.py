@@ -3,6 +3,8 @@
     backup_safety.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST...]
 """
 import contextlib
+import hashlib
+import json
 import os
 import pty
 import re
@@ -154,6 +156,14 @@ def test_recovery_key(place, holdfast, _):
             expect(ssl.get_server_certificate((node.address, node.api_port)) == certificate.read_text(), "the certificate is lost")
 
 
+def rewrite_as_format_1(path):
+    newer = json.loads(path.read_text())
+    runs = [{name: run[name] for name in ("Run", "First", "Last", "LastTime")} for run in newer["Runs"]]
+    record = {"Format": 1, **{name: newer[name] for name in ("ClusterID", "Epoch", "Node")}, "Runs": runs}
+    digest = hashlib.sha256(json.dumps(record, separators=(",", ":")).encode()).hexdigest()
+    path.write_text(json.dumps(record | {"Sha256": digest}, separators=(",", ":")))
+
+
 def test_missing_content(place, holdfast, _):
     operator, source = Operator(place, holdfast), place.node("source").start()
     upload(source, "files/kernel", content(1))
@@ -174,6 +184,14 @@ def test_missing_content(place, holdfast, _):
     expect("files/kernel" in operator.ok(None, "backup", "verify", operator.folder), "verify lists the incomplete range")
     expect([row["Missing"] for row in operator.ranges()] == ["", "files/kernel", ""], f"{operator.ranges()}")
     operator.refuses_restore("--to", replaced, saying="files/kernel")
+
+    older = shutil.copytree(operator.folder, place.path / "older")
+    next(older.rglob("*.gone")).unlink()
+    operator.fails(None, "backup", "verify", older, saying="files/kernel")
+    rewrite_as_format_1(older / "backup.json")
+    expect("files/kernel" in operator.ok(None, "backup", "verify", older), "release 0.2.0 did not mark deleted content")
+    stored_at(older / "content", content(2)).unlink()
+    operator.fails(None, "backup", "verify", older, saying="1 problems")
 
     overwrite(stored_at(operator.folder / "content", content(3)))
     operator.refuses_restore(saying="isos/a.iso is corrupt")

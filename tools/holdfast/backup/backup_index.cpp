@@ -59,6 +59,7 @@ backup_index load_backup_index(const std::string& folder) {
     out.record = read_backup(folder);
     if (std::exchange(out.record.format, backup_record::newest_format) == backup_record::newest_format)
       return out;
+    out.is_format_1 = true;
   } catch (const failure&) {
     const auto path = folder + "/backup.json";
     const bool exists = std::filesystem::exists(path);

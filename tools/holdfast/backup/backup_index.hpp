@@ -10,7 +10,8 @@ namespace holdfast::cli {
 struct backup_index {
   backup_record
       record; ///< in the newest format. No runs: the folder is new. No cluster id: backup.json was lost
-  std::string problem; ///< why it had to be rebuilt
+  std::string problem;      ///< why it had to be rebuilt
+  bool is_format_1 = false; ///< on disk. That format does not record which content the server had deleted
 };
 
 /// Throws folder_failure for a newer format.

@@ -75,8 +75,11 @@ private:
           fmt::format("indexes {} to {} of branch {} are incomplete: the content of {} is {} ({})",
                       use.ranges.front().from, use.ranges.back().to, run.branch, use.name,
                       corrupt_.contains(id) ? "corrupt" : "missing", to_string(id));
-      if (is_gone(folder_, id) && !(head && use.names > 0))
+      const bool current = head && use.names > 0;
+      if (!current && is_gone(folder_, id))
         out_ << printable(line) << "; the server deleted it before it was copied\n";
+      else if (!current && index_.is_format_1 && !corrupt_.contains(id))
+        out_ << printable(line) << "; release 0.2.0 did not copy every earlier version\n";
       else
         problems_.push_back(line);
     }
