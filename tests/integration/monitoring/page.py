@@ -7,15 +7,17 @@
 Requirements: B-16, C-23.
 """
 import _paths  # noqa: F401
-from page_browser import Browser, Keys  # first: it may start the test anew
+from page_browser import Browser, Keys, webdriver  # first: it may start the test anew
 
 import base64
 import contextlib
+import datetime
 import hashlib
 import http.server
 import json
 import pathlib
 import re
+import signal
 import socket
 import ssl
 import statistics
@@ -28,6 +30,7 @@ import urllib.parse
 from cluster_harness import serve
 from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
 from harness import PASSWORD, USER, Workplace, wait_for
+from input_tools import equal
 from steady import STEADY_ACTIVE
 from timing import SOAK, figure
 from vip_rig import Rig, VipCluster, enter
@@ -156,6 +159,132 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
         browser.use(label)
         browser.sees(label, "nav [aria-current]")
     kept_to_itself(cluster, browser, "WebSocket is closed before")  # the page abandons a slow connection and opens another
+
+
+def stored_key(admin, name):
+    """(value, lifetime in ms, sealed), or None."""
+    found = [one for one in admin.call("GET", "kv?decode=true&prefix=" + urllib.parse.quote(name))["Keys"] if one["Key"] == name]
+    return (base64.b64decode(found[0]["Value"]), found[0].get("TtlMs"), found[0]["Sealed"]) if found else None
+
+
+def edit_key(browser, name, field, *keys):
+    browser.go("keys/" + urllib.parse.quote(name, safe=""), name)
+    browser.sees("Revision", "main")
+    browser.use("Edit")
+    browser.sees("Edit as", "main")
+    browser.tab_to(field)
+    webdriver.ActionChains(browser.driver, duration=0).key_down(Keys.CONTROL).send_keys(Keys.END).key_up(Keys.CONTROL).perform()
+    browser.press(*keys)
+
+
+def save_key(browser, button="Save"):
+    browser.use(button)
+    wait_for(lambda: not browser.text(".editor"), 30, "the form to close")
+
+
+def edits_keys_without_damage(cluster, browser):
+    admin, name = cluster.active().client(), "app/new #1?ü%"
+    browser.go("keys", "app/marked")
+    browser.use("New key")
+    browser.sees("Edit as", "main")
+    browser.tab_to("Name")
+    browser.press(name, Keys.TAB, Keys.ENTER, "größe")
+    save_key(browser)
+    equal(stored_key(admin, name), ("\ngröße".encode(), None, False))
+    for key, query, before, typed, after in (("windows", "", b"\xef\xbb\xbfa\r\nb", ["\n", "c"], (b"\xef\xbb\xbfa\r\nb\r\nc", None, False)),
+                                             ("mixed", "", b"a\r\nb\n", [], (b"a\r\nb\n", None, False)),
+                                             ("binary", "?ttl=1h", b"\xff\0\r", ["AQID"], (b"\xff\0\r\1\2\3", 3600_000, False)),
+                                             ("sealed", "?sealed=true", b"old", ["new"], (b"new", None, True))):
+        admin.call("PUT", f"kv/edit/{key}{query}", before)
+        edit_key(browser, f"edit/{key}", "New value" if key == "sealed" else "Value", *typed)
+        save_key(browser)
+        equal(stored_key(admin, f"edit/{key}"), after)
+
+    path = "kv/" + urllib.parse.quote(name)
+    edit_key(browser, name, "Value", " mine")
+    revision = admin.call("PUT", path + "?ttl=2h", MARKUP)["Revision"]
+    browser.use("Save")
+    browser.sees(MARKUP, ".editor [role=alert]")
+    browser.check_legible("a conflict")
+    equal(stored_key(admin, name)[0], MARKUP.encode())
+    save_key(browser, f"Overwrite revision {revision}")
+    equal(stored_key(admin, name), ("\ngröße mine".encode(), 7200_000, False))
+
+    browser.use("Delete")
+    browser.sees("cannot be undone", ".editor")
+    etag = admin.request("GET", "/api/v3/" + path)[1]["etag"]
+    revision = admin.call("PUT", path, "newer", {"If-Match": etag})["Revision"]
+    browser.use("Delete key")
+    browser.sees("newer", ".editor [role=alert]")
+    save_key(browser, f"Delete revision {revision}")
+    browser.sees("This key does not exist")
+    equal(stored_key(admin, name), None)
+    kept_to_itself(cluster, browser, "status of 412", *OF_THE_NETWORK[1:])
+
+
+def download(browser, folder, name):
+    """The bytes that the browser saves for that row of the view Files."""
+    folder.mkdir()
+    browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+    browser.use(f"Download: {name}")
+    return wait_for(lambda: next(folder.glob("*.html"), None), 30, "the download").read_bytes()
+
+
+def downloads_files(cluster, browser):
+    name, content = "a #1 ü%.html", b"<script>document.title = 'ran'</script>".ljust(3 << 20)
+    cluster.active().client().call("POST", "files/web/" + urllib.parse.quote(name), content, {"Content-Type": "text/html"})
+    browser.go("files/files/web", "3 MiB")
+    browser.check_legible("files")
+    expect(download(browser, cluster.workplace.path / "saved", name) == content, "the download differs")
+    expect(browser.driver.title.startswith("Files"), "the page has left the view")
+    kept_to_itself(cluster, browser, *OF_THE_NETWORK[1:])
+
+
+def shows_addresses_priorities_and_log_times(cluster, browser):
+    admin = cluster.active().client()
+    admin.call("POST", "system/consensus/priorities", {"Member": "server-2", "Priority": 77})
+    browser.go("members", "10.88.0.13:8093")
+    wait_for(lambda: re.search(r"server-2\s.*?\s10\.77\.0\.12:8092\s+77\s", browser.text("table"), re.S), 30, "the address and priority")
+    browser.check_legible("the members")
+    for node in cluster.nodes:
+        node.client().request("GET", "/api/v3/info", headers={"X-Log-Token": "logged-before", "X-Log-Request": "info"})
+    logged = time.time()
+    wait_for(lambda: int(time.time()) > logged, 5, "the next second")
+    browser.go("logs", "logged-before")
+    for node in cluster.nodes:
+        node.client().request("GET", "/api/v3/info", headers={"X-Log-Token": "logged-after", "X-Log-Request": "info"})
+
+    def rows(word):
+        return sorted(row.split()[:2] for row in browser.run("return [...document.querySelectorAll('tbody tr')].map(row => row.innerText)")
+                      if word in row)
+    wait_for(lambda: len({member for _, member in rows("logged-after")}) == 3, 30, "new lines of all members")
+    equal(rows("logged-before"), sorted(
+        [datetime.datetime.fromisoformat(line["Time"]).astimezone().strftime("%H:%M:%S"), f"server-{node.k}"]
+        for node in cluster.nodes for line in node.client().call("GET", "logs") if "logged-before" in line["Message"]))
+
+
+def reads_without_a_quorum(cluster, browser):
+    page, (node, *others) = browser.driver.current_url, cluster.nodes
+    node.client().call("POST", "files/stale/old.html", b"old", {"Content-Type": "application/octet-stream"})
+    wait_for(lambda: node.client().request("GET", "/api/v3/files/stale/old.html?consistency=local")[0] == 200, 30, "its copy")
+    for other in others:
+        other.signal(signal.SIGSTOP)
+    browser.driver.get(f"https://{node.address}:8092/ui/")
+    log_in(browser, USER, PASSWORD)
+    browser.sees("Writes unavailable")
+    for view, text in {"keys": "app/marked", "objects/profiles": MARKUP, "objects/profiles/global": '"global"', "files/files/stale": "3 B"}.items():
+        browser.go(view, text)
+        browser.sees("Possibly stale", "main")
+    equal(download(browser, cluster.workplace.path / "stale", "old.html"), b"old")
+    edit_key(browser, "app/marked", "Value", " kept")
+    for other in others:
+        other.signal(signal.SIGCONT)
+    wait_for(lambda: "Possibly stale" not in browser.text(), 60, "current data")
+    equal(browser.run("return document.querySelector('textarea').value"), MARKUP + " kept")
+    browser.use("Sign out")
+    cluster.active(60)
+    browser.driver.get(page)
+    browser.sees("3 of 3 up")
 
 
 def tasks_say_what_will_happen_and_do_it(cluster, browser):
@@ -403,8 +532,10 @@ def main():
                           "the cluster's certificate")
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
+                       edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
-                       goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, keeps_the_last_picture_of_a_member_that_went,
+                       goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, reads_without_a_quorum,
+                       keeps_the_last_picture_of_a_member_that_went,
                        foreign_pages_get_nothing, removes_a_member_and_changes_the_password, shows_a_failing_service,
                        *[changes_the_address_and_ends_the_cluster] * SOAK, no_ui], cluster, browser)
 

@@ -20,10 +20,11 @@ export class Refusal extends Error {
 }
 
 export const segment = encodeURIComponent;
+export const segments = path => path.split('/').map(segment).join('/');
 
 // Answers {value, headers}, or throws a Refusal.
-export async function request(method, path, {body, query, authorization = `Bearer ${session.token}`} = {}) {
-  const headers = {Authorization: authorization};
+export async function request(method, path, {body, query, conditions, authorization = `Bearer ${session.token}`} = {}) {
+  const headers = {Authorization: authorization, ...conditions};
   if (method !== 'GET') headers['Content-Type'] = 'application/json';
   const words = Object.entries(query ?? {}).filter(([, value]) => value).map(([name, value]) => `${name}=${segment(value)}`);
   let answer, value;

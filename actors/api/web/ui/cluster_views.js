@@ -1,12 +1,15 @@
 // The views Overview, Members and Address. A view is {title, kinds, enter(state, words), draw(state, words)}: `kinds` are
 // watched while it is shown, `words` are the rest of its address, and `state` is its own until that changes.
+import {call} from './api.js';
 import {chart} from './chart.js';
-import {h} from './dom.js';
+import {h, redraw} from './dom.js';
 import {activeMember, answers, awayMs, findings, journal, lagOf, memberOf, model, nameOf, now, spare} from './model.js';
 import {badge, empty, facts, findingList, journalTable, link, memberLink, roleBadge, section, table} from './parts.js';
 import {taskButton} from './task_dialog.js';
 import * as tasks from './tasks.js';
 import {NONE, bytes, count, latency, micros, percent, plural, span} from './words.js';
+
+const SETTINGS_EVERY_MS = 5000;
 
 export const CHARTS = {
   writes: {title: 'Writes per second', key: 'Writes', format: count, least: 10},
@@ -45,9 +48,12 @@ function findingBadge(member) {
   return worst && badge(worst.Severity, worst.Rule);
 }
 
+const apiAddress = member => member.url?.replace(/^https:\/\/|\/$/g, '') || NONE;
+
 const memberTable = more => table('Members', [
   {title: 'Member', cell: memberLink},
   {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
+  {title: 'Address', cell: apiAddress},
   ...more,
   {title: 'Up', number: true, cell: member => (member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
   ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
@@ -94,13 +100,26 @@ function linkCell(from, to) {
 
 const clockOffset = node => (node.ClockErrorUs >= 0 && node.Role !== 'leader' ? micros(node.ClockOffsetUs) : NONE);
 
-function oneMember(member) {
+// The stream has neither. After a failure the last values stay; priorities need a cluster with an active member.
+async function loadSettings(state) {
+  const get = (name, wanted) => wanted && call('GET', `system/consensus/${name}`).then(value => (state[name] = value), () => {});
+  await get('peers', model.live);
+  await get('priorities', model.live && !!activeMember() && state.peers?.some(one => one.ConsensusAddr));
+  redraw();
+}
+
+const rowOf = (rows, member) => rows?.find(one => one.ConsensusID === member.id);
+const priorityOf = (state, member) => (member.observer ? NONE : rowOf(state.priorities?.Members, member)?.Priority ?? NONE);
+
+function oneMember(state, member) {
   const node = answers(member) ? member.node : null;
   return [
     findingList(findings().filter(one => one.Member === member.id)),
     section([member.name, ' ', roleBadge(member)], memberTasks(member, true), facts([
       ['ConsensusID', h('code', member.id)],
       member.url && ['API', member.url],
+      ['Consensus address', rowOf(state.peers, member)?.ConsensusAddr || NONE],
+      ['Priority', priorityOf(state, member)],
       member.away && ['Unreachable', `for ${span(awayMs(member))}: ${member.away.Why}`],
       ...node ? [
         ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['Raft role', `${node.Role} in term ${node.Term}`],
@@ -115,18 +134,25 @@ function oneMember(member) {
 
 export const members = {
   title: 'Members',
+  enter(state) {
+    loadSettings(state);
+    state.timer ??= setInterval(() => loadSettings(state), SETTINGS_EVERY_MS);
+  },
+  leave: state => clearInterval(state.timer),
   draw(state, [word]) {
-    if (word) return memberOf(word) ? oneMember(memberOf(word)) : section('Members', null, empty(`${word} is not a member of this cluster.`));
+    if (word) return memberOf(word) ? oneMember(state, memberOf(word)) : section('Members', null, empty(`${word} is not a member of this cluster.`));
     return [
       section('Members', !!model.hello.Cluster && taskButton('Add member', tasks.addMember), memberTable([
+        {title: 'Priority', number: true, cell: member => priorityOf(state, member)},
         {title: 'Version', cell: ofNode(node => node.Version)},
         {title: 'Applied', number: true, cell: ofNode(node => count(node.Applied))},
         {title: 'CPU', number: true, cell: ofNode(node => percent(node.CpuPercent))},
         {title: 'Memory', number: true, cell: ofNode(node => bytes(node.Rss))},
         {title: 'Clock', number: true, cell: ofNode(clockOffset)},
-      ])),
+      ]), !!state.priorities && empty(`A higher priority is preferred at a failover. Failback is ${state.priorities.Failback ? 'on' : 'off'}.`)),
       model.members.length > 1 && section('Links between members', null, table('Links', [
         {title: 'Seen by', cell: one => one.name},
+        {title: 'Consensus address', cell: one => rowOf(state.peers, one)?.ConsensusAddr || NONE},
         ...model.members.map(to => ({title: `To ${to.name}`, cell: from => linkCell(from, to)})),
       ], model.members)),
       h('div.charts', ['cpu', 'memory', 'sync', 'loop'].map(name => chart(CHARTS[name]))),

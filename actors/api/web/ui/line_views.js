@@ -1,5 +1,5 @@
 // The views Journal and Logs: lines, the newest first, with a filter and a pause.
-import {call} from './api.js';
+import {request} from './api.js';
 import {h, redraw} from './dom.js';
 import {journal as entries, model} from './model.js';
 import {badge, filterField, journalTable, load, passes, problem, section, table} from './parts.js';
@@ -39,18 +39,31 @@ const logTable = (rows, none = 'No line yet.') => table('Log', [
   {title: 'Line', long: true, cell: one => h('samp', withNames(one.Text))},
 ], rows, {none, lines: true});
 
-// The stream tells lines as they are logged. Earlier ones are those that the member spoken to has kept.
+// A member that is away, or that an earlier release cannot ask, adds no lines: that release returns its own instead.
+async function earlierLines({id, name}) {
+  const own = id === model.hello.Node;
+  try {
+    const {value, headers} = await request('GET', 'logs', {query: {member: !own && id}});
+    if (!own && headers.get('X-Holdfast-Answered-By') !== id) return [];
+    return value.map(one => ({Node: id, Name: name, TimeMs: Date.parse(one.Time), Level: one.Level, Text: one.Message}));
+  } catch (refusal) {
+    if (own) throw refusal;
+    return [];
+  }
+}
+
+// The stream has the lines since the view was opened, and each member keeps its last earlier ones.
 export const logs = {
   title: 'Logs',
   kinds: ['log'],
   enter(state) {
-    const {Name} = model.hello;
     model.log = [];
-    load(state, 'earlier', call('GET', 'logs').then(all => all.map(one => ({Name, TimeMs: Date.parse(one.Time), Level: one.Level, Text: one.Message}))));
+    load(state, 'earlier', Promise.all(model.members.filter(one => !one.away).map(earlierLines)).then(all => all.flat()));
   },
   draw(state) {
-    const firstLive = model.log.find(one => one.Node === model.hello.Node)?.TimeMs ?? Infinity;
-    const all = [...(state.earlier ?? []).filter(one => one.TimeMs < firstLive), ...model.log].reverse();
-    return lines('Logs', state, all, one => [one.Name, one.Level, withNames(one.Text)], logTable);
+    const identity = one => `${one.Node} ${one.TimeMs} ${one.Text}`;
+    const live = new Set(model.log.map(identity));
+    const all = [...(state.earlier ?? []).filter(one => !live.has(identity(one))), ...model.log].sort((a, b) => a.TimeMs - b.TimeMs).reverse();
+    return lines('Logs', state, all, one => [one.Name, one.Level, state.filter && withNames(one.Text)], logTable);
   },
 };

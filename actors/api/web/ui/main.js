@@ -3,11 +3,12 @@ import {actors} from './actor_views.js';
 import {forgetLogIn, logIn, session} from './api.js';
 import {address, members, overview} from './cluster_views.js';
 import {announce, h, paintWith, redraw, show} from './dom.js';
+import {keys} from './key_views.js';
 import {journal, logs} from './line_views.js';
-import {activeMember, answers, clearModel, findings, model, spare} from './model.js';
+import {activeMember, answers, clearModel, findings, hasActive, model, spare} from './model.js';
 import {files, objects} from './object_views.js';
-import {badge, empty, place, problem} from './parts.js';
-import {keys, services} from './service_views.js';
+import {badge, empty, place, problem, staleNotice} from './parts.js';
+import {services} from './service_views.js';
 import {follow, watch} from './stream.js';
 import {supervision} from './supervision_views.js';
 import {begin, closeTask, paintTask} from './task_dialog.js';
@@ -23,6 +24,7 @@ let shown = null; // {name, view, words, state}
 let refusal = '';
 let begunMs = 0;
 let lastSaid = '';
+let hadActive = false;
 
 function decoded(word) {
   try {
@@ -134,9 +136,12 @@ const frame = () => [top(), h('main', {tabindex: -1},
   stale() && lostNotice(),
   !!model.hello?.DefaultPassword && passwordNotice(),
   problem(model.trouble),
+  staleNotice(shown.state),
   h('div.view', {key: location.hash, class: stale() && 'stale'}, model.heardMs ? [shown.view.draw(shown.state, shown.words)] : empty('Loading…')))];
 
 paintWith(() => {
+  if (hasActive() && !hadActive && shown.state.stale) shown.view.enter(shown.state, shown.words);
+  hadActive = hasActive();
   document.documentElement.dataset.theme = theme();
   show(document.getElementById('page'), session.token ? frame() : [gate()]);
   paintTask();

@@ -19,6 +19,8 @@ export const memberOf = word => model.members.find(one => one.id === word) ?? mo
 export const nameOf = id => memberOf(id)?.name ?? id;
 export const answers = member => !member.away && !!member.node;
 export const activeMember = () => model.members.filter(one => answers(one) && one.node.Active).sort((a, b) => b.node.Term - a.node.Term)[0];
+// Known from the first sample, before the active member's own has arrived.
+export const hasActive = () => model.members.some(one => answers(one) && (one.node.Active || one.node.ActiveID));
 export const votes = member => !['learner', 'removed'].includes(member.node?.Role);
 
 // How many more voters may fail before writes stop; negative: they have stopped.

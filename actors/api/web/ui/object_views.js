@@ -1,9 +1,9 @@
 // The views Files and Objects. They only read.
-import {call, request, segment} from './api.js';
+import {segment, segments} from './api.js';
 import {h, redraw} from './dom.js';
 import {answers, findings, model} from './model.js';
-import {badge, empty, findingList, link, load, memberLink, place, problem, section, table} from './parts.js';
-import {NONE, bytes, count, plural} from './words.js';
+import {badge, empty, findingList, link, load, memberLink, place, problem, read, readValue, section, table} from './parts.js';
+import {NONE, bytes, clock, count, plural} from './words.js';
 
 const PAGE = 50;
 const MOST_NAMES = 500;
@@ -19,15 +19,41 @@ function fileState(files) {
   return files.Missing ? badge('note', 'copying') : badge('good', 'in sync');
 }
 
+const treeOf = root => (root === 'isos' ? 'isos' : 'files');
+
+// The browser streams the file to disk itself. It cannot add a header to that request, so it gets a link that is signed for
+// this one file and expires after a minute.
+async function download(state, path) {
+  await read(state, segments(path), {}, 'HEAD').catch(refusal => {
+    throw new Error(refusal.status === 404 ? `${path} no longer exists.` : `${path} cannot be downloaded: ${refusal.message}`);
+  });
+  const signed = await readValue(state, `system/signurl/${segments(path)}`, {ttl: '1m'});
+  const anchor = document.createElement('a');
+  anchor.href = `..${signed.Path}${state.stale ? '&consistency=local' : ''}`;
+  anchor.download = path.split('/').pop();
+  anchor.click();
+}
+
+function fileTable(state, root, path) {
+  const directory = one => one.Name.endsWith('/');
+  const get = one => () => load(state, 'download', download(state, [treeOf(root), ...path, one.Name].join('/')));
+  return table('Files', [
+    {title: 'Name', long: true, cell: one => (directory(one) ? link(one.Name, 'files', root, ...path, one.Name.slice(0, -1)) : one.Name)},
+    {title: 'Size', number: true, cell: one => bytes(one.Size)},
+    {title: 'Modified', cell: one => (one.ModifiedMs ? clock(one.ModifiedMs) : NONE)},
+    {title: 'Tasks', tasks: true, cell: one => !directory(one) && h('button', {onclick: get(one), 'aria-label': `Download: ${one.Name}`}, 'Download')},
+  ], state.names.slice(0, MOST_NAMES), {none: 'This directory is empty.'});
+}
+
 export const files = {
   title: 'Files',
   kinds: ['file'],
   enter(state, [root = 'files', ...path]) {
-    load(state, 'names', call('GET', root === 'isos' ? 'isos' : 'files', {query: {path: path.length && `/${path.join('/')}`}}));
+    const listed = readValue(state, treeOf(root), {path: path.length && `/${path.join('/')}`, details: 'true'});
+    load(state, 'names', listed.then(all => all.map(one => (one.Name ? one : {Name: one})))); // earlier releases list names alone
   },
   draw(state, [root = 'files', ...path]) {
     const ofFiles = cell => member => (answers(member) && member.files?.FreeBytes != null ? cell(member.files) : NONE);
-    const entry = name => (name.endsWith('/') ? link(name, 'files', root, ...path, name.slice(0, -1)) : name);
     return [
       findingList(findings().filter(one => one.Rule.startsWith('file'))),
       section('Replication', null, table('Files on each member', [
@@ -39,7 +65,7 @@ export const files = {
         {title: 'Untracked', number: true, cell: ofFiles(one => count(one.Strangers))},
       ], model.members)),
       section(trail('files', [root, ...path]), choices('Trees', 'files', ['files', 'isos'], root), problem(state.error),
-        state.names?.length ? h('ul.names', state.names.slice(0, MOST_NAMES).map(name => h('li', entry(name)))) : !!state.names && empty('This directory is empty.'),
+        !!state.names && fileTable(state, root, path),
         state.names?.length > MOST_NAMES && empty(`The first ${MOST_NAMES} of ${count(state.names.length)} names.`)),
     ];
   },
@@ -50,12 +76,12 @@ const keyOf = object => object.Uuid ?? object.Name ?? object.ID ?? object.Id ?? 
 function loadList(state, kind, offset, filter = state.filter) {
   Object.assign(state, {offset, filter});
   const query = {limit: PAGE, offset, Key: filter && `Re((?i)${filter.replace(/[^\w\s-]/g, sign => `\\x{${sign.codePointAt(0).toString(16)}}`)})`};
-  load(state, 'list', request('GET', segment(kind), {query}));
+  load(state, 'list', read(state, segment(kind), query));
 }
 
 // A kind that the user may not list gets no count.
 async function loadCounts(state, kinds) {
-  const totalOf = kind => request('HEAD', segment(kind)).then(got => got.headers.get('X-DRP-LIST-FILTER-COUNT'), () => null);
+  const totalOf = kind => read({}, segment(kind), {}, 'HEAD').then(got => got.headers.get('X-DRP-LIST-FILTER-COUNT'), () => null);
   const totals = await Promise.all(kinds.map(totalOf));
   state.counts = Object.fromEntries(kinds.flatMap((kind, at) => (totals[at] === null ? [] : [[kind, Number(totals[at])]])));
   redraw();
@@ -80,10 +106,10 @@ export const objects = {
   title: 'Objects',
   enter(state, [kind = 'machines', key]) {
     // A link from anybody names the kind, and must not lead to any other route.
-    load(state, 'kinds', call('GET', 'objects').then(kinds => {
+    load(state, 'kinds', readValue(state, 'objects').then(kinds => {
       if (!kinds.includes(kind)) throw new Error(`There are no objects of the kind ${kind}.`);
       if (key) {
-        load(state, 'object', call('GET', `${segment(kind)}/${segment(key)}`));
+        load(state, 'object', readValue(state, `${segment(kind)}/${segment(key)}`));
       } else {
         loadList(state, kind, 0);
         loadCounts(state, kinds.filter(one => one !== 'preferences')); // they have no list route

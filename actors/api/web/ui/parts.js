@@ -1,6 +1,7 @@
 // What the views are made of.
+import {request} from './api.js';
 import {h, redraw} from './dom.js';
-import {answers, nameOf, now} from './model.js';
+import {answers, hasActive, model, nameOf, now} from './model.js';
 import {clock, span} from './words.js';
 
 const SIGNS = {good: '✓', warning: '!', error: '✕', note: 'i'};
@@ -83,3 +84,24 @@ export async function load(state, name, promise) {
   if (state[`${name}Awaited`] === promise) Object.assign(state, outcome);
   redraw();
 }
+
+// Reads current data, or else the connected member's own copy, which sets `state.stale`. Returns {value, headers}.
+export async function read(state, path, query, method = 'GET') {
+  try {
+    if (hasActive()) {
+      const response = await request(method, path, {query});
+      state.stale = false;
+      return response;
+    }
+  } catch (refusal) {
+    if (refusal.status !== 503 && !refusal.outcomeUnknown) throw refusal;
+  }
+  const response = await request(method, path, {query: {...query, consistency: 'local'}});
+  state.stale = true;
+  return response;
+}
+
+export const readValue = async (...words) => (await read(...words)).value;
+
+export const staleNotice = state => !!state.stale && h('p.notice.warning', {role: 'status'},
+  h('span', h('b', 'Possibly stale. '), `This is the copy on ${model.hello.Name}, which no active member has confirmed.`));

@@ -1,0 +1,49 @@
+// The view Keys. It never asks for a sealed value.
+import {h} from './dom.js';
+import {beginDelete, beginEdit, editor, fetchKey, valueOf} from './key_editor.js';
+import {empty, facts, link, load, place, problem, readValue, section, table} from './parts.js';
+import {NONE, span} from './words.js';
+
+const KEYS_PER_PAGE = 100;
+
+const lifetime = key => (key.TtlMs ? `${span(key.TtlMs)}${key.Revoked ? ', revoked' : ''}` : NONE);
+
+function loadKeys(state, prefix, from) {
+  Object.assign(state, {prefix, from});
+  load(state, 'page', readValue(state, 'kv', {prefix, from, values: 'false'}));
+}
+
+function keyList(state) {
+  const all = state.page?.Keys ?? [];
+  const next = all[KEYS_PER_PAGE]?.Key;
+  const tools = [
+    h('input', {type: 'search', placeholder: 'Prefix', 'aria-label': 'Filter by prefix', oninput: event => loadKeys(state, event.target.value)}),
+    h('button', {disabled: !!state.draft, onclick: () => beginEdit(state, null, state.prefix)}, 'New key')];
+  return section('Keys', tools, problem(state.error), editor(state, name => (location.hash = place('keys', name))),
+    !!state.page && table('Keys', [
+      {title: 'Key', long: true, cell: one => link(one.Key, 'keys', one.Key)},
+      {title: 'Revision', number: true, cell: one => one.Revision},
+      {title: 'Lifetime', cell: lifetime},
+      {title: 'Sealed', cell: one => (one.Sealed ? 'yes' : 'no')},
+    ], all.slice(0, KEYS_PER_PAGE), {none: 'No keys.'}),
+    !!(next || state.from) && h('footer.tools',
+      h('button', {disabled: !state.from, onclick: () => loadKeys(state, state.prefix)}, 'First'),
+      h('button', {disabled: !next, onclick: () => loadKeys(state, state.prefix, next)}, 'Next')));
+}
+
+// `state.key` is undefined until it is loaded, and null if it does not exist.
+const loadKey = (state, name) => load(state, 'key', fetchKey(state, name));
+
+function keyDetails(state, name) {
+  const {key, draft} = state;
+  const button = (text, begin) => !!key && h('button', {disabled: !!draft, onclick: () => begin(state, key, name)}, text);
+  return section(name, [link('All keys', 'keys'), button('Edit', beginEdit), button('Delete', beginDelete)], problem(state.error),
+    editor(state, () => loadKey(state, name)),
+    !draft && (key ? [facts([['Revision', key.Revision], ['Lifetime', lifetime(key)]]), valueOf(key)] : key === null && empty('This key does not exist.')));
+}
+
+export const keys = {
+  title: 'Keys',
+  enter: (state, words) => (words.length ? loadKey(state, words.join('/')) : loadKeys(state, state.prefix, state.from)),
+  draw: (state, words) => (words.length ? keyDetails(state, words.join('/')) : keyList(state)),
+};
