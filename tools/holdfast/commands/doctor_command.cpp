@@ -1,14 +1,18 @@
-// system ha doctor: asks every member how it is and says what is wrong and what to do.
+// doctor, ha doctor: asks every member how it is and says what is wrong and what to do.
 #include "findings/findings.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
-#include <ostream>
+#include <iostream>
 
 namespace holdfast::cli {
 
@@ -36,24 +40,20 @@ examined_member visit(context& c, const value& peer) {
   out.name = text(peer, "Name");
   out.address = text(peer, "ApiUrl");
   out.observer = flag(peer, "Observer");
-  out.error = c.server().silence_of(out.address);
-  if (!out.error.empty())
-    return out;
-  settings there = c.server().settings_for(peer);
-  there.time_limit = member_limit;
   try {
-    session member{std::move(there), c.make_transport()};
-    (void)member.endpoint(); // logs in where no token was handed over: that is not part of what is timed
+    const auto member = session_with(c, peer, member_limit);
+    (void)member->get("system/consensus/id"); // finding a route and logging in must not count as clock skew
     const auto asked = msg::wall_ms();
-    const auto health = member.get("system/consensus/health");
+    const auto health = member->get("system/consensus/health");
     const auto answered = msg::wall_ms();
     if (!health.IsObject())
       throw failure{"its response is not a health report"};
     json::read_value(health, out.health);
+    json::read_value(health, out.settings);
     out.answer_ms = answered - asked;
     out.skew_ms = out.health.time_ms - (asked + answered) / 2;
     if (out.health.consensus.voters <= 1) // a pair has no voters but the active node
-      json::read_value(standby_of(member), out.standby);
+      json::read_value(standby_of(*member), out.standby);
   } catch (const failure& error) {
     out.error = error.what();
   }
@@ -134,9 +134,29 @@ document report(const std::vector<examined_member>& members, const std::vector<f
   return out;
 }
 
+/// Findings are paragraphs, because their texts are too long for the columns of a terminal.
+void print_for_terminal(context& c, const document& whole_report) {
+  output_options how = c.config.output;
+  how.format = "table";
+  if (how.print_fields.empty())
+    how.print_fields = {"Name", "ApiUrl", "Role", "Active", "Version", "LagEntries", "SkewMs"};
+  *c.out << render(whole_report["Members"], how);
+  if (whole_report["Findings"].Empty())
+    *c.out << "\nno findings\n";
+  for (const auto& row : whole_report["Findings"].GetArray()) {
+    const auto member = name_of_member(row);
+    *c.out << printable_lines(fmt::format("\n{}: {} ({})\n  {}\n", text(row, "Severity"), text(row, "Rule"),
+                                          member.empty() ? "cluster" : member, text(row, "What")));
+    if (const auto remedy = text(row, "Remedy"); !remedy.empty())
+      *c.out << "  Remedy: " << printable_lines(remedy) << "\n";
+  }
+}
+
 /// As text or table it is two lists: the members, then the findings with their texts whole.
 void print_report(context& c, const document& whole_report) {
   output_options how = c.config.output;
+  if (!how.format_given && c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1)
+    return print_for_terminal(c, whole_report);
   if (how.format != "table" && how.format != "text")
     return c.print(whole_report);
   if (how.print_fields.empty())

@@ -66,6 +66,9 @@ public:
       return server().watch(relay_.server.endpoint, what, first, each);
     direct_->watch(endpoint, what, first, each);
   }
+  std::string get_unverified(const std::string& endpoint, const std::string& path) override {
+    return direct_->get_unverified(endpoint, path);
+  }
   reply download(const std::string& endpoint, const request& what, const answer_sink& sink) override {
     return direct_->download(endpoint, what, sink);
   }
