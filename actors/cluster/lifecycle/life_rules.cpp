@@ -17,6 +17,11 @@ constexpr std::array leaving_calls{msg::leave_cluster::name,     msg::dissolve_c
                                    msg::init_cluster::name,      msg::join_cluster::name,
                                    msg::get_join_progress::name, msg::enrol_node::name};
 
+/// Their responses reach other nodes, for which advice about this one would be misleading.
+constexpr std::array calls_of_nodes{msg::member_call::name, msg::exchange_trust::name,
+                                    msg::prove_cluster::name, msg::admit_node::name,
+                                    msg::redeem_ticket::name};
+
 } // namespace
 
 bool runs_when_removed(const msg::cluster_call& call) {
@@ -34,12 +39,10 @@ std::string removed_refusal(const std::string& node, const std::string& cluster_
 }
 
 std::string advice_without_leader(life_state state, std::string_view call) {
-  if (std::ranges::count(leaving_calls, call) == 0)
-    return {};
-  if (state == life_state::joining)
+  if (state == life_state::joining && std::ranges::count(calls_of_nodes, call) == 0)
     return "This node has not finished joining and reaches no leader. If that cluster is permanently gone, "
            "stop this daemon and run holdfast ha reset";
-  if (state == life_state::member)
+  if (state == life_state::member && std::ranges::count(leaving_calls, call) > 0)
     return "This node reaches no leader. If the other members are permanently gone, stop this daemon; then "
            "holdfast ha recover continues the cluster with this node's data, or holdfast ha reset makes it a "
            "fresh node";
