@@ -6,6 +6,7 @@
 #include "util/base64.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <array>
 #include <chrono>
 #include <iterator>
@@ -19,6 +20,12 @@ namespace {
 constexpr const char* session_ttl = "7200";
 constexpr const char* default_user = "rocketskates";
 constexpr const char* local_user = "cluster/members";
+
+/// Such a node may have no users yet, and then refuses every login with 503 but accepts the owner's token.
+bool is_joining(const std::string& base_root) {
+  std::error_code unreadable;
+  return std::filesystem::exists(base_root + "/raft/join.json", unreadable);
+}
 
 /// Waits between rounds over all addresses: a daemon that is being restarted is back within seconds.
 constexpr std::array<std::chrono::seconds, 3> waits{1s, 1s, 2s};
@@ -290,7 +297,8 @@ reply session::reach_once(const request& what, const sender& send) {
       refused_ = false;
       try {
         reply answer = send(address);
-        if (settings_.looks && only_reads(what) && answer.status == http_status::service_unavailable)
+        if (settings_.looks && only_reads(what) && answer.status == http_status::service_unavailable &&
+            !(address == home_ && may_use_local_token() && is_joining(settings_.base_root)))
           throw no_answer{error_text(answer), false}; // it is starting: another member can tell more
         after_answer(address, answer);
         return answer;
