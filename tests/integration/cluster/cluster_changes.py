@@ -90,8 +90,8 @@ def leave_and_dissolve(cli, cluster):
     second, last = (node for node in cluster.nodes if node is not first)
     token = "Bearer " + first.client().call("GET", f"users/{USER}/token")["Token"]
     expect("not the last member" in cli.refused(last, "dissolve"), "three members")
-    status, _, text = second.client().request("POST", f"/api/v3/system/consensus/leave?member={own_id(last)}", {})
-    expect(status == 400 and len(peer_ids(first)) == 3, f"a member left in the place of the one that was named: {status} {text}")
+    status, _, text = second.client().request("POST", f"/api/v3/system/active?member={own_id(last)}", {})
+    expect(status == 400 and cluster.active() is first, f"a member acted in the place of the one that was named: {status} {text}")
     with writing(cluster.nodes, last):
         for node in (first, second):
             wait_for(lambda n=node: quietly(lambda: cli.ha(n, "leave")), 60, f"{node.address} to leave", step=0.2)
