@@ -1,6 +1,7 @@
 #include "tools/holdfast/client/settings.hpp"
 
 #include "tools/holdfast/client/known_node.hpp"
+#include "tools/holdfast/client/local_member.hpp"
 #include "util/text_input.hpp"
 #include "util/values.hpp"
 
@@ -137,7 +138,8 @@ std::map<std::string, std::string> parse_rc(const std::string& text, const std::
 
 settings load_settings(const environment& env) {
   settings s;
-  s.endpoints = {"https://127.0.0.1:8092"};
+  const std::vector<std::string> unset{""};
+  s.endpoints = unset;
   const std::string home = env("HOME");
   s.memory = home.empty() ? "" : home + "/.cache/holdfast";
   s.base_root = "/var/lib/dr-provision";
@@ -153,6 +155,8 @@ settings load_settings(const environment& env) {
       });
     }
   }
+  if (s.endpoints == unset)
+    s.endpoints = {local_endpoint(s.base_root, env("RS_API_PORT"))};
   return s;
 }
 
