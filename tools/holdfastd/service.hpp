@@ -94,9 +94,9 @@ private:
   void start_access();
   [[nodiscard]] access_facts current_access() const;
   [[nodiscard]] net::public_certificates public_certificates() const;
-  /// Those of store/certificate_names.hpp, or `known` while the store cannot be read.
+  /// Those of store/certificate_names.hpp, or nothing until the log is replayed. The first call sets `log_end`.
   boost::asio::awaitable<std::optional<std::vector<std::string>>>
-  read_added_names(std::optional<std::vector<std::string>> known);
+  read_added_names(std::optional<std::uint64_t>& log_end);
   boost::asio::awaitable<void> watch_access();
   /// Main thread; blocks on the disk.
   void update_access(const access_facts& facts, const net::pem_pair& served);

@@ -98,7 +98,7 @@ def test_standalone(place, holdfast, _):
             copies += [archive.extractfile(member).read() for member in archive if member.isfile()]
     expect(not any(token.encode() in copy for copy in [*copies, node.log_text().encode()]), "the token was copied")
 
-    (place.path / "empty.token").write_text("\n")
+    (place.path / "empty.token").write_text(" \n")
     expect("no token" in root.run("backup", "run", place.path / "backup", "--token-file", place.path / "empty.token").stderr,
            "an empty token file was accepted")
     # The backup timer may see only the daemon's options.
@@ -106,6 +106,7 @@ def test_standalone(place, holdfast, _):
     expect(timer.returncode == 0, timer.stderr)
 
     root.runner.terminate()
+    root.ok("users", "create", "another")
     root.ok("users", "destroy", USER)
     root.ok("users", "create", json.dumps({"Name": USER, "Roles": ["superuser"]}))
     root.set_password("third")

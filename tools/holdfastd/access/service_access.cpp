@@ -35,31 +35,33 @@ net::public_certificates service::public_certificates() const {
 }
 
 boost::asio::awaitable<std::optional<std::vector<std::string>>>
-service::read_added_names(std::optional<std::vector<std::string>> known) {
+service::read_added_names(std::optional<std::uint64_t>& log_end) {
   if (ha_state_->get()->consensus_enabled) // they are in the cluster's certificate
     co_return std::vector<std::string>();
+  if (!log_end) {
+    const auto status = co_await node_client_->status();
+    if (!status || status->role == "starting")
+      co_return std::nullopt;
+    log_end = status->last_index;
+  }
+  const auto end = log_end.value_or(0);
   const auto read = co_await host_.ask().ask(group_.replay(), std::chrono::seconds(1), msg::read_atom::value,
                                              msg::consistency::local);
-  if (!read || !read.value->view)
-    co_return known;
-  auto names = msg::read_certificate_names(*read.value->view);
-  if (names == known)
-    co_return known;
-  const auto status = co_await node_client_->status();
-  if (!status || status->role == "starting") // the view may be from the middle of the log
-    co_return known;
-  co_return names;
+  if (!read || !read.value->view || read.value->view->applied_index() < end)
+    co_return std::nullopt;
+  log_end = 0; // a later reset may shorten the log
+  co_return msg::read_certificate_names(*read.value->view);
 }
 
 boost::asio::awaitable<void> service::watch_access() {
   constexpr auto interval = std::chrono::milliseconds(500);
   constexpr unsigned rounds_between_retries = 20;
   boost::asio::steady_timer pause(loop_.context());
-  std::optional<std::vector<std::string>> added;
+  std::optional<std::uint64_t> log_end;
   std::set<std::string> ever_added;
   auto reported = current_access();
   for (unsigned round = 1; !ending_; ++round) {
-    added = co_await read_added_names(added);
+    const auto added = co_await read_added_names(log_end);
     auto facts = current_access();
     if (added) {
       const auto state = ha_state_->get();
@@ -84,7 +86,7 @@ boost::asio::awaitable<void> service::watch_access() {
       access_work_.set({facts, certificates_->own()});
       signals_.put(access_changed);
     }
-    pause.expires_after(added ? interval : interval / 10);
+    pause.expires_after(added || round > rounds_between_retries ? interval : interval / 10);
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
 }
