@@ -3,7 +3,7 @@
 import {call} from './api.js';
 import {chart} from './chart.js';
 import {h, redraw} from './dom.js';
-import {activeMember, answers, awayMs, findings, journal, lagOf, memberOf, model, nameOf, now, spare} from './model.js';
+import {activeMember, answers, awayMs, findings, isUp, journal, lagOf, memberOf, model, nameOf, now, reportedActive, reportedRole, spare} from './model.js';
 import {badge, empty, facts, findingList, journalTable, link, memberLink, roleBadge, section, table} from './parts.js';
 import {taskButton} from './task_dialog.js';
 import * as tasks from './tasks.js';
@@ -38,7 +38,7 @@ function memberTasks(member, all) {
     others && active && button('Switch over', tasks.handOver),
     others && there && (all || !active) && (member.node.Draining ? button('End drain', tasks.endDrain) : !member.observer && button('Drain', tasks.drain)),
     there && button('Restart', tasks.restart),
-    others && !active && (all || !there) && button('Remove', tasks.remove),
+    others && !active && (all || !isUp(member)) && button('Remove', tasks.remove),
     others && active && all && member.url?.replace(/\/$/, '') === location.origin && button('Leave', tasks.leave),
     !others && all && !!model.hello.Cluster && button('Dissolve', tasks.dissolve));
 }
@@ -55,7 +55,7 @@ const memberTable = more => table('Members', [
   {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
   {title: 'Address', cell: apiAddress},
   ...more,
-  {title: 'Up', number: true, cell: member => (member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
+  {title: 'Up', number: true, cell: member => (reportedRole(member) ? NONE : member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
   ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
 ], model.members);
 
@@ -68,10 +68,10 @@ function tiles() {
   const slowest = Math.max(0, ...present.map(one => one.node.P99Us ?? 0));
   const alone = model.members.length === 1;
   return h('dl.tiles',
-    tile('Reachable members', `${present.length} of ${model.members.length}`,
+    tile('Reachable members', `${model.members.filter(isUp).length} of ${model.members.length}`,
       alone ? 'standalone' : left < 0 ? 'no quorum' : left ? `failure tolerance ${left}` : 'one more failure stops writes',
       !alone && (left < 0 ? 'error' : !left && 'warning')),
-    tile('Active member', active?.name ?? 'none',
+    !active && reportedActive() ? tile('Active member', reportedActive().name, 'its older release reports no details') : tile('Active member', active?.name ?? 'none',
       !active ? 'writes unavailable' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
     tile('Writes per second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
     tile('Write latency, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no recent writes'));
@@ -120,7 +120,7 @@ function oneMember(state, member) {
       member.url && ['API', member.url],
       ['Consensus address', rowOf(state.peers, member)?.ConsensusAddr || NONE],
       ['Priority', priorityOf(state, member)],
-      member.away && ['Unreachable', `for ${span(awayMs(member))}: ${member.away.Why}`],
+      member.away && [reportedRole(member) ? 'No details' : 'Unreachable', `for ${span(awayMs(member))}: ${member.away.Why}`],
       ...node ? [
         ['Version', node.Version], ['Up', span(node.Uptime * 1000)], ['Raft role', `${node.Role} in term ${node.Term}`],
         ['Log: last, committed, applied', [node.Last, node.Commit, node.Applied].join(', ')],

@@ -5,7 +5,7 @@ import {address, members, overview} from './cluster_views.js';
 import {announce, h, paintWith, redraw, show} from './dom.js';
 import {keys} from './key_views.js';
 import {journal, logs} from './line_views.js';
-import {activeMember, answers, clearModel, findings, hasActive, model, spare} from './model.js';
+import {activeMember, clearModel, findings, hasActive, isUp, model, reportedActive, spare} from './model.js';
 import {files, objects} from './object_views.js';
 import {badge, empty, place, problem, staleNotice} from './parts.js';
 import {services} from './service_views.js';
@@ -95,16 +95,16 @@ const stale = () => !model.live && Date.now() - Math.max(model.heardMs, begunMs)
 function verdict() {
   if (stale()) return ['error', 'Not connected'];
   if (!model.members.length || model.members.some(one => !one.node && !one.away)) return ['', 'Connecting'];
-  if (!activeMember()) return ['error', 'Writes unavailable'];
+  if (!activeMember() && !reportedActive()) return ['error', 'Writes unavailable'];
   const standing = findings().filter(one => one.Severity !== 'note');
   if (standing.length) return [standing[0].Severity, plural(standing.length, 'finding')];
-  return model.members.every(answers) ? ['good', 'Healthy'] : ['warning', 'A member is unreachable'];
+  return model.members.every(isUp) ? ['good', 'Healthy'] : ['warning', 'A member is unreachable'];
 }
 
 function summary() {
   if (stale() || verdict()[1] === 'Connecting') return '';
   const left = model.members.length > 1 && spare() >= 0 ? `, failure tolerance ${spare()}` : '';
-  return `${model.members.filter(answers).length} of ${model.members.length} up${left} · active: ${activeMember()?.name ?? 'none'}`;
+  return `${model.members.filter(isUp).length} of ${model.members.length} up${left} · active: ${(activeMember() ?? reportedActive())?.name ?? 'none'}`;
 }
 
 const askPassword = user => () => begin(changePassword(user, {start, stop: () => follow(null)}));

@@ -20,12 +20,16 @@ export const nameOf = id => memberOf(id)?.name ?? id;
 export const answers = member => !member.away && !!member.node;
 export const activeMember = () => model.members.filter(one => answers(one) && one.node.Active).sort((a, b) => b.node.Term - a.node.Term)[0];
 // Known from the first sample, before the active member's own has arrived.
-export const hasActive = () => model.members.some(one => answers(one) && (one.node.Active || one.node.ActiveID));
+export const hasActive = () => model.members.some(one => answers(one) && (one.node.Active || one.node.ActiveID)) || !!reportedActive();
+// 'active' or 'passive' for a node of a pair that is up, but whose older release provides no samples.
+export const reportedRole = member => member.away?.ReportedRole;
+export const isUp = member => answers(member) || !!reportedRole(member);
+export const reportedActive = () => model.members.find(one => reportedRole(one) === 'active');
 export const votes = member => !['learner', 'removed'].includes(member.node?.Role);
 
 // How many more voters may fail before writes stop; negative: they have stopped.
 export function spare() {
-  const voters = activeMember()?.node.Voters || model.members.filter(votes).length;
+  const voters = activeMember()?.node.Voters || (reportedActive() && 1) || model.members.filter(votes).length;
   const present = model.members.filter(one => answers(one) && votes(one) && one.node.Role !== 'recovering').length;
   const measured = activeMember()?.node.FailureTolerance ?? voters; // only the active member knows who makes progress
   return Math.min(Math.min(present, voters) - (Math.floor(voters / 2) + 1), Math.max(measured, 0));

@@ -1,7 +1,7 @@
 // What the views are made of.
 import {request} from './api.js';
 import {h, redraw} from './dom.js';
-import {answers, hasActive, model, nameOf, now} from './model.js';
+import {answers, hasActive, model, nameOf, now, reportedRole} from './model.js';
 import {clock, span} from './words.js';
 
 const SIGNS = {good: '✓', warning: '!', error: '✕', note: 'i'};
@@ -57,6 +57,7 @@ export function passes(state, ...texts) {
 }
 
 export function roleBadge(member) {
+  if (reportedRole(member)) return badge(reportedRole(member) === 'active' ? 'accent' : '', reportedRole(member));
   if (member.away) return badge('error', 'unreachable');
   if (!answers(member)) return badge('', 'asked');
   if (member.node.Active) return badge('accent', 'active');
