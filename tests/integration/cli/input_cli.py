@@ -93,7 +93,7 @@ def test_two_meanings(place, holdfast):
     bundle = ["contents", "bundle", place.path / "site.json", "Name=site", "--src", place.path / "source"]
     contains(operator.ok(None, *bundle), "Schema.default")
     write_file(place.path / ".drpclirc", "RS_VALUES=json\nRS_NO_COLOR=x\n")
-    equal(operator.ok(None, *bundle), "warning: RS_NO_COLOR must be true or false; 'x' is read as false\n")
+    equal(operator.ok(None, *bundle), "holdfast: warning: RS_NO_COLOR must be true or false; 'x' is read as false\n")
     equal(json.loads((place.path / "site.json").read_text())["sections"]["params"]["mode"]["Schema"], {"default": "0644"})
 
 
@@ -113,7 +113,8 @@ def test_secure_values(place, holdfast):
             ("map", "hush: 1\nhush: 2\n", {"hush": 2})]:
         output = operator.ok(node, "profiles", "set", "global", "param", param, "to", word, *flags)
         equal(client.call("GET", f"profiles/global/params/{param}?decode=true"), wanted)
-        warnings = [line for line in output.splitlines() if line.startswith("warning")]
+        warnings = [line for line in output.splitlines() if "warning: " in line]
+        expect(warnings or param in ("text", "number") or word in ('["hush', "hush.yaml"), f"no warning for {word}")
         expect(not any(secret in line for line in warnings for secret in (word, "hush")), output)
     for content in (b"", b"\0"):
         write_file(place.path / "hush", content)
