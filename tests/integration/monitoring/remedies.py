@@ -168,6 +168,22 @@ def test_members_lost(place, operator):
     cluster.put(other, "goes-on", "x")
 
 
+def test_removed(place, operator):
+    cluster = Cluster(place, 2, extra=STEADY_ACTIVE).form()
+    member, node = cluster.nodes
+    wait_member(cluster, node)
+    name = name_of(node)
+    operator.run(node, "holdfast ha leave")
+    joining, resetting = operator.sees(node, "node-removed", name)
+    token = wait_for(lambda: operator.shell(member, "holdfast ha join-token").stdout.strip(), 20, "a join token")
+    operator.run(node, joining, TOKEN=token)
+    operator.sees_end(node, "node-removed")
+    operator.run(node, "holdfast ha leave")
+    restart(node, lambda: operator.run(node, resetting, typed="y\n"))
+    serve(node)
+    operator.sees_end(node, "node-removed")
+
+
 def restart(node, meanwhile):
     node.terminate()
     meanwhile()
@@ -351,7 +367,7 @@ if __name__ == "__main__":
     except SystemExit:  # it has said why this part is skipped
         LAST_RELEASE = None
     chosen = sys.argv[4:]
-    tests = [test for test in (test_members_lost, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
+    tests = [test for test in (test_members_lost, test_removed, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
                                test_upgrade_waits, test_pair, test_services) if not chosen or test.__name__ in chosen]
     with concurrent.futures.ThreadPoolExecutor(sized(3, len(tests))) as pool:  # they mostly wait
         failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
