@@ -69,7 +69,7 @@ function tiles() {
   const alone = model.members.length === 1;
   return h('dl.tiles',
     tile('Reachable members', `${model.members.filter(isUp).length} of ${model.members.length}`,
-      alone ? 'standalone' : left < 0 ? 'no quorum' : left ? `failure tolerance ${left}` : 'one more failure stops writes',
+      alone ? (model.hello?.LifeCycle === 'removed' ? 'removed from its cluster' : 'standalone') : left < 0 ? 'no quorum' : left ? `failure tolerance ${left}` : 'one more failure stops writes',
       !alone && (left < 0 ? 'error' : !left && 'warning')),
     !active && reportedActive() ? tile('Active member', reportedActive().name, 'its older release reports no details') : tile('Active member', active?.name ?? 'none',
       !active ? 'writes unavailable' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
