@@ -44,7 +44,8 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
   const bool site = !next->renumbering.empty(); // its rules in ha-state.json are its intent
   const auto old = addresses_of(before, next->consensus_addr);
   const auto wanted = addresses_of(*next);
-  auto error = co_await save_intent(site ? std::nullopt : std::optional(old));
+  const auto intent = site ? std::nullopt : std::optional(old); // g++ 12 frees it twice within a co_await
+  auto error = co_await save_intent(intent);
   if (!error.empty())
     co_return refused(outcome::unavailable, "Nothing was changed: " + error + ": check the disk");
   error = co_await apply(wanted);

@@ -7,9 +7,9 @@ import contextlib
 import sys
 
 import _paths  # noqa: F401
-from cluster_harness import STEADY, Cluster, serve
+from cluster_harness import STEADY, TRANSPORT, Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, select_tests
-from harness import TRANSPORT, Workplace, wait_for
+from harness import Workplace, wait_for
 
 
 def moved(node):
