@@ -11,7 +11,11 @@
 namespace holdfast::cluster {
 namespace {
 
-/// The view of the active member "m1" of three.
+std::string planned_id(std::uint64_t number) {
+  return to_string(raft::node_id{1, number});
+}
+
+/// The view of the first of three members, which is active.
 struct planned_cluster {
   planned_cluster() {
     msg::global_record global;
@@ -21,7 +25,7 @@ struct planned_cluster {
     for (std::uint64_t number = 1; number <= 3; ++number) {
       const raft::node_id id{1, number};
       msg::member_record record;
-      record.consensus_id = "m" + std::to_string(number);
+      record.consensus_id = planned_id(number);
       record.raft_id = to_string(id);
       record.consensus_addr = "127.0.0.1:" + std::to_string(number);
       tx.mutations.push_back(
@@ -31,7 +35,7 @@ struct planned_cluster {
     }
     msg::ha_state state;
     state.consensus_enabled = true;
-    state.consensus_id = "m1";
+    state.consensus_id = planned_id(1);
     state.consensus_addr = "127.0.0.1:1";
     now.state = std::make_shared<const msg::ha_state>(state);
     now.members.self = {1, 1};
@@ -58,12 +62,12 @@ msg::outcome outcome_of(const command_step& next) {
 TEST_CASE_FIXTURE(
     planned_cluster,
     "REM-06 a removal waits for other changes, keeps the quorum, and is completed by any leader") {
-  msg::remove_member call{"m3"};
-  removal_target target{now.records.members.at("m3")};
+  msg::remove_member call{planned_id(3)};
+  removal_target target{now.records.members.at(planned_id(3))};
   now.members.index = now.status.commit_index + 1;
   CHECK(std::holds_alternative<step::wait>(plan_member_removal(now, call, target)));
   now.members.index = 0;
-  now.linked.erase(now.records.members.at("m2").raft_id);
+  now.linked.erase(now.records.members.at(planned_id(2)).raft_id);
   CHECK(outcome_of(plan_member_removal(now, call, target)) == msg::outcome::conflict);
   call.force = true;
   CHECK(std::get<raft::membership_change>(plan_member_removal(now, call, target)).id == raft::node_id{1, 3});
@@ -82,14 +86,14 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(planned_cluster, "a change that was planned from an outdated view is not applied") {
-  const auto first = plan_priorities(now, {"m2", 200});
-  const auto second = plan_priorities(now, {"m3", 50});
+  const auto first = plan_priorities(now, {planned_id(2), 200});
+  const auto second = plan_priorities(now, {planned_id(3), 50});
   apply(first);
   apply(second);
   CHECK(now.records.global.value_or(msg::global_record()).priorities ==
-        std::map<std::string, std::uint64_t>{{"m2", 200}});
+        std::map<std::string, std::uint64_t>{{planned_id(2), 200}});
   now.status.active_id.clear();
-  CHECK(std::holds_alternative<step::relay>(plan_priorities(now, {"m3", 50})));
+  CHECK(std::holds_alternative<step::relay>(plan_priorities(now, {planned_id(3), 50})));
 }
 
 TEST_CASE("commands get their turn in order, and one that gives up holds nobody back") {
