@@ -26,7 +26,7 @@ class Cluster:
     def __init__(self, workplace: Workplace, count=3, extra=()):
         self.workplace = workplace
         net = f"127.{1 + PLACE}.{next(Cluster.numbers)}"
-        self.virtual = "192.0.2.200"
+        self.virtual = "127.255.0.200"
         self.api_port, self.consensus_port = free_port(f"{net}.1"), free_port(f"{net}.1")
         self.nodes = []
         self.net = net

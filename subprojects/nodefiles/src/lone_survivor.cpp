@@ -97,6 +97,11 @@ std::string lone_survivor::go_on_alone() {
 
   auto members = raft::make_config({*raft::parse_node_id(meta_.node_id)});
   members.members.front().address = state_.consensus_addr;
+  // Another survivor that asks this node then learns that it must not be recovered too.
+  for (const auto& peer : load_seeds(real_files(), root_)) {
+    if (const auto id = raft::parse_node_id(peer.raft_id); id && peer.raft_id != meta_.node_id)
+      members.removed.push_back(*id);
+  }
   const auto config = raft::encode_config(members);
   const auto transaction = first_transaction();
   if (transaction.empty())

@@ -32,7 +32,6 @@ class Site:
     def __init__(self, place, binary, count):
         self.place, self.cli = place, Cli(binary, place.path / "home")
         self.hosts = Cluster(place, count + 1, extra=STEADY_ACTIVE).start()
-        self.hosts.virtual = BALANCER
         self.other, *self.nodes = self.hosts.nodes
         self.ok(self.other, f"{INIT} --name other")
         self.token = self.new_token(self.other)
@@ -125,7 +124,7 @@ class Site:
 
 
 def state_of(node):
-    return quietly(lambda: node.client().call("GET", "system/consensus/state")["LifeCycle"])
+    return quietly(lambda: node.client().call("GET", "system/consensus/state?lifecycle=true")["LifeCycle"])
 
 
 def wait_state(node, state):
@@ -256,8 +255,16 @@ def test_member(place, binary):
     second.kill()
     site.ok(second, "ha recover", typed="ours\n")
     second.start()
+    serve(second)
+    site.refused(first, "ha recover", "second cluster", typed="ours\n")
     wait_for(lambda: quietly(lambda: site.ok(second, "ha dissolve")), 20, "the recovered member to dissolve its cluster")
     wait_state(second, "standalone")
+
+    successor = site.hosts.add_node()
+    successor.address = BALANCER
+    serve(successor.start())
+    site.refused(first, "ha recover", f"a cluster is serving at https://{BALANCER}", typed="ours\n")
+    successor.kill()
     expect(holds(site.reset(first), "of-the-cluster"), "the reset lost the member's data")
 
 

@@ -8,9 +8,11 @@
 #include "nodefiles/lone_survivor.hpp"
 #include "tools/holdfast/backup/content_index.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/recovery/reset_command.hpp"
 #include "util/address_map.hpp"
+#include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
 
@@ -97,25 +99,54 @@ peer_reports ask_former_peers(context& c, const std::string& root, const msg::ha
   return out;
 }
 
-/// Refuses a removed node. Returns the warnings that precede the confirmation.
+/// The URL at the cluster's own address if a node is active there, such as another survivor or a restored backup.
+std::string find_serving_cluster(context& c, const msg::ha_state& state) {
+  const auto own = net::parse_https_url(state.api_url);
+  const auto address = net::without_prefix(state.virt_addr);
+  if (address.empty())
+    return {};
+  auto url = net::https_url(address, own ? own->port : default_api_port);
+  const auto how = c.make_transport();
+  how->check_servers("", [](const std::string&, const std::string&) { return std::string(); });
+  how->be_brief(std::chrono::seconds(2));
+  request probe;
+  probe.path = "/health/active";
+  try {
+    return how->perform(url, probe).status == 200 ? url : std::string();
+  } catch (const failure&) {
+    return {};
+  }
+}
+
+/// Refuses a node whose cluster has continued without it. Returns the warnings that precede the confirmation.
 std::string check_membership(context& c, const std::string& root, const msg::ha_state& state) {
   if (std::filesystem::exists(root + "/raft/reset"))
     throw failure{"this node is being reset: start its daemon. Nothing was changed"};
   const bool recorded =
       cluster::load_removal(root, cluster::stored_raft_id(root)) != cluster::removal_level::none;
   const auto peers = recorded ? peer_reports{} : ask_former_peers(c, root, state);
-  if (!recorded && !peers.removed)
+  if (!recorded && !peers.removed) {
+    const auto serving = c.config.force ? std::string() : find_serving_cluster(c, state);
+    if (!serving.empty())
+      throw failure{fmt::format("a cluster is serving at {}, and recovering this node would create a second "
+                                "cluster with that address. Nothing was changed. {}. If that is an unrelated "
+                                "server, add --force",
+                                printable(serving),
+                                peers.running.empty()
+                                    ? "Run holdfast ha reset, start this node, and join it to that cluster"
+                                    : "Start this member instead")};
     return peers.running.empty()
                ? ""
                : "WARNING: other members are running:" + peers.running +
                      "\nIf they have a quorum, start this member instead. Otherwise stop them first.\n\n";
+  }
   const auto danger =
       fmt::format("this node was removed from the cluster {}, which continued without it. Recovering it "
                   "creates a second cluster with old data and the same address, {}",
                   printable(state.ha_id), printable(state.virt_addr));
   if (!c.config.force)
-    throw failure{danger + ". Nothing was changed. To use this node again, start it and run holdfast ha join "
-                           "TOKEN --yes, or run holdfast ha reset. Only if that cluster is permanently gone "
+    throw failure{danger + ". Nothing was changed. To use this node again, run holdfast ha reset, start it "
+                           "and run holdfast ha join TOKEN. Only if that cluster is permanently gone "
                            "and has no backup, add --force"};
   return "WARNING: " + danger + ".\nContinue only if that cluster is permanently gone.\n\n";
 }
