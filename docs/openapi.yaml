@@ -952,6 +952,8 @@ paths:
   /api/v3/system/consensus/state:
     get:
       summary: "The HA state of this node without secrets."
+      parameters:
+        - {name: lifecycle, in: query, schema: {type: boolean}, description: "Adds LifeCycle, the state of this node."}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}

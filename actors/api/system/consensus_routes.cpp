@@ -126,9 +126,10 @@ awaitable<net::http_response> get_peers(request_context&, system_services& with)
   co_return json_response(peers_json(*with.node.ha_state(), status));
 }
 
-awaitable<net::http_response> get_state(request_context&, system_services& with) {
+awaitable<net::http_response> get_state(request_context& ctx, system_services& with) {
   auto state = *with.node.ha_state();
-  if (const auto name = with.node.life_cycle(); !name.empty())
+  // Only on request, because clients may compare the response with ha-state.json (STA-05).
+  if (const auto name = with.node.life_cycle(); !name.empty() && ctx.query_flag("lifecycle"))
     state.unknown.emplace_back("LifeCycle", json::quoted(name));
   co_return json_response(state_json(with.node.facts(), std::move(state)));
 }

@@ -39,7 +39,7 @@ void add_reads(CLI::App& ha, context& c) {
       if (path.ends_with("/peers") && how.format == "table" && how.print_fields.empty())
         how.print_fields = {"Name",    "ConsensusID", "ConsensusAddr", "ApiUrl",
                             "Passive", "Observer",    "Offline"};
-      c.print(c.server().get(path));
+      c.print(c.server().get(path, path.ends_with("/state") ? query{{"lifecycle", "true"}} : query()));
     });
   }
 }
