@@ -167,15 +167,21 @@ awaitable<std::string> own_addresses::check_reachable() {
 awaitable<void> own_addresses::follow_first_vip() {
   const auto state = known_.state;
   const bool holds = state->consensus_enabled && !state->load_balanced && !state->observer;
-  if (!holds || !known_.commands.is_idle() ||
-      (first_vip_ == state->virt_addr && runtime::clock::now() < next_first_search_))
+  // An interface that was chosen for this subnet stays, also while it is missing or has no address yet.
+  if (!holds || known_.is_enrolling() || first_vip_.empty() ||
+      net::share_subnet(first_vip_, state->virt_addr))
+    first_vip_ = holds && !known_.is_enrolling() ? state->virt_addr : std::string();
+  if (first_vip_.empty() || first_vip_ == state->virt_addr || !known_.commands.is_idle() ||
+      runtime::clock::now() < next_first_search_)
     co_return;
   const auto here = co_await enrols_.ground();
   if (known_.closed || known_.state != state)
     co_return;
   const auto link = interface_of_first(here.host, *state, state->virt_addr);
-  first_vip_ = state->virt_addr;
-  next_first_search_ = link ? runtime::clock::time_point::max() : runtime::clock::now() + 2s;
+  if (link)
+    first_vip_ = state->virt_addr;
+  else
+    next_first_search_ = runtime::clock::now() + 2s;
   if (!link || *link == state->virt_interface)
     co_return;
   auto next = *state;

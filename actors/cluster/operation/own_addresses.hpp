@@ -28,7 +28,8 @@ struct renumber_intent {
 class own_addresses : cluster_part {
 public:
   own_addresses(const cluster_tools& with, enrolment& enrols, member_links& links, format_gate& gate)
-      : cluster_part(with), enrols_(enrols), links_(links), gate_(gate) {}
+      : cluster_part(with), enrols_(enrols), links_(links), gate_(gate),
+        first_vip_(known_.state->consensus_enabled ? known_.state->virt_addr : std::string()) {}
 
   /// A change of this member alone is undone unless the others reach it. That of a site stays pending until a majority has made it.
   answer_t renumber(msg::renumber_node call);
@@ -53,7 +54,7 @@ private:
   format_gate& gate_;
   bool may_have_intent_ = true; ///< on the disk
   std::chrono::steady_clock::time_point next_search_;
-  std::string first_vip_; ///< for which follow_first_vip() last searched
+  std::string first_vip_; ///< for which VirtInterface was chosen; empty while this node holds none
   std::chrono::steady_clock::time_point next_first_search_;
 };
 
