@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Finds closures with captures, and objects filled in braces, that are made inside a co_await expression.
+"""Finds closures with captures, objects filled in braces, and objects made in a branch of `?:`, inside a co_await expression.
 
 g++ 12 destroys such a temporary twice: every string, shared_ptr or function in it is freed once too often.
 It must get a name before the co_await. Captures by reference, `this`, numbers and times are harmless.
@@ -12,6 +12,7 @@ import sys
 
 FILLED = re.compile(r"([A-Za-z_][\w:]*)\s*\{\s*[^\s}]")
 NUMBER = re.compile(r"std::(size_t|u?int\d+_t|chrono::\w+)$")
+BRANCH = re.compile(r"\s[?:]\s+(std::(?:optional|string|vector|nullopt)\b)")
 LAMBDA = re.compile(r"[(,=]\s*\[([^\[\]]*)\]\s*(?:\(|\{|mutable)")
 
 
@@ -66,6 +67,8 @@ def offences(text):
         awaited = arguments(text, match.end())
         if LAMBDA.search(awaited):
             continue  # its body is no argument
+        for branch in BRANCH.finditer(awaited):
+            yield text.count("\n", 0, match.start()) + 1, "conditional " + branch.group(1)
         for filled in FILLED.finditer(awaited):
             if not NUMBER.match(filled.group(1)):
                 yield text.count("\n", 0, match.start()) + 1, filled.group(1) + "{…}"
@@ -74,7 +77,8 @@ def offences(text):
 def self_test():
     bad = ["co_await f([x] { return x; });", "co_await f(a,\n  [x = y.z](int) -> awaitable<int> { co_return 1; });",
            "auto r = co_await a.b([&with, pem]() -> std::string {\n  return pem; });",
-           "co_await f(a, msg::call{who, true});", "co_return co_await f(x ? target{.kind = all} : other);"]
+           "co_await f(a, msg::call{who, true});", "co_await f(x ? std::nullopt : std::optional(y));",
+           "co_return co_await f(x ? target{.kind = all} : other);"]
     good = ["co_await f([&] { g(); });", "const auto w = [x] { return x; };\nco_await f(w);", "co_await f([this] {});",
             "co_await f(a[x](1));", "co_await f();\nspawn([x] { h(); });", "co_await f(std::size_t{1} << 20);", "co_await f(msg::call{});",
             "if (co_await f()) {\n  g(); }",
