@@ -4,7 +4,6 @@
 """
 import concurrent.futures
 import itertools
-import socket
 import sys
 import threading
 
@@ -139,10 +138,10 @@ def test_pair_under_load(place, _):
 
 
 def test_control_of_the_other_node(place, _):
-    """Each node of a pair knows the other by its host name, which is the same for both here."""
+    """Both nodes have the same host name here."""
     first = place.node("first", extra=options(extra=("--drp-id", "server-1")))
     active, other = start_pair(first, place.node("second", extra=options(first, ("--drp-id", "server-2"))))
-    path = f"system/actors/rotation/kill?why=a+drill&member={socket.gethostname()}"
+    path = "system/actors/rotation/kill?why=a+drill&member=server-2"
     wait_for(lambda: active.client().request("POST", "/api/v3/" + path.replace("kill", "resume"))[0] == 200, 5, "a route to the peer")
     done = active.client().call("POST", path)
     expect(done["Member"] == own_id(other), done)

@@ -34,8 +34,9 @@ def renumbering_is_undone(place, _cli):
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         for node in cluster.nodes:
+            mark = len(node.log_text())
             node.start(wait=False)
-            wait_for(lambda one=node: "links_listen" in one.log_text().rpartition("event=started")[2], 30, "the links")
+            wait_for(lambda one=node, mark=mark: "links_listen" in one.log_text()[mark:], 30, "the links")
             pool.submit(try_renumber, node)
             wait_for(lambda one=node: one.state_file()["ConsensusAddr"].startswith(moved(one)), 30, "the new address")
             node.kill()

@@ -71,6 +71,7 @@ def older_peer(place, binary):
     expect("unreachable" not in shows("2/2 up", "active; its older release"), "the active node is called unreachable")
     by_commands(old, new)
     shows("2/2 up", "passive; its older release")
+    wait_whole(new, old)
     by_commands(new, old)
     wait_whole(old, new)
     expect(cli.run(link, "info", "check")[0] == 0, "pinning the older node")

@@ -129,6 +129,7 @@ def test_cluster(place, holdfast, _):
 
 def test_pair(place, holdfast, _):
     nodes = pair(place)
+    wait_for(lambda: len(nodes[0].client().call("GET", "system/consensus/peers")) == 2, 10, "both nodes to be listed")
     trusted = export(Cli(holdfast, place.path / "home"), nodes[0])
     expect(all(verifies(trusted, node, name) for node in nodes for name in (None, "192.0.2.9")), "a node of the pair is not trusted")
 
