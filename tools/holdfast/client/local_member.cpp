@@ -23,7 +23,10 @@ local_member read_local_member(const std::string& base_root, const std::string& 
   const auto owner = cluster::load_owner_credential(base_root);
   if (!state && owner.token.empty())
     return {};
-  local_member out{state && msg::enrolled(*state) ? state->token : "", owner.token, {}};
+  // A pair has a cluster token too, from the first contact of its nodes.
+  const bool shares_token =
+      state && !state->roots.empty() && (state->consensus_enabled || msg::synchronous(*state));
+  local_member out{shares_token ? state->token : "", owner.token, {}};
   if (!owner.fingerprint.empty())
     out.fingerprints.insert(owner.fingerprint);
   for (const auto& pem :

@@ -8,7 +8,7 @@
 namespace holdfast::cli {
 
 struct local_member {
-  std::string token; ///< the cluster's API token, which every member accepts; only a member has it; secret
+  std::string token; ///< the cluster's API token, which all members or both nodes of a pair accept; secret
   std::string owner_token;            ///< accepted by this node alone, in every state; secret
   std::set<std::string> fingerprints; ///< the tokens are sent only to a server with one of these certificates
 };
