@@ -174,7 +174,8 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   if (!given)
     throw api_error(credentials_missing());
   if (const auto* presented = std::get_if<bearer_credential>(&*given)) {
-    if (auto owner = owner_identity(head, presented->token)) // never cached: the cache ignores the client's address
+    // Never cached, because the cache ignores the client's address.
+    if (auto owner = owner_identity(head, presented->token, shared_.instance))
       co_return owner;
   }
   const auto* login = std::get_if<basic_credential>(&*given);

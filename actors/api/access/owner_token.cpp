@@ -12,8 +12,8 @@ const std::string& owner_token() {
   return token;
 }
 
-identity_ptr owner_identity(const net::http_head& head, std::string_view token) {
-  if (!net::same_secret(token, owner_token()) || !head.peer_node.empty())
+identity_ptr owner_identity(const net::http_head& head, std::string_view token, std::string_view instance) {
+  if (!net::same_secret(token, owner_token()) || (!head.peer_node.empty() && head.peer_node != instance))
     return nullptr;
   // With --listen, a local client connects to that address and has it as its source.
   const auto client = net::without_port(head.peer);

@@ -15,6 +15,8 @@ inline constexpr std::string_view owner_name = "node/owner";
 /// Random for each process, so that a copy of the base root holds no valid token. Secret.
 [[nodiscard]] const std::string& owner_token();
 /// A superuser if `token` is the owner's and the request comes directly from this host; otherwise null.
-[[nodiscard]] identity_ptr owner_identity(const net::http_head& head, std::string_view token);
+/// `instance` marks the requests that this API makes itself for a client, such as the commit of an upload.
+[[nodiscard]] identity_ptr owner_identity(const net::http_head& head, std::string_view token,
+                                          std::string_view instance);
 
 } // namespace holdfast::api

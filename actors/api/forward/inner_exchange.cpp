@@ -39,6 +39,7 @@ inner_exchange::inner_exchange(boost::asio::any_io_executor executor, const net:
   if (!request.idempotency_key.empty())
     head_.headers.emplace_back("idempotency-key", std::move(request.idempotency_key));
   head_.peer = client_of(for_whom);
+  head_.local_ip = for_whom.local_ip;
   head_.peer_node = std::move(self);
 }
 

@@ -84,6 +84,8 @@ def test_standalone(place, holdfast, _):
     expect("access_denied" not in node.log_text(), "the runner tried a password")
     expect("admin_password_file" not in node.log_text(), "a warning about a password file that was applied")
     root.set_password("second")
+    root.ok("files", "upload", first, "as", "uploaded")
+    expect(root.ok("files", "download", "uploaded", "to", "-") == "forgotten\n", "the owner's upload")
     modes = [(node.root / name).stat().st_mode & 0o777 for name in ("owner-token.json", "api-url")]
     expect(modes == [0o600, 0o644], modes)
 
@@ -124,6 +126,9 @@ def test_pair(place, holdfast, _):
     first, second = pair(place)
     Root(place, holdfast, first).set_password("forgotten")
     second.authorization = first.authorization
+    for node in (first, second):
+        wait_for(lambda one=node: "2/2 up" in Root(place, holdfast, one).run("status").stdout, 10, "root to see both nodes", step=0.3)
+        Root(place, holdfast, node).ok("files", "verify")
     first.kill()
     wait_for(lambda: wait_role(second, "passive")["State"] == "Connecting", DEADLINE, "the standby to notice")
     root = Root(place, holdfast, second)
