@@ -154,7 +154,7 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     co_return;
   }
   if (!filled_) {
-    const bool may_proceed = co_await await_builtins(shared_, head);
+    const bool may_proceed = co_await await_builtins(shared_, head, exchange->executor());
     if (!may_proceed) {
       auto refusal = unavailable(head.method_name, "This node is still starting: try again");
       refusal.not_done = true;

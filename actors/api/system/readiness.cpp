@@ -6,7 +6,6 @@
 #include "actors/runtime/clock.hpp"
 #include "store/system_secrets.hpp"
 
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
@@ -51,12 +50,12 @@ bool is_ready(const readiness_facts& facts) {
   return status.members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
 }
 
-boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head) {
+boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head,
+                                            boost::asio::any_io_executor loop) {
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/"))
     co_return true;
   const auto deadline = runtime::clock::now() + std::chrono::seconds(2);
-  const auto loop = co_await boost::asio::this_coro::executor;
-  runtime::timer pause(loop);
+  runtime::timer pause(std::move(loop));
   while (creates_builtins(shared)) {
     const auto read = co_await shared.store.read(msg::consistency::local);
     if (!read.view || installed_model().has_builtins(*read.view)) // the route reports a store that is down
