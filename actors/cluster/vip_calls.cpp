@@ -18,8 +18,8 @@ void vip_calls::tell() {
     return;
   const auto& state = *known_.state;
   msg::vip_setup out;
-  const bool member =
-      known_.has_members() && !known_.members().removed && !known_.members().members.empty() && !known_.join;
+  const bool member = known_.has_members() && !known_.members().removed && !known_.told_out &&
+                      !known_.members().members.empty() && !known_.join;
   const auto pair = place_in_pair();
   if (member && (state.consensus_enabled || pair) && !state.virt_addr.empty()) {
     out.cluster_id = to_string(known_.members().cluster);

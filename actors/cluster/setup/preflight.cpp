@@ -123,6 +123,10 @@ awaitable<std::string> preflight::check_udp(const msg::ha_state& state, std::str
         net::without_port(inbound ? member : local), inbound ? state.consensus_addr : member);
   } catch (const boost::system::system_error& error) {
     runtime::rethrow_cancellation(error);
+    // The guard keeps the port until this node has learned of its removal.
+    if (error.code() == boost::asio::error::address_in_use && known_.state->consensus_enabled &&
+        net::same_address(known_.state->local_addr(), local))
+      co_return std::string();
     co_return config_.name + " cannot use UDP at " + local + " (" + error.code().message() +
         "): free the port, or give another --address";
   }

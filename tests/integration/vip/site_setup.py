@@ -105,6 +105,13 @@ def unattended_and_replaced(site):
     site.check_whole()
     expect(len(site.addresses()) == 3, site.addresses())
 
+    one.kill()
+    wait_for(lambda: two.run(f"ha remove {one.state()['ConsensusID']}").returncode == 0, 20, "the removal", step=0.3)
+    one.launch()
+    wait_for(lambda: "node-removed" in one.run("status").stdout, 20, "it to learn of its removal", step=0.3)
+    one.ask(f"ha join {two.ask('ha join-token')} --yes")
+    site.check_whole()
+
 
 def kill_during_join(site, steps):
     one, two, three = site.servers
