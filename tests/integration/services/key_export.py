@@ -61,7 +61,7 @@ def round_trip(place):
     summary = json.loads(target.run("kv", "import", "-", given=exported).stdout)
     expect(summary == {"Imported": len(wanted), "Unchanged": 0} and target.rows() == wanted, summary)
     summary = json.loads(target.run("kv", "import", "-", given=exported).stdout)
-    expect(summary == {"Imported": 1, "Unchanged": len(wanted) - 1}, f"only the permanent sealed key is written again: {summary}")
+    expect(summary == {"Imported": 0, "Unchanged": len(wanted)}, f"equal keys were written again: {summary}")
     target.put({"app/1": b"other"})
     target.run("kv", "import", "-", given=source.run("kv", "list", "app/").stdout)
     expect(target.rows() == wanted, "the output of list was misread")

@@ -74,6 +74,11 @@ std::vector<import_step> plan_key_import(session& server, const std::map<std::st
     const bool has_lifetime = stored.ttl_ms != 0;
     if (has_lifetime && !stored.bytes)
       stored.bytes = server.call(make_request("GET", "kv/" + key)).body;
+    if (stored.sealed && !stored.bytes) { // without the permission to read it, it counts as different
+      if (auto response = server.call_any(make_request("GET", "kv/" + key));
+          response.status == http_status::ok)
+        stored.bytes = std::move(response.body);
+    }
     if (stored.sealed && !wanted.sealed)
       warn(printable(key) + " stays sealed; delete it first to store it in plain text");
     const bool same = stored.bytes == wanted.bytes && stored.ttl_ms == wanted.ttl_ms &&
