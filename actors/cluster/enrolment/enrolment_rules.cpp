@@ -185,7 +185,8 @@ void check_kept_settings(const msg::ha_state& posted, const msg::ha_state& own, 
                                                posted.load_balanced == own.load_balanced));
   if (paired && !kept)
     out.push_back("This node belongs to the pair " + own.ha_id +
-                  ", which becomes the cluster with its HaID, LoadBalanced and VirtAddr: omit them");
+                  ", which becomes the cluster with its HaID, LoadBalanced and VirtAddr (" + own.virt_addr +
+                  "): on its active node, give the same values to ha init, or omit them in ha enroll");
 }
 
 } // namespace

@@ -91,8 +91,8 @@ private:
     else if (pair_.state == "Connecting")
       add("standby-no-active", severity::error,
           active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
-          "bring the active node back. Only if it is permanently lost, run on this node: holdfast system "
-          "active");
+          "bring the active node back; if it runs and this node was removed, stop this node and use ha reset. "
+          "Only if it is permanently lost, run on this node: holdfast system active");
   }
 
   const examined_member& member_;

@@ -70,9 +70,16 @@ void check_certificate_names(const std::vector<std::string>& names) {
 
 document change_certificate_names(session& server, const std::vector<std::string>& add,
                                   const std::vector<std::string>& remove) {
-  return server.send(
-      "POST", certificate_names_path,
-      msg::json_object().raw("Add", json::encode(add)).raw("Remove", json::encode(remove)).take());
+  request what;
+  what.method = "POST";
+  what.path = certificate_names_path;
+  what.body = msg::json_object().raw("Add", json::encode(add)).raw("Remove", json::encode(remove)).take();
+  const auto response = server.call_any(std::move(what));
+  if (response.status == http_status::not_found || response.status == http_status::method_not_allowed)
+    throw failure{"the active node runs a release before 0.4.0, which cannot add names: upgrade it first"};
+  if (http_status::is_error(response.status))
+    throw failure{error_text(response)};
+  return parse_json(response.body, "the response");
 }
 
 std::string cluster_fingerprint(session& server) {

@@ -140,14 +140,17 @@ std::string check_membership(context& c, const std::string& root, const msg::ha_
                : "WARNING: other members are running:" + peers.running +
                      "\nIf they have a quorum, start this member instead. Otherwise stop them first.\n\n";
   }
-  const auto danger =
-      fmt::format("this node was removed from the cluster {}, which continued without it. Recovering it "
-                  "creates a second cluster with old data and the same address, {}",
-                  printable(state.ha_id), printable(state.virt_addr));
+  const auto danger = fmt::format("{} the cluster {}, which continued without it. Recovering it "
+                                  "creates a second cluster with old data and the same address, {}",
+                                  recorded ? "this node was removed from"
+                                           : "this node was removed from, or left out of a recovery of,",
+                                  printable(state.ha_id), printable(state.virt_addr));
   if (!c.config.force)
-    throw failure{danger + ". Nothing was changed. To use this node again, run holdfast ha reset, start it "
-                           "and run holdfast ha join TOKEN. Only if that cluster is permanently gone "
-                           "and has no backup, add --force"};
+    throw failure{
+        danger +
+        ". Nothing was changed. To use this node again, run holdfast ha reset, which keeps its "
+        "data aside, start it and run holdfast ha join TOKEN. Only if that cluster is permanently gone "
+        "and has no backup, add --force"};
   return "WARNING: " + danger + ".\nContinue only if that cluster is permanently gone.\n\n";
 }
 
@@ -162,6 +165,9 @@ void recover(context& c, const std::string& base_root, const std::string& wal, c
     throw failure{error + ". Nothing was changed."};
   const auto& state = survivor->state();
   out << check_membership(c, root, state);
+  if (state.observer && !state.load_balanced)
+    out << "WARNING: this member is an observer. If it has no interface in the subnet of " << printable(state.virt_addr)
+        << ",\nrun holdfast ha address ADDRESS/PREFIX and holdfast ha renumber --interface NAME afterwards.\n\n";
   const auto files = missing_files_report(wal.empty() ? root + "/wal" : wal,
                                           file_root.empty() ? root + "/tftpboot" : file_root);
   out << fmt::format(
