@@ -48,10 +48,15 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
   auto error = co_await save_intent(intent);
   if (!error.empty())
     co_return refused(outcome::unavailable, "Nothing was changed: " + error + ": check the disk");
+  // known_.link_up can still list a member that has just stopped.
+  const auto links = co_await config_.ask->ask(config_.links, 500ms, msg::status_atom::value);
+  auto linked = known_.link_up;
+  for (const auto& row : links ? *links.value : std::vector<msg::link_row>())
+    linked[row.peer] = row.up;
   error = co_await apply(wanted);
   const bool applied = error.empty();
   if (applied && !site)
-    error = co_await check_reachable();
+    error = co_await check_reachable(linked);
   const std::function<bool()> recorded = [this] { return is_recorded(); };
   if (error.empty())
     co_await wait_until(recorded, site ? 3s : 10s);
@@ -146,13 +151,12 @@ bool own_addresses::is_recorded() const {
          });
 }
 
-awaitable<std::string> own_addresses::check_reachable() {
+awaitable<std::string> own_addresses::check_reachable(std::map<std::string, bool> linked) {
   const auto state = known_.state;
   const msg::member_request request =
       msg::check_reach{known_.own_raft_id(), state->consensus_addr, state->api_url};
   auto members = known_.records().members;
   members.erase(state->consensus_id);
-  const auto linked = known_.link_up; // before the change
   for (const auto& [id, record] : members) {
     const auto seen = co_await others_.ask(record, request, 7s);
     const bool was_up = linked.contains(record.raft_id) && linked.at(record.raft_id);

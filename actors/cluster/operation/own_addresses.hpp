@@ -42,7 +42,8 @@ private:
   boost::asio::awaitable<std::string> apply(const renumber_intent& addresses);
   /// Nothing deletes it.
   boost::asio::awaitable<std::string> save_intent(std::optional<renumber_intent> intent);
-  boost::asio::awaitable<std::string> check_reachable();
+  /// `linked`: the links before the change. Members that were up must respond.
+  boost::asio::awaitable<std::string> check_reachable(std::map<std::string, bool> linked);
   [[nodiscard]] bool is_recorded() const;
   /// Moves VirtInterface to the subnet of the first virtual IP.
   boost::asio::awaitable<void> follow_first_vip();
