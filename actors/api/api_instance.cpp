@@ -154,7 +154,8 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     co_return;
   }
   if (!filled_) {
-    const bool may_proceed = co_await await_builtins(shared_, head, exchange->executor());
+    const auto loop = exchange->executor();
+    const bool may_proceed = co_await await_builtins(shared_, head, loop);
     if (!may_proceed) {
       auto refusal = unavailable(head.method_name, "This node is still starting: try again");
       refusal.not_done = true;

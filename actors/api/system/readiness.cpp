@@ -51,11 +51,11 @@ bool is_ready(const readiness_facts& facts) {
 }
 
 boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head,
-                                            boost::asio::any_io_executor loop) {
+                                            const boost::asio::any_io_executor& loop) {
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/"))
     co_return true;
   const auto deadline = runtime::clock::now() + std::chrono::seconds(2);
-  runtime::timer pause(std::move(loop));
+  runtime::timer pause(loop);
   while (creates_builtins(shared)) {
     const auto read = co_await shared.store.read(msg::consistency::local);
     if (!read.view || installed_model().has_builtins(*read.view)) // the route reports a store that is down

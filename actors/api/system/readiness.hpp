@@ -25,6 +25,6 @@ struct readiness_facts {
 /// While this node creates the built-in objects at its first start, holds a request back for up to 2 s. False if it must be
 /// refused, because it is a write and they are still missing.
 [[nodiscard]] boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head,
-                                                          boost::asio::any_io_executor loop);
+                                                          const boost::asio::any_io_executor& loop);
 
 } // namespace holdfast::api
