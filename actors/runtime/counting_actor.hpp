@@ -66,11 +66,15 @@ public:
   caf::invoke_message_result consume(caf::mailbox_element& element) override {
     const auto word = word_of(element);
     if (word == static_cast<std::uint64_t>(wake_atom::get_value())) {
+      holds_messages_ = false;
       card_->handled(0);
       return caf::invoke_message_result::consumed;
     }
-    if (card_->suspended() && !is_system_message(element))
+    // CAF offers skipped messages again only after it has consumed another, which must therefore be the wake-up.
+    if ((card_->suspended() || holds_messages_) && !is_system_message(element)) {
+      holds_messages_ = true;
       return caf::invoke_message_result::skipped;
+    }
     const auto began = std::chrono::steady_clock::now();
     card_->begins(&element, word, element.sender ? element.sender->id() : 0,
                   began.time_since_epoch().count());
@@ -124,6 +128,7 @@ private:
   card_ptr card_;
   caf::execution_unit* const unit_; ///< its lane; null: that of the requests
   bool abandoned_ = false;
+  bool holds_messages_ = false; ///< from the first message of a suspension until wake_atom
   std::atomic<bool> over_ = false; ///< the actor has ended; senders read it on any thread
 };
 

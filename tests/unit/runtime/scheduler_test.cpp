@@ -68,6 +68,19 @@ TEST_CASE("a suspended actor keeps its messages and handles them, in order, once
   CHECK(loop_fixture::eventually([&] { return card->state() == life_state::stopped; }));
 }
 
+TEST_CASE("a message that arrives during a resumption does not overtake those that were kept") {
+  loop_fixture loop;
+  actor_directory directory;
+  auto card = directory.open("sample", "node");
+  auto actor = loop.host.system().spawn<sample_impl>(card);
+  card->suspend(true);
+  CHECK(loop.run(loop.host.ask().ask(actor, 60ms, add_atom::value, 10)).status == ask_status::timed_out);
+  card->suspend(false); // the first half of resume_actor()
+  CHECK(loop.run(loop.host.ask().ask(actor, 60ms, add_atom::value, 100)).status == ask_status::timed_out);
+  resume_actor(*card, actor);
+  CHECK(*loop.run(loop.host.ask().ask(actor, holdfast::timing::deadline, add_atom::value, 1)).value == 111);
+}
+
 TEST_CASE("what is sent to a dead life does not count as waiting for the next one, which shares its card") {
   loop_fixture loop;
   actor_directory directory;
