@@ -86,6 +86,7 @@ MEANINGS = {
 DIFFERENCES = {
     "0.2.0": {
         "missing document": ("absent.yaml", FAILS),
+        "set [::1]": (" [::1]", "[::1]"),  # the space was a bug
         "empty field": ({}, {"b": 2}),
         "secure 123456": (123456, "123456"),
         "list rack=12": (["m2"], ["m1", "m2"]),
