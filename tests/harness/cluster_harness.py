@@ -22,11 +22,11 @@ class Cluster:
     after it."""
 
     numbers = itertools.count(1)
+    virtual = "127.255.0.200"  # on loopback, because `ha recover` probes it
 
     def __init__(self, workplace: Workplace, count=3, extra=()):
         self.workplace = workplace
         net = f"127.{1 + PLACE}.{next(Cluster.numbers)}"
-        self.virtual = "127.255.0.200"
         self.api_port, self.consensus_port = free_port(f"{net}.1"), free_port(f"{net}.1")
         self.nodes = []
         self.net = net

@@ -24,6 +24,8 @@ from workload import faultless_load
 
 def last_release(daemon, release="0.1.0"):
     """The daemon of an earlier release, for the soak only. Built once, in $HOLDFAST_PREVIOUS or beside the build that is tested."""
+    if release in ("0.1.0", "0.2.0"):  # they refuse a balancer on loopback
+        Cluster.virtual = "192.0.2.200"
     script = pathlib.Path(__file__).resolve().parents[2] / "previous" / "build.sh"
     build = pathlib.Path(daemon).resolve().parents[3]
     done = subprocess.run([script, os.environ.get("HOLDFAST_PREVIOUS", build / "previous"), release], capture_output=True, text=True)
