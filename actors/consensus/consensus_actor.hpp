@@ -157,6 +157,7 @@ private:
   /// Responds once the other members know, so that the caller's next request cannot overtake the drain.
   admin_promise drain(std::uint32_t seconds);
   void confirm_drains();
+  [[nodiscard]] std::uint32_t own_services() const;
   [[nodiscard]] std::optional<msg::member_digest> digest_of(raft::node_id member) const;
   [[nodiscard]] std::vector<successor_candidate> candidates() const;
   [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;

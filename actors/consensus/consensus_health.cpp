@@ -94,6 +94,7 @@ void consensus_impl::examine() {
   own_.disk_free = host_.disk_free;
   own_.disk_size = host_.disk_size;
   own_.crashes = host_.crashes;
+  own_.services = msg::count_services(host_.services);
   own_.version = config_.version;
   own_.low_space = low_space_;
   own_.unheard = unheard_members();
@@ -187,7 +188,7 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
     if (digest && digest->leaves_for == "asked") // a person who names a member that kept ending knows better
       present.activated = true;
     const bool ready = has_acknowledged(one) && can_take_over(one, config_.limits);
-    present.others.push_back({one.peer.id, std::move(digest), ready, one.peer.behind, one.priority});
+    present.others.push_back({one.peer.id, std::move(digest), ready, one.peer.behind, one.priority, one.services});
   }
   return role_rules(present, config_.memory->moves, now());
 }

@@ -50,6 +50,11 @@ raft::node_id consensus_impl::files_successor(std::vector<raft::node_id> able) c
   return member != nullptr && !member->observer ? best : raft::node_id{};
 }
 
+/// A member of an earlier release does not report its number, and is assumed to have the same.
+std::uint32_t consensus_impl::own_services() const {
+  return own_.services.value_or(msg::service_counts{}).defined;
+}
+
 std::vector<successor_candidate> consensus_impl::candidates() const {
   std::vector<successor_candidate> all;
   for (const auto& peer : core_->peers()) {
@@ -66,7 +71,8 @@ std::vector<successor_candidate> consensus_impl::candidates() const {
                    .health = standing_of(digest, vip_.managed),
                    .stalled = is_stalled(peer.id),
                    .priority = config_.memory->preferences.priority_of(peer.id),
-                   .duties = digest ? digest->duties() : msg::all_duties});
+                   .duties = digest ? digest->duties() : msg::all_duties,
+                   .services = digest && digest->services ? digest->services->defined : own_services()});
   }
   return all;
 }
@@ -87,8 +93,8 @@ raft::node_id consensus_impl::successor(const std::vector<raft::node_id>* among)
 bool consensus_impl::yields_to_priority(const activation_facts& facts) {
   const auto& memory = *config_.memory;
   const auto term = core_->term();
-  if (memory.preferences.priorities.empty() || !facts.leader || !facts.own_term_applied ||
-      facts.transferring || letting_go_ > 0 || has_slow_elections())
+  if (!facts.leader || !facts.own_term_applied || facts.transferring || letting_go_ > 0 ||
+      (memory.preferences.priorities.empty() && facts.holds_activation) || has_slow_elections())
     return false;
   // A hand-over has chosen this member on purpose, and a re-election is no failover.
   const bool failover = !facts.holds_activation && !facts.proposed && handed_term_ != term &&
@@ -101,7 +107,9 @@ bool consensus_impl::yields_to_priority(const activation_facts& facts) {
     return false;
   auto higher = candidates();
   std::erase_if(higher, [&](const successor_candidate& one) {
-    return one.priority <= memory.preferences.priority_of(core_->self()) ||
+    // More services decide a failover, but enabling one on a passive member does not move the role.
+    const bool preferred = one.services >= own_services() && one.priority > memory.preferences.priority_of(core_->self());
+    return !(preferred || (failover && one.services > own_services())) ||
            std::ranges::count(files_.roomy, one.peer.id) == 0;
   });
   const auto delay = msg::rule_number(memory.last_cause) != 0 || attempt_term_ == term
@@ -113,7 +121,9 @@ bool consensus_impl::yields_to_priority(const activation_facts& facts) {
     return !target;
   attempt_term_ = term;
   priority_ = {};
-  const std::string reason = "another member has a higher priority";
+  const std::string reason = digest_of(*target).value_or(own_).services.value_or(msg::service_counts{}).defined > own_services()
+                                 ? "another member has more services"
+                                 : "another member has a higher priority";
   msg::log_line("hand_over").with("term", term.value).with("reason", reason).info();
   announce_leaving("priority", reason);
   begin_transfer(next_context_++, *target, config_.limits.election_timeout_min);

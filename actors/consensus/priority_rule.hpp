@@ -14,7 +14,7 @@ inline constexpr std::chrono::seconds failback_delay{10};
 /// After a health rule has moved the role. The fault may show only while that member is active.
 inline constexpr std::chrono::seconds failback_delay_after_fault{60};
 
-/// Candidates are the members that have all files and a higher priority than the leader.
+/// Candidates are the members that have all files and a higher priority than the leader, or at a failover more services.
 class priority_rule {
 public:
   /// The member to which a new leader hands over before it serves. Nil: none. Nothing: ask again, because the best one has not

@@ -142,7 +142,7 @@ std::optional<role_move> role_rules(const role_situation& present, const past_mo
     return std::nullopt;
   const auto order = [&](const role_candidate& one) {
     const auto duties = one.digest ? one.digest->duties() : msg::all_duties;
-    return std::tuple(standing_of(one.digest, present.needs_address), ~duties.bits, ~one.priority,
+    return std::tuple(standing_of(one.digest, present.needs_address), ~duties.bits, ~one.services, ~one.priority,
                       one.behind);
   };
   const role_candidate* best = nullptr;

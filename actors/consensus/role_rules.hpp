@@ -43,6 +43,7 @@ struct role_candidate {
   bool ready = false;                       ///< it could take over at once (successor.hpp)
   std::uint64_t behind = 0;                 ///< entries
   std::uint64_t priority = 0;
+  std::uint32_t services = 0; ///< that it has files for
 };
 
 /// The changes of the active member that this member saw. Every member keeps them, for each move is another one's decision.

@@ -8,6 +8,7 @@
 #include <raft/core.hpp>
 
 #include <tuple>
+#include <utility>
 #include <vector>
 
 namespace holdfast::consensus {
@@ -22,6 +23,7 @@ struct successor_candidate {
   bool stalled = false; ///< it is behind and stores nothing
   std::uint64_t priority = 0;
   msg::duty_set duties = msg::all_duties;
+  std::uint32_t services = 0; ///< that it has files for
 };
 
 /// A new leader counts every member as just heard, also its dead predecessor. Only an acknowledgement proves it.
@@ -31,7 +33,7 @@ struct successor_candidate {
 
 /// Smaller is better.
 [[nodiscard]] inline auto preference_order(const successor_candidate& one) {
-  return std::tuple(one.observer, one.health, ~one.duties.bits, ~one.priority, one.peer.behind);
+  return std::tuple(one.observer, one.health, ~one.duties.bits, ~one.services, ~one.priority, one.peer.behind);
 }
 
 /// It votes, is heard and is nearly caught up.
@@ -46,7 +48,7 @@ struct successor_candidate {
   return keeps_up(one, bounds) && one.linked > bounds.election_timeout_max;
 }
 
-/// The member that can take over at once. Observers come last; of the others the least ill comes first, then the higher priority, then who is less
+/// The member that can take over at once. Observers come last; of the others the least ill comes first, then the one with more services, then the higher priority, then who is less
 /// behind. One that was just started is waited for when only worse ones could take over at once. Nil: none is like that, let
 /// the core choose.
 [[nodiscard]] inline raft::node_id settled_successor(const std::vector<successor_candidate>& all,
@@ -54,6 +56,7 @@ struct successor_candidate {
   const successor_candidate* at_once = nullptr;
   const successor_candidate* soon = nullptr;
   bool some_are_worse = false;
+  const auto fitness = [](const successor_candidate& one) { return std::pair(one.health, ~one.services); };
   const auto order = [](const successor_candidate& one) {
     return std::tuple(one.observer, one.health, !has_acknowledged(one), preference_order(one));
   };
@@ -64,9 +67,9 @@ struct successor_candidate {
   }
   if (soon != nullptr && !soon->observer) {
     for (const auto& one : all)
-      some_are_worse = some_are_worse || (keeps_up(one, bounds) && one.health > soon->health);
+      some_are_worse = some_are_worse || (keeps_up(one, bounds) && fitness(one) > fitness(*soon));
   }
-  if (some_are_worse && (at_once == nullptr || soon->health < at_once->health))
+  if (some_are_worse && (at_once == nullptr || fitness(*soon) < fitness(*at_once)))
     return soon->peer.id;
   return at_once == nullptr ? raft::node_id{} : at_once->peer.id;
 }

@@ -104,6 +104,7 @@ void add_digests(const msg::consensus_status& status, msg::member_health& out) {
     member.holding = digest.holding;
     member.sync_p99_us = digest.sync_p99_us;
     member.slow_disk = has_slow_disk(digest);
+    member.services = digest.services;
   }
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 namespace holdfast::findings {
@@ -26,6 +27,59 @@ void examine_key_quota(const std::vector<examined_member>& members, std::vector<
   }
 }
 
+/// Only a full report lists the services.
+bool lists_services(const examined_member& member) {
+  return member.error.empty() && !member.health.kernel.empty() &&
+         !member.health.is_unresponsive(msg::part::consensus);
+}
+
+/// From its own report, or else from its digest.
+std::optional<msg::service_counts> service_counts_of(const examined_member& member,
+                                                     const std::vector<examined_member>& all) {
+  if (lists_services(member) || member.own_view)
+    return msg::count_services(member.health.consensus.services);
+  for (const auto& witness : all) {
+    const auto row = std::ranges::find(witness.health.members, member.id, &msg::peer_health::consensus_id);
+    if (row != witness.health.members.end() && row->services)
+      return row->services;
+  }
+  return std::nullopt;
+}
+
+/// A `where: active` service that any member has runs nowhere unless the active one runs it.
+void examine_active_services(const examined_member& active, const std::vector<examined_member>& all,
+                             std::vector<finding>& out) {
+  const auto own = service_counts_of(active, all);
+  if (!own)
+    return;
+  const auto& listed = active.health.consensus.services;
+  const bool has_list = lists_services(active) || active.own_view;
+  std::set<std::string> lacking;
+  unsigned most = 0;
+  for (const auto& member : all) {
+    if (const auto counts = service_counts_of(member, all); counts && !member.observer)
+      most = std::max<unsigned>(most, counts->single);
+    for (const auto& one : member.health.consensus.services) {
+      if (has_list && !member.observer && one.where == "active" &&
+          std::ranges::count(listed, one.name, &msg::service_status::name) == 0)
+        lacking.insert(one.name);
+    }
+  }
+  // A runner that has not reported yet, or is of an earlier release, does not say where its service runs.
+  const bool unsure = has_list && std::ranges::count(listed, "", &msg::service_status::where) > 0;
+  if (!lacking.empty() || (own->single < most && !unsure))
+    out.push_back(
+        {"service-nowhere", severity::error, active.id,
+         "is active, but lacks services, which therefore run nowhere" +
+             (lacking.empty() ? "" : fmt::format(": {}", fmt::join(lacking, ", "))),
+         "copy the service files to its host and enable them, or move the role: holdfast ha transfer"});
+  if (!has_list && own->running < own->single)
+    out.push_back({"service-down", severity::error, active.id,
+                   fmt::format("is active, but runs only {} of its {} `where: active` services", own->running,
+                               own->single),
+                   "`holdfast services` shows why"});
+}
+
 } // namespace
 
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out) {
@@ -38,6 +92,9 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
   for (const auto& member : members) {
     if (!member.error.empty())
       continue;
+    const auto names_it = [&member](const auto& one) { return one.health.consensus.active_id == member.id; };
+    if (member.second_hand ? std::ranges::any_of(members, names_it) : names_it(member))
+      examine_active_services(member, members, out);
     auto missing = all;
     std::vector<std::string> failures;
     std::vector<std::string> rejections;
@@ -64,9 +121,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         "correct the configuration; until then the last good one stays in use");
     add("service-down", severity::error, "", waiting,
         "`holdfast kv get locks/NAME` shows who holds its lock");
-    // Only a full report lists the services.
-    if (!member.observer && !member.health.kernel.empty() &&
-        !member.health.is_unresponsive(msg::part::consensus))
+    if (!member.observer && lists_services(member))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
           "copy the service file to its host and run `systemctl enable --now holdfast-run@NAME` there");
   }

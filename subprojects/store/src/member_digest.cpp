@@ -52,7 +52,7 @@ std::string encode_digest(const digest_frame& frame) {
   out.u8(static_cast<std::uint8_t>((digest.fit ? 1U : 0U) | (digest.draining ? 2U : 0U) |
                                    (digest.holding ? 4U : 0U) | (digest.cannot_serve ? 8U : 0U) |
                                    (digest.low_space ? 16U : 0U) | (digest.unheard != 0 ? 32U : 0U) |
-                                   (has_parts ? 64U : 0U)));
+                                   (has_parts ? 64U : 0U) | (digest.services ? 128U : 0U)));
   out.u8(cause_number(digest.illness));
   out.u8(cause_number(digest.leaves_for));
   out.u16(digest.signs);
@@ -72,6 +72,11 @@ std::string encode_digest(const digest_frame& frame) {
   if (has_parts) {
     out.u32(digest.faults.bits);
     out.u32(digest.unstable.bits);
+  }
+  if (digest.services) {
+    out.u32(digest.services->defined);
+    out.u32(digest.services->single);
+    out.u32(digest.services->running);
   }
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
@@ -113,6 +118,8 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
     digest.faults.bits = in.u32();
     digest.unstable.bits = in.u32();
   }
+  if ((flags & 128U) != 0)
+    digest.services = service_counts{in.u32(), in.u32(), in.u32()};
   const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
     return std::nullopt;

@@ -105,6 +105,7 @@ inline constexpr rule rule_table[] = {
     {"service-config"},
     {"service-missing"},
     {"service-down", a_while},
+    {"service-nowhere", a_moment},
 };
 
 /// A row of the table, named by its id. An id that is not there does not compile.

@@ -4,7 +4,8 @@
 // A digest is the body of a frame between members, sent twice a second and at every change. Fields as in util/wire.hpp:
 //
 //   u8    version (2). Version 1 ends after the flags, and its readers skip the rest
-//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve, 4 low_space, 5 unheard follows, 6 parts follow
+//   u8    flags: bit 0 fit, 1 draining, 2 holding, 3 cannot_serve, 4 low_space, 5 unheard follows, 6 parts follow,
+//         7 services follow
 //   u8    illness, and
 //   u8    leaves_for: the position in move_causes; an unknown number counts as none
 //   u16   signs
@@ -19,12 +20,14 @@
 //   u64   unheard, only with flag 5
 //   u32   faults, and
 //   u32   unstable, only with flag 6
+//   u32   services: defined, single and running (service_counts), only with flag 7
 //
 // A later version may add bytes behind these; they are skipped. The codec is pure and fuzzed.
 // Requirements: C-22.
 #pragma once
 
 #include "store/duties.hpp"
+#include "store/service_status.hpp"
 
 #include <array>
 #include <cstdint>
@@ -69,6 +72,7 @@ struct member_digest {
   std::uint64_t unheard = 0; ///< bit N: it does not hear member N of the configuration
   part_set faults;           ///< empty from releases before 0.4.0; see faulty_parts()
   part_set unstable;         ///< parts that work now, but were faulty or crashed repeatedly just before
+  std::optional<service_counts> services{}; ///< nothing from releases before 0.4.0
   bool operator==(const member_digest&) const = default;
 
   /// `faults`, or what the other fields say about them.

@@ -170,6 +170,7 @@ struct peer_health {
   std::optional<bool> holding{}; ///< the virtual IP
   std::optional<std::uint64_t> sync_p99_us{};
   std::optional<bool> slow_disk{};
+  std::optional<service_counts> services{};
   // Not in JSON.
   std::string raft_id{};
   bool sends_digests = false;
@@ -178,7 +179,7 @@ struct peer_health {
     map("Observer", self.observer, "Votes", self.votes, "WithoutConsole", self.without_console);
     map("Version", self.version, "Silent", self.silent, "ClockOffsetUs", self.clock_offset_us);
     map("ClockErrorUs", self.clock_error_us, "Holding", self.holding, "SyncP99Us", self.sync_p99_us);
-    map("SlowDisk", self.slow_disk);
+    map("SlowDisk", self.slow_disk, "ServiceCounts", self.services);
     capability::fields(self.able, map);
   }
 };

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace holdfast::msg {
 
@@ -17,6 +18,7 @@ struct service_status {
   std::uint64_t config_revision = 0;  ///< of the configuration in use; 0: not known
   std::uint64_t checked_revision = 0; ///< every change up to this one was applied or rejected
   std::string config_error;           ///< why the newest configuration, or a part of it, is not in use
+  std::string where;                  ///< active or all; empty before 0.4.0
 
   bool operator==(const service_status&) const = default;
   static void fields(auto& self, auto&& map) {
@@ -24,7 +26,33 @@ struct service_status {
     map("Fence", self.fence, "Restarts", self.restarts, "ConfigPrefix", self.config_prefix);
     map("ConfigRevision", self.config_revision, "CheckedRevision", self.checked_revision, "ConfigError",
         self.config_error);
+    map("Where", self.where);
   }
 };
+
+/// What a member's digest says about its services.
+struct service_counts {
+  std::uint32_t defined = 0;
+  std::uint32_t single = 0;  ///< of them, with `where: active`
+  std::uint32_t running = 0; ///< of those, whose program is starting or running
+
+  bool operator==(const service_counts&) const = default;
+  static void fields(auto& self, auto&& map) {
+    map("Defined", self.defined, "Single", self.single, "Running", self.running);
+  }
+};
+
+[[nodiscard]] inline service_counts count_services(const std::vector<service_status>& all) {
+  service_counts out;
+  for (const auto& one : all) {
+    ++out.defined;
+    if (one.where != "active")
+      continue;
+    ++out.single;
+    if (one.state == "starting" || one.state == "running")
+      ++out.running;
+  }
+  return out;
+}
 
 } // namespace holdfast::msg
