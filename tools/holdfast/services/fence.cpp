@@ -2,6 +2,7 @@
 
 #include "tools/holdfast/services/fence_child.hpp"
 #include "util/process.hpp"
+#include "util/text_input.hpp"
 #include "util/values.hpp"
 
 #include <fmt/format.h>
@@ -27,6 +28,12 @@ std::vector<char*> c_strings(const std::vector<std::string>& words) {
   return out;
 }
 
+/// Throws util::input_error once the process is gone.
+std::string first_child_of(const std::string& pid) {
+  const auto children = util::read_file(fmt::format("/proc/{0}/task/{0}/children", pid));
+  return children.substr(0, children.find(' '));
+}
+
 void send_order(const net::unique_fd& channel, fence_order order) {
   ::send(channel.get(), &order, sizeof order, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
@@ -50,7 +57,9 @@ fenced_process::fenced_process(const fence_options& options) {
                             c_strings(options.arguments),
                             c_strings(options.environment),
                             fmt::format("{0} {0} 1", ::geteuid()),
-                            fmt::format("{0} {0} 1", ::getegid())};
+                            fmt::format("{0} {0} 1", ::getegid()),
+                            fmt::format("/proc/{}/ns/user", options.joins),
+                            fmt::format("/proc/{}/ns/pid_for_children", options.joins)};
   static_cast<void>(std::signal(SIGCHLD, SIG_DFL)); // if it is ignored, waitpid reports no status
   sigset_t all;
   sigset_t before;
@@ -80,6 +89,23 @@ void fenced_process::signal(int number) const {
   send_order(channel_, {fence_order::action::signal, number});
 }
 
+void fenced_process::stop() const {
+  send_order(channel_, {fence_order::action::stop});
+}
+
+bool fenced_process::ignores(int number) const {
+  constexpr std::string_view field = "\nSigIgn:";
+  try {
+    const auto status = util::read_file(
+        fmt::format("/proc/{}/status", first_child_of(first_child_of(std::to_string(fence_)))));
+    const auto at = status.find(field);
+    return at != std::string::npos &&
+           (std::strtoull(status.c_str() + at + field.size(), nullptr, 16) >> (number - 1) & 1U) != 0;
+  } catch (const util::input_error&) {
+    return false;
+  }
+}
+
 void fenced_process::expire() const {
   send_order(channel_, {fence_order::action::expire});
 }
@@ -105,6 +131,8 @@ std::string run_helper(fence_options options, std::chrono::seconds limit) {
     throw std::system_error(errno, std::generic_category(), "cannot create a temporary file");
   options.output = output.get();
   options.grace = std::chrono::milliseconds(100);
+  options.stop_signal = SIGTERM;
+  options.stop_time = {};
   options.deadline = boot_now() + limit + options.grace;
   fenced_process helper(options);
   std::optional<fence_exit> ended;

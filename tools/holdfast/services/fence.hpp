@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <csignal>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -37,7 +38,13 @@ struct fence_options {
   std::vector<int> descriptors{0, 1, 2};  ///< that the program inherits
   int output = -1;                        ///< replaces standard output and error
   boot_time deadline{0};                  ///< 0: none
-  std::chrono::nanoseconds grace{0};      ///< SIGTERM comes this long before the deadline
+  std::chrono::nanoseconds grace{0};      ///< the stop signal comes this long before the deadline
+  int stop_signal = SIGTERM;
+  std::chrono::nanoseconds stop_time{
+      0}; ///< that the other processes get after the first has exited by itself
+  std::vector<std::string> writable_paths; ///< that lose their read-only flag, for this program alone
+  /// The fence of a running program, whose PID namespace this one joins and ends with. 0: it gets its own.
+  pid_t joins = 0;
 };
 
 struct fence_exit {
@@ -56,12 +63,18 @@ public:
   fenced_process(const fenced_process&) = delete;
   fenced_process& operator=(const fenced_process&) = delete;
 
-  /// These three never block, and any thread may call them.
+  /// These four never block, and any thread may call them.
   void extend(boot_time deadline) const;
   /// SIGKILL reaches all processes, any other signal only the first.
   void signal(int number) const;
-  /// Sends SIGTERM now, and makes the current deadline final.
+  /// Sends the stop signal to all processes, once. The program has then exited only when all of them have.
+  void stop() const;
+  /// Stops the program, and makes the current deadline final.
   void expire() const;
+
+  [[nodiscard]] pid_t id() const { return fence_; }
+  /// Whether the first process discards that signal now. False if unknown.
+  [[nodiscard]] bool ignores(int number) const;
 
   /// Nothing if it still runs after `limit`, or if a signal interrupted the wait.
   std::optional<fence_exit> wait(std::chrono::milliseconds limit);

@@ -8,12 +8,15 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <csignal>
 #include <cstring>
 #include <ctime>
@@ -24,6 +27,8 @@ namespace {
 
 constexpr int fence_failed = 125;
 constexpr unsigned capability_bits = 64;
+/// The value of SIGRTMIN from the fence to init. Any other value is a signal for the first process.
+constexpr int stop_all = 0;
 
 [[noreturn]] void exit_with_error(int status, const char* action, const char* object = "") {
   for (const char* part : {"Error: cannot ", action, object, ": ", ::strerrordesc_np(errno), "\n"}) {
@@ -101,13 +106,48 @@ void switch_account(const service_account& account) {
                "grant a capability");
 }
 
+/// A remount replaces all flags, so those that restrict the mount are given again.
+void make_writable(const char* path, bool own_mounts) {
+  struct statvfs mounted {};
+  if (::statvfs(path, &mounted) != 0)
+    exit_with_error(fence_failed, "use the writable path ", path);
+  if ((mounted.f_flag & ST_RDONLY) == 0)
+    return;
+  static_assert(int{ST_NOSUID} == MS_NOSUID && int{ST_NODEV} == MS_NODEV && int{ST_NOEXEC} == MS_NOEXEC);
+  const auto kept = mounted.f_flag & (ST_NOSUID | ST_NODEV | ST_NOEXEC);
+  if (!own_mounts || ::mount(path, path, nullptr, MS_BIND | MS_REC, nullptr) != 0 ||
+      ::mount(nullptr, path, nullptr, MS_REMOUNT | MS_BIND | kept, nullptr) != 0)
+    exit_with_error(fence_failed, "remount the writable path ", path);
+}
+
+/// Call it inside the PID namespace.
+void set_up_mounts(const fence_options& options) {
+  const bool own_mounts =
+      ::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0;
+  // A matching /proc is a convenience. Some containers forbid the mount, and the fence holds without it.
+  if (own_mounts)
+    ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
+  for (const auto& path : options.writable_paths)
+    make_writable(path.c_str(), own_mounts);
+}
+
+/// Programs put their PID into file names and PID files, so it should differ between jobs and runs. It is 2 if this fails.
+void set_next_pid(pid_t next) {
+  std::array<char, 16> digits{};
+  const auto* end = std::to_chars(digits.begin(), digits.end(), std::max(next - 1, 1)).ptr;
+  write_proc("/proc/sys/kernel/ns_last_pid", {digits.data(), end});
+}
+
 [[noreturn]] void become_program(const fence_launch& launch) {
   if (launch.options.account)
     switch_account(*launch.options.account);
+  if (launch.options.joins != 0) // it has no init of its own, and the change of user has cleared this
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   check_call(launch.options.directory.empty() || ::chdir(launch.options.directory.c_str()) == 0,
              "enter the working directory");
   for (int number = 1; number < NSIG; ++number) {
-    if (std::signal(number, SIG_DFL) == SIG_IGN && number != SIGPIPE) // as under nohup
+    // A command keeps what nohup has set. A service must not, because a shell cannot trap a signal that it inherits as ignored.
+    if (std::signal(number, SIG_DFL) == SIG_IGN && number != SIGPIPE && !launch.options.account)
       static_cast<void>(std::signal(number, SIG_IGN));
   }
   sigset_t none;
@@ -117,36 +157,87 @@ void switch_account(const service_account& account) {
   exit_with_error(errno == ENOENT ? 127 : 126, "run ", launch.arguments[0]);
 }
 
-[[noreturn]] void become_init(const fence_launch& launch, int fence_pidfd) {
+/// Init's loop. Its exit kills the processes that remain.
+[[noreturn]] void reap_until_exit(const fence_options& options, pid_t program) {
+  sigset_t all;
+  ::sigfillset(&all);
+  bool stopping = false;
+  std::optional<int> result;
+  std::optional<boot_time>
+      leave_at; ///< only if the program has exited by itself; a stop is timed by the caller
+  const auto stop = [&] {
+    if (!std::exchange(stopping, true) && ::kill(-1, options.stop_signal) == 0)
+      ::kill(-1, SIGCONT);
+  };
+  for (;;) {
+    siginfo_t info{};
+    const auto left = to_timespec(std::max(leave_at.value_or(boot_time(0)) - boot_now(), boot_time(0)));
+    // Only the fence queues signals. Those for the whole process group reach the program by themselves.
+    if (::sigtimedwait(&all, &info, leave_at ? &left : nullptr) == SIGRTMIN && info.si_code == SI_QUEUE) {
+      if (info.si_value.sival_int == stop_all)
+        stop();
+      else if (!result)
+        ::kill(program, info.si_value.sival_int);
+    }
+    int status = 0;
+    pid_t ended = 0;
+    while ((ended = ::waitpid(-1, &status, WNOHANG)) > 0) {
+      if (ended == program && !result)
+        result = shell_status(status);
+    }
+    if (!result)
+      continue;
+    if (!stopping)
+      leave_at = boot_now() + options.stop_time;
+    if (ended < 0 || (leave_at && boot_now() >= *leave_at))
+      ::_exit(*result);
+    stop();
+  }
+}
+
+[[noreturn]] void become_init(const fence_launch& launch, int fence_pidfd, pid_t fence_pid) {
   check_call(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0, "set the parent-death signal");
   pollfd fence{fence_pidfd, POLLIN, 0};
   if (::poll(&fence, 1, 0) != 0) // it died before the prctl
     ::_exit(fence_failed);
   ::close(launch.channel);
-  // A matching /proc is a convenience. Some containers forbid the mount, and the fence holds without it.
-  if (::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0)
-    ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
+  set_up_mounts(launch.options);
+  if (launch.options.joins != 0)
+    become_program(launch);
+  require_or_die(::getpid() == 1); // elsewhere, kill(-1) would reach other programs
+  set_next_pid(fence_pid);
   const pid_t program = ::fork();
   check_call(program >= 0, "fork");
   if (program == 0)
     become_program(launch);
-  sigset_t all;
-  ::sigfillset(&all);
-  for (;;) {
-    // Only the fence queues signals. Those for the whole process group reach the program by themselves.
-    if (siginfo_t info{}; ::sigwaitinfo(&all, &info) > 0 && info.si_code == SI_QUEUE)
-      ::kill(program, info.si_signo);
-    int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-      if (ended == program)
-        ::_exit(shell_status(status));
-    }
-  }
+  reap_until_exit(launch.options, program);
+}
+
+void create_namespace(const fence_launch& launch) {
+  check_call(::unshare(CLONE_NEWPID) == 0 || (::unshare(CLONE_NEWUSER | CLONE_NEWPID) == 0 &&
+                                              write_proc("/proc/self/setgroups", "deny") &&
+                                              write_proc("/proc/self/uid_map", launch.uid_map) &&
+                                              write_proc("/proc/self/gid_map", launch.gid_map)),
+             "create the PID namespace of the fence (run as root, or allow user namespaces)");
+}
+
+/// Fails until the other fence has created its namespace.
+void join_namespace(const fence_launch& launch) {
+  const net::unique_fd pids(::open(launch.joined_pid_namespace.c_str(), O_RDONLY | O_CLOEXEC));
+  const net::unique_fd users(::open(launch.joined_user_namespace.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat own {};
+  struct stat other {};
+  check_call(::stat("/proc/self/ns/pid", &own) == 0 && ::fstat(pids.get(), &other) == 0 &&
+                 own.st_ino != other.st_ino &&
+                 (::setns(pids.get(), CLONE_NEWPID) == 0 ||
+                  (::setns(users.get(), CLONE_NEWUSER) == 0 && ::setns(pids.get(), CLONE_NEWPID) == 0)),
+             "join the PID namespace of the program");
 }
 
 class fence_state {
 public:
-  explicit fence_state(const fence_launch& launch) : channel_(launch.channel), grace_(launch.options.grace) {
+  explicit fence_state(const fence_launch& launch)
+      : channel_(launch.channel), grace_(launch.options.grace), joined_(launch.options.joins != 0) {
     sigevent event{};
     event.sigev_notify = SIGEV_SIGNAL;
     event.sigev_signo = SIGKILL;
@@ -170,6 +261,8 @@ public:
       else if (watched[0].revents != 0 && !take_order())
         watched[0].fd = -1;
     }
+    if (joined_) // its process group, whose ID stays reserved until waitpid
+      ::kill(-init, SIGKILL);
   }
 
 private:
@@ -184,10 +277,10 @@ private:
   void report_expiry() const { ::send(channel_, "x", 1, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
   void forward(int number) const {
-    if (number == SIGKILL)
+    if (number == SIGKILL || joined_)
       ::kill(init_, SIGKILL);
     else
-      ::sigqueue(init_, number, {});
+      ::sigqueue(init_, SIGRTMIN, {.sival_int = number});
   }
 
   void expire() {
@@ -196,7 +289,7 @@ private:
     if (deadline_.count() == 0)
       arm(boot_now() + grace_);
     report_expiry();
-    forward(SIGTERM);
+    forward(stop_all);
   }
 
   /// False if the caller is gone.
@@ -207,6 +300,8 @@ private:
       expire();
     else if (order.what == fence_order::action::signal)
       forward(static_cast<int>(order.value));
+    else if (order.what == fence_order::action::stop)
+      forward(stop_all);
     else if (counts_down())
       arm(std::max(deadline_, boot_time(order.value)));
     return connected;
@@ -214,6 +309,7 @@ private:
 
   int channel_;
   std::chrono::nanoseconds grace_;
+  bool joined_; ///< `init_` is the program itself
   timer_t timer_{};
   boot_time deadline_{0};
   pid_t init_ = 0;
@@ -226,17 +322,17 @@ void become_fence(const fence_launch& launch) {
   ::prctl(PR_SET_NAME, "holdfast-fence");
   close_other_descriptors(launch);
   fence_state fence(launch);
-  check_call(::unshare(CLONE_NEWPID) == 0 || (::unshare(CLONE_NEWUSER | CLONE_NEWPID) == 0 &&
-                                              write_proc("/proc/self/setgroups", "deny") &&
-                                              write_proc("/proc/self/uid_map", launch.uid_map) &&
-                                              write_proc("/proc/self/gid_map", launch.gid_map)),
-             "create the PID namespace of the fence (run as root, or allow user namespaces)");
-  const int self = open_pidfd(::getpid());
+  if (launch.options.joins != 0)
+    join_namespace(launch);
+  else
+    create_namespace(launch);
+  const pid_t own_pid = ::getpid();
+  const int self = open_pidfd(own_pid);
   check_call(self >= 0, "open a pidfd");
   const pid_t init = ::fork();
   check_call(init >= 0, "fork");
   if (init == 0)
-    become_init(launch, self);
+    become_init(launch, self, own_pid);
   fence.supervise(init);
   int status = 0;
   require_or_die(::waitpid(init, &status, 0) == init); // returns only when the namespace is empty

@@ -7,7 +7,7 @@ namespace holdfast::cli {
 
 /// From the caller to the fence. The fence sends one byte back when it expires.
 struct fence_order {
-  enum class action : std::uint8_t { extend, signal, expire };
+  enum class action : std::uint8_t { extend, signal, stop, expire };
   action what = action::extend;
   std::int64_t value = 0; ///< a deadline in ns, or a signal
 };
@@ -19,6 +19,8 @@ struct fence_launch {
   std::vector<char*> environment;
   std::string uid_map;
   std::string gid_map;
+  std::string joined_user_namespace; ///< paths, for fence_options::joins
+  std::string joined_pid_namespace;
 };
 
 /// Call it with all signals blocked.

@@ -9,12 +9,15 @@ namespace holdfast::cli {
 namespace {
 
 std::atomic<unsigned> caught_signals{0};
+std::atomic<bool> interrupted{false};
 
 void record_signal(int number, siginfo_t*, void*) {
   caught_signals |= 1U << static_cast<unsigned>(number);
 }
 
 void record_unless_from_terminal(int number, siginfo_t* info, void* context) {
+  if (number == SIGINT)
+    interrupted = true;
   if (info->si_code != SI_KERNEL || number == SIGHUP) // a hang-up may go to the session leader alone
     record_signal(number, info, context);
 }
@@ -30,6 +33,10 @@ void catch_signals(std::initializer_list<int> numbers, bool from_terminal) {
     action.sa_flags = SA_SIGINFO | SA_RESTART;
     ::sigaction(number, &action, nullptr);
   }
+}
+
+bool was_interrupted() {
+  return interrupted;
 }
 
 int take_signal() {

@@ -9,5 +9,7 @@ namespace holdfast::cli {
 void catch_signals(std::initializer_list<int> numbers, bool from_terminal);
 /// One of the caught signals; 0 if there is none.
 [[nodiscard]] int take_signal();
+/// SIGINT has arrived, from a terminal or not.
+[[nodiscard]] bool was_interrupted();
 
 } // namespace holdfast::cli
