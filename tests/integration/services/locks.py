@@ -4,7 +4,9 @@
 """
 import concurrent.futures
 import contextlib
+import os
 import pathlib
+import pty
 import shutil
 import signal
 import subprocess
@@ -74,6 +76,65 @@ def excludes_others(locks):
     expect(len(tokens) == 12 and tokens == sorted(set(tokens)), tokens)
 
 
+def serves_in_order(locks):
+    def waiters():
+        return len(locks.node.client().call("GET", "kv?prefix=locks/fair/")["Keys"])
+    with contextlib.ExitStack() as stack:
+        holder = stack.enter_context(locks.holder("fair --ttl 1m", "echo; read line"))
+        queued = []
+        for number in range(6):
+            command = ["nice", "-n", "-10", locks.cli.binary, "lock", "fair", "--ttl", "1m", "--", "sh", "-c", f"echo {number} $$ >>order"]
+            queued.append(stack.enter_context(subprocess.Popen(command, **locks.options())))
+            stack.callback(queued[-1].kill)
+            wait_for(lambda: waiters() == len(queued), 10, "the waiter to queue")
+        expect_exit(locks.run("fair -n --conflict-exit-code 9", "true"), 9)
+        queued[1].terminate()
+        queued[3].kill()
+        expect(queued[1].wait(DEADLINE) == -signal.SIGTERM, "a waiter survived its signal")
+        holder.communicate("\n", DEADLINE)
+        expect([queued[number].wait(DEADLINE) for number in (0, 2, 4, 5)] == [0] * 4, "a waiter failed")
+    words = (locks.folder / "order").read_text().split()
+    expect(words[::2] == ["0", "2", "4", "5"] and len(set(words[1::2])) == 4 and waiters() == 0, words)
+
+
+def stops_all_processes(locks):
+    job = 'trap "sleep 0.3; touch saved; exit" TERM; echo; while :; do sleep 0.1; done'
+    with locks.holder("wrapped --ttl 12s", f"sh -c '{job}'; touch next") as holder:
+        locks.node.client().call("POST", "kv/locks/wrapped?revoke")
+        expect(holder.wait(DEADLINE) == 69, holder.returncode)
+    expect((locks.folder / "saved").exists() and not (locks.folder / "next").exists(), "the inner program got no time")
+
+
+def ends_a_shell_loop(locks):
+    job = "[ -e looped ] || { touch looped; exec sleep 200; }"
+    loop = f"for round in 1 2; do {locks.cli.binary} lock loop --ttl 1m -- sh -c '{job}'; done"
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.chdir(locks.folder)
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        os.execve("/bin/bash", ["bash", "-c", loop], {"PATH": os.defpath, **locks.options()["env"]})
+    wait_for((locks.folder / "looped").exists, 20, "the first round")
+    os.write(terminal, b"\x03")
+    status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    os.close(terminal)
+    expect(status == -signal.SIGINT, f"the loop went on after Ctrl-C: {status}")
+
+
+def waits_for_the_daemon(locks):
+    node = locks.cluster.workplace.node("alone").start()
+    options = {**locks.options(), "env": locks.cli.variables(node)}
+    node.terminate()
+    with subprocess.Popen([locks.cli.binary, "lock", "early", "--timeout", "1h", "--", "sh", "-c", "exit 4"], **options) as waiter:
+        expect("waiting for lock" in waiter.stderr.readline(), "it did not wait")
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            waiter.wait(5)
+        node.start()
+        expect(waiter.wait(DEADLINE) == 4, waiter.stderr.read())
+    done = subprocess.run([locks.cli.binary, "-P", "wrong", "lock", "early", "--timeout", "1h", "--", "true"], timeout=DEADLINE, **options)
+    expect_exit(done, 1, "password")
+    node.terminate()
+
+
 def fence_holds(locks):
     """The command ignores SIGTERM, changes its user and detaches a child. Each of its processes holds the flock."""
     script = f"trap '' TERM; exec 9>alive; flock 9; setsid sleep 200 & echo; exec {' '.join(NOBODY)} sleep 200"
@@ -96,8 +157,8 @@ def needs_no_root(locks):
         return skip_part("this host forbids user namespaces")
     locks.folder.chmod(0o755)
     command = [*NOBODY, shutil.copy(locks.cli.binary, locks.folder), "--insecure", "-x", "lock", "--ttl", "1m", "user", "--"]
-    done = subprocess.run([*command, "sh", "-c", "echo $(id -u) $$"], timeout=DEADLINE, **locks.options())
-    expect(done.stdout == "65534 2\n", done)
+    done = subprocess.run([*command, "sh", "-c", "echo $(id -u) $PPID"], timeout=DEADLINE, **locks.options())
+    expect(done.stdout == "65534 1\n", done)
 
 
 def survives_a_failover(locks):
@@ -113,8 +174,8 @@ def survives_a_failover(locks):
 def main():
     need_root()
     with Workplace(sys.argv[1]) as place:
-        run_tests([passes_everything_on, excludes_others, fence_holds, needs_no_root, survives_a_failover], Locks(place),
-                  chosen=sys.argv[3:])
+        run_tests([passes_everything_on, excludes_others, serves_in_order, stops_all_processes, ends_a_shell_loop, waits_for_the_daemon,
+                   fence_holds, needs_no_root, survives_a_failover], Locks(place), chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

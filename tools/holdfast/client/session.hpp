@@ -80,6 +80,8 @@ public:
   [[nodiscard]] bool log_in_again();
   /// The last login failed because of the user name or password.
   [[nodiscard]] bool password_refused() const { return password_refused_; }
+  /// The last connection failed because of the server's certificate.
+  [[nodiscard]] bool certificate_refused() const { return refused_; }
   /// From now on nothing is told or asked at the terminal.
   void leave_person_alone() { settings_.person = {}; }
 

@@ -9,17 +9,24 @@
 #include <sysexits.h>
 
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 
 namespace holdfast::cli {
 
 namespace {
 
+constexpr std::chrono::minutes first_contact_limit{1};
+/// For processes that the command has left in the background.
+constexpr std::chrono::seconds longest_background_stop{5};
+
 struct lock_arguments {
   std::string name;
   std::vector<std::string> command;
   std::string ttl = "10s";
   std::string timeout = "never";
+  bool nonblock = false;
+  int conflict_status = EX_TEMPFAIL;
 };
 
 /// Call it before any connection is opened.
@@ -35,37 +42,57 @@ fence_options inherit_from_caller(const std::vector<std::string>& command) {
   return out;
 }
 
+/// A shell leaves its loop only if its child has died of the signal.
+[[noreturn]] void die_of_signal(int number) {
+  static_cast<void>(std::signal(number, SIG_DFL));
+  static_cast<void>(std::raise(number));
+  std::_Exit(128 + number);
+}
+
 bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
   using std::chrono::milliseconds;
   const auto began = boot_now();
-  const auto deadline = began + milliseconds(duration_ms(given.timeout));
+  const auto deadline = began + milliseconds(given.nonblock ? 0 : duration_ms(given.timeout));
+  // Without a time limit, a wrong endpoint would otherwise never be reported.
+  const auto contact_by =
+      given.timeout == "never" ? std::min(deadline, began + first_contact_limit) : deadline;
   for (std::string told;;) {
+    if (const int number = take_signal()) {
+      lock.leave_queue();
+      die_of_signal(number);
+    }
     std::string reason;
     try {
-      if (lock.try_acquire(std::clamp(std::chrono::ceil<milliseconds>(deadline - boot_now()), milliseconds(0),
-                                      milliseconds(2000))))
+      if (lock.try_acquire_in_turn(std::clamp(std::chrono::ceil<milliseconds>(deadline - boot_now()),
+                                              milliseconds(0), milliseconds(500))))
         return true;
+      catch_signals({SIGTERM, SIGINT, SIGHUP, SIGQUIT},
+                    true); // to leave the queue; not during a password prompt
       reason = "it is held by " + lock.holder();
     } catch (const cluster_unavailable& error) {
-      if (lock.holder().empty() && boot_now() >= std::min(deadline, began + std::chrono::seconds(4)))
+      if (lock.holder().empty() && (error.refused || boot_now() >= contact_by))
         throw; // the cluster has never responded
       reason = error.what();
-      std::this_thread::sleep_for(milliseconds(lock.holder().empty() ? 2000 : 100));
+      std::this_thread::sleep_for(milliseconds(lock.holder().empty() ? 500 : 100));
     }
     const bool late = boot_now() >= deadline;
     if (late || std::exchange(told, reason) != reason)
       c.config.person.tell(fmt::format(
           "{} lock {}: {}", late ? "Error: timed out waiting for" : "waiting for", given.name, reason));
-    if (late)
+    if (late) {
+      lock.leave_queue();
       return false;
+    }
   }
 }
 
 int run_under_lock(context& c, const lock_arguments& given) {
-  const auto options = inherit_from_caller(given.command);
-  cluster_lock lock({c.config, c.make_transport}, given.name, parse_lock_ttl(given.ttl));
+  auto options = inherit_from_caller(given.command);
+  const auto ttl = parse_lock_ttl(given.ttl);
+  options.stop_time = std::min<std::chrono::milliseconds>(ttl / 4, longest_background_stop);
+  cluster_lock lock({c.config, c.make_transport}, given.name, ttl);
   if (!acquire_lock(c, lock, given))
-    return EX_TEMPFAIL;
+    return given.conflict_status;
   catch_signals({SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2}, false);
   fenced_process process(lock.fenced(options));
   auto renewal = lock.keep_renewing(process);
@@ -77,6 +104,8 @@ int run_under_lock(context& c, const lock_arguments& given) {
   }
   renewal = {};
   lock.release(ended->reaped);
+  if (ended->status == 128 + SIGINT && was_interrupted())
+    die_of_signal(SIGINT);
   if (!ended->expired && ended->reaped)
     return ended->status;
   c.config.person.tell("Error: lock " + given.name +
@@ -93,7 +122,13 @@ void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>&
   lock->add_option("command", given->command, "after --; it gets the fencing token as HOLDFAST_FENCE")
       ->required();
   lock->add_option("--ttl", given->ttl, "how long the lock outlives a silent holder")->capture_default_str();
-  lock->add_option("--timeout", given->timeout, "exit 75 if the lock is not free within this time")
+  auto* timeout = lock->add_option("-w,--timeout,--wait", given->timeout,
+                                   "give up if the lock is not free within this time")
+                      ->capture_default_str();
+  lock->add_flag("-n,--nonblock", given->nonblock, "give up at once if the lock is not free")
+      ->excludes(timeout);
+  lock->add_option("--conflict-exit-code", given->conflict_status, "the exit status after giving up")
+      ->check(CLI::Range(0, 255))
       ->capture_default_str();
   const auto after_dashes = arguments.end() - std::ranges::find(arguments, "--") - 1;
   lock->callback([&c, given, after_dashes] {

@@ -38,7 +38,7 @@ std::chrono::milliseconds lock_request_limit(std::chrono::milliseconds ttl) {
 cluster_lock::cluster_lock(const client_options& options, const std::string& name,
                            std::chrono::milliseconds ttl)
     : client_(options, lock_request_limit(ttl)), key_("locks/" + name), ttl_(ttl),
-      identity_(new_holder_identity()) {
+      identity_(new_holder_identity()), queue_(client_, key_) {
   if (const auto defect = msg::key_name_defect(key_); !defect.empty())
     throw failure{"invalid lock name '" + name + "': " + defect};
 }
@@ -53,19 +53,47 @@ bool cluster_lock::create_key() {
   return revision_ != 0 && (boot_now() < renewal_due() || renew());
 }
 
-bool cluster_lock::try_acquire(std::chrono::milliseconds wait) {
+/// True if it is this client: an earlier attempt succeeded, but its response was lost.
+bool cluster_lock::read_holder() {
   const auto current = client_.call(make_request("GET", "kv/" + key_), {http_status::not_found});
-  if (current.status == http_status::not_found)
+  holder_ = current.status == http_status::not_found ? "" : printable(current.body.substr(0, 128));
+  if (current.status == http_status::not_found || current.body != identity_)
+    return false;
+  revision_ = revision_in(current);
+  return renew();
+}
+
+bool cluster_lock::try_acquire(std::chrono::milliseconds wait) {
+  if (read_holder())
+    return true;
+  if (holder_.empty())
     return create_key();
-  if (current.body == identity_) { // an earlier attempt succeeded, but its response was lost
-    revision_ = revision_in(current);
-    if (renew())
-      return true;
-  }
-  holder_ = printable(current.body.substr(0, 128));
   const auto changes = client_.poll_keys({{"prefix", key_}, {"values", "false"}}, cursor_, wait);
   cursor_ = text(changes, "Cursor");
   return !json::array_at(changes, "Deleted").empty() && create_key();
+}
+
+bool cluster_lock::try_acquire_in_turn(std::chrono::milliseconds wait) {
+  queue_.update(wait);
+  if (queue_.is_own_turn() && create_key())
+    return true;
+  if (queue_.lock_revision() != holder_revision_ || holder_.empty()) {
+    if (read_holder())
+      return true;
+    holder_revision_ = queue_.lock_revision();
+    holder_ = holder_.empty() ? "an earlier waiter" : holder_;
+  }
+  if (wait.count() > 0)
+    queue_.keep_place(identity_);
+  return false;
+}
+
+void cluster_lock::leave_queue() {
+  queue_.leave();
+}
+
+std::uint64_t cluster_lock::current_token() {
+  return revision_in(client_.call(make_request("GET", "kv/" + key_), {http_status::not_found}));
 }
 
 bool cluster_lock::renew() {
@@ -91,6 +119,7 @@ fence_options cluster_lock::fenced(fence_options options) const {
 std::jthread cluster_lock::keep_renewing(const fenced_process& process) {
   return periodic_thread([this, &process]() -> std::chrono::nanoseconds {
     try {
+      queue_.leave(); // here, so that it does not delay the start of the program
       if (boot_now() >= renewal_due() && !renew()) {
         process.expire();
         return ttl_;
@@ -104,6 +133,7 @@ std::jthread cluster_lock::keep_renewing(const fenced_process& process) {
 }
 
 void cluster_lock::release(bool program_gone) {
+  queue_.leave();
   identity_ = new_holder_identity();
   auto what = make_request("DELETE", "kv/" + key_);
   what.headers.push_back(if_match(std::exchange(revision_, 0)));

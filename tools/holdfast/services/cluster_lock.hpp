@@ -2,7 +2,7 @@
 #pragma once
 
 #include "tools/holdfast/services/fence.hpp"
-#include "tools/holdfast/services/member_client.hpp"
+#include "tools/holdfast/services/lock_queue.hpp"
 
 #include <thread>
 
@@ -20,6 +20,11 @@ public:
 
   /// If another holder has it, waits up to `wait` for its release. Throws as member_client::call().
   [[nodiscard]] bool try_acquire(std::chrono::milliseconds wait);
+  /// The same, after the earlier callers of this function. Call leave_queue() when giving up.
+  [[nodiscard]] bool try_acquire_in_turn(std::chrono::milliseconds wait);
+  void leave_queue();
+  /// Of whoever holds it; 0 if nobody does.
+  [[nodiscard]] std::uint64_t current_token();
   /// Adds the deadline and HOLDFAST_FENCE.
   [[nodiscard]] fence_options fenced(fence_options options) const;
   /// Renews the lock and extends the fence. Call nothing else until the thread is destroyed.
@@ -28,11 +33,12 @@ public:
   void release(bool program_gone);
 
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
-  /// As last seen by try_acquire().
+  /// As last seen while waiting.
   [[nodiscard]] const std::string& holder() const { return holder_; }
 
 private:
   [[nodiscard]] bool create_key();
+  [[nodiscard]] bool read_holder();
   [[nodiscard]] bool renew();
   /// The active counts a whole ttl from a later moment. The remaining tenth covers different clock rates.
   [[nodiscard]] boot_time deadline() const { return granted_ + ttl_ * 9 / 10; }
@@ -43,7 +49,9 @@ private:
   std::chrono::milliseconds ttl_;
   std::string identity_; ///< the value of the key; new for each acquisition
   std::string holder_;
+  std::uint64_t holder_revision_ = 0; ///< of the key from which `holder_` was read
   std::string cursor_;
+  lock_queue queue_;
   std::uint64_t revision_ = 0;
   boot_time granted_{0}; ///< when the last successful request was first sent
 };

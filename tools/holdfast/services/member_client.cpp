@@ -21,7 +21,8 @@ void member_client::check_login_allowed() const {
                   " was refused: correct RS_KEY, or remove it where the node's own credential is available"};
 }
 
-void member_client::note_login(const session& attempt) const {
+void member_client::note_login(const session& attempt) {
+  refused_ = attempt.password_refused() || attempt.certificate_refused();
   if (attempt.password_refused())
     options_.next_login->store(std::chrono::steady_clock::now() + pause_after_refused_password);
 }
@@ -92,7 +93,7 @@ reply member_client::call(const request& what, std::initializer_list<unsigned> e
         response = session_->call_any(what);
     }
   } catch (const failure& error) {
-    throw cluster_unavailable{error.what()};
+    throw cluster_unavailable{error.what(), session_ ? session_->certificate_refused() : refused_};
   }
   if (!http_status::is_error(response.status) || std::ranges::count(expected, response.status) > 0) {
     failed_ = false;
@@ -101,6 +102,7 @@ reply member_client::call(const request& what, std::initializer_list<unsigned> e
   }
   if (response.status != http_status::service_unavailable && response.status != http_status::gateway_timeout)
     throw error_answer{response};
+  refresh_members(); // the standby of a pair serves nothing, but names the active node
   if (!members_.empty())
     session_->turn_to(members_[next_member_++ % members_.size()]);
   throw cluster_unavailable{error_text(response)};

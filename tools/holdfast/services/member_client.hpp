@@ -20,7 +20,9 @@ struct client_options {
 
 /// No member responded, or none can serve now. A write may or may not have taken effect.
 struct cluster_unavailable : failure {
-  using failure::failure;
+  explicit cluster_unavailable(const std::string& why, bool was_refused = false)
+      : failure{why}, refused{was_refused} {}
+  bool refused; ///< because of the password or a certificate, so waiting will not help
 };
 
 class member_client {
@@ -40,14 +42,15 @@ private:
   void connect();
   void refresh_members();
   void check_login_allowed() const;
-  void note_login(const session& attempt) const;
+  void note_login(const session& attempt);
 
   client_options options_;
   std::chrono::milliseconds limit_;
   std::shared_ptr<transport> transport_;
   std::unique_ptr<session> session_;
   local_member identity_;
-  bool failed_ = true; ///< the last call did, so the credentials may be out of date
+  bool failed_ = true;   ///< the last call did, so the credentials may be out of date
+  bool refused_ = false; ///< the last login was
   std::vector<std::string> members_;
   std::size_t next_member_ = 0;
   std::chrono::steady_clock::time_point refresh_at_;
