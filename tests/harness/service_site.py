@@ -35,20 +35,20 @@ class ServiceServer(Server):
         *before, binary = super().command()
         return [*before, f"RS_SERVICES_ROOT={self.system}", binary]
 
-    def define(self, name, **fields):
+    def define(self, name, prefix=(), **fields):
         (self.definitions / f"{name}.yaml").write_text(json.dumps(fields, default=str))
-        self.start_runner(name)
+        self.start_runner(name, *prefix)
 
     def enable_example(self, name):
         for file in EXAMPLES.glob(f"{name}.*"):
             (self.definitions / file.name).write_text(file.read_text().replace("/etc/holdfast/services", str(self.definitions)))
         self.start_runner(name)
 
-    def start_runner(self, name):
+    def start_runner(self, name, *prefix):
         if name not in self.runners:
             self.runners[name] = self.place.node(f"{self.name}-{name}")
         with self.runners[name].log_path.open("ab") as log:
-            self.runners[name].process = subprocess.Popen(["nice", "-n", "-10", *self.command(), "run", name],
+            self.runners[name].process = subprocess.Popen([*prefix, "nice", "-n", "-10", *self.command(), "run", name],
                                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def service(self, name):
@@ -80,9 +80,20 @@ class ServiceServer(Server):
         return self.run(f"kv push {folder} {prefix} {options}")
 
 
+def form_pair(site):
+    for server in site.servers:
+        server.options |= {"RS_HA_ENABLED": "true", "RS_HA_ID": "pair", "RS_HA_ADDRESS": site.rig.cidr, "RS_HA_INTERFACE": "c0",
+                           "RS_HA_TOKEN": "a token for this test only", "RS_HA_PASSIVE": str(server.k > 1).lower()}
+    active, standby = site.servers
+    active.start()
+    standby.launch()
+    wait_for(lambda: active.run("ha failOverSafe").stdout.strip() == "true", 30, "the standby to be in sync", step=0.3)
+    active.ask("users password rocketskates -", "forgotten\n")
+
+
 @contextlib.contextmanager
-def service_site(daemon, cli, count=3, default_timings=False):
-    """A cluster with a virtual IP."""
+def service_site(daemon, cli, count=3, default_timings=False, paired=False):
+    """A cluster or pair with a virtual IP."""
     os.umask(0o022)
     daemon, cli = os.path.abspath(daemon), os.path.abspath(cli)
     with Workplace(daemon) as place, Rig(count) as rig:
@@ -91,8 +102,12 @@ def service_site(daemon, cli, count=3, default_timings=False):
         for server in site.servers:
             if default_timings:
                 server.options = {"RS_SERVICES_ROOT": str(server.system)}
-            server.start()
-        site.form()
+            if not paired:
+                server.start()
+        if paired:
+            form_pair(site)
+        else:
+            site.form()
         yield site
 
 

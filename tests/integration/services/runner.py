@@ -3,6 +3,7 @@
     runner.py DAEMON CLI [TEST...]
 """
 import json
+import re
 import sys
 
 import _paths  # noqa: F401
@@ -24,8 +25,10 @@ def delivery(site):
     loads = server.system / "run/holdfast-run/app/work/loads"
 
     def expect_loads(*wanted):
-        wait_for(lambda: loads.exists() and loads.read_text().count("\n") >= len(wanted), 10, f"the loads {wanted}")
-        expect(loads.read_text().splitlines() == list(wanted), loads.read_text())
+        def seen():  # a failed start is retried
+            return re.sub(r"(crash\n)+", "crash\n", loads.read_text()).splitlines() if loads.exists() else []
+        wait_for(lambda: len(seen()) >= len(wanted), 10, f"the loads {wanted}")
+        expect(seen() == list(wanted), seen())
     server.define("app", where="all", config="app/", user="nobody", reload="SIGHUP", run=["/bin/sh", "-c", READER],
                   validate=["/bin/sh", "-c", "id -un; ! grep -h invalid {config}/*"])
     wait_for(lambda: "kv push" in server.run("services").stdout, 10, "a hint about the missing configuration")
@@ -53,7 +56,7 @@ def delivery(site):
 
 def rollback_after_takeover(site):
     for server in site.servers:
-        server.define("app", where="active", ttl="1m", config="app/", user="nobody", run=["/bin/sh", "-c", READER])
+        server.define("app", where="active", ttl="1m", start_timeout="1s", config="app/", user="nobody", run=["/bin/sh", "-c", READER])
     wait_for(lambda: len(server.ask("services")) == 3, 10, "the daemons to see the service")
     for text in ("good", "other", "good"):
         expect_exit(server.push("app/", {"a": text}), 0)
@@ -96,7 +99,7 @@ def local_files(site):
 
 def health(site):
     for server in site.servers:
-        server.define("app", where="active", ttl="20s", check=["/usr/bin/test", "!", "-e", server.system / "hangs"],
+        server.define("app", where="active", ttl="20s", start_timeout="1s", check=["/usr/bin/test", "!", "-e", server.system / "hangs"],
                       run=["/bin/sh", "-c", f"while [ ! -e {server.system}/exits ]; do sleep 0.2; done"])
     first = site.holder()
     first.wait_service("app", State="running")

@@ -1,5 +1,7 @@
+#include "tools/holdfast/services/config/config_archive.hpp"
 #include "tools/holdfast/services/dnsmasq_config.hpp"
 #include "tools/holdfast/services/restart_rules.hpp"
+#include "tools/holdfast/services/service_order.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -18,10 +20,26 @@ TEST_CASE("service files: words stay as written") {
 }
 
 TEST_CASE("service files: an error names the file and the field") {
-  for (const std::string wrong :
-       {"wher: all", "where: active", "ttl: 0", "reload: SIGKILL", "reload: HUP", "config: ../x",
-        "check: example.test", "capabilities: [sys_admin]", "validate: /bin/true -x", "validate: [true]",
-        "dnsmasq: {}", "user: [a]", "user: ''"}) {
+  for (const std::string wrong : {"wher: all",
+                                  "where: active",
+                                  "ttl: 0",
+                                  "reload: SIGKILL",
+                                  "reload: HUP",
+                                  "config: ../x",
+                                  "check: example.test",
+                                  "capabilities: [sys_admin]",
+                                  "validate: /bin/true -x",
+                                  "validate: [true]",
+                                  "dnsmasq: {}",
+                                  "user: [a]",
+                                  "user: ''",
+                                  "stop_signal: KILL",
+                                  "after: db.yaml",
+                                  "writable_paths: [data]",
+                                  "writable_paths: /",
+                                  "environment: [A=b]",
+                                  "environment: {A=b: c}",
+                                  "environment: {HOLDFAST_FENCE: 1}"}) {
     std::string error;
     try {
       static_cast<void>(parse_service_definition("where: all\nrun: [/bin/app]\n" + wrong, "a.yaml"));
@@ -57,18 +75,127 @@ TEST_CASE("dnsmasq: stored text never becomes a directive") {
   }
 }
 
-TEST_CASE("restarts: three exits within a minute are a failure") {
-  restart_rules rules;
-  for (const auto at : {0s, 40s, 70s})
+TEST_CASE("service files: an order that would wait forever is refused") {
+  const auto refuses = [](const std::map<std::string, std::string>& files) {
+    service_map all;
+    for (const auto& [name, fields] : files)
+      all[name] = parse_service_definition("{run: [/bin/app], " + fields + "}", name);
+    try {
+      require_valid_order(all, "a");
+      return false;
+    } catch (const failure&) {
+      return true;
+    }
+  };
+  CHECK_FALSE(refuses(
+      {{"a", "where: active, after: [b, c]"}, {"b", "where: active, after: c"}, {"c", "where: all"}}));
+  CHECK(refuses({{"a", "where: all, after: a"}}));
+  CHECK(refuses({{"a", "where: all, after: b"}}));
+  CHECK(refuses({{"a", "where: all, after: b"}, {"b", "where: active"}}));
+  CHECK(
+      refuses({{"a", "where: all, after: b"}, {"b", "where: all, after: c"}, {"c", "where: all, after: a"}}));
+}
+
+TEST_CASE("restarts: three exits within a minute, after the start, are a failure") {
+  restart_rules rules(30s);
+  rules.begin_start(100s);
+  for (const auto at : {101s, 102s, 129s, 130s, 170s, 200s})
     rules.exited(at);
-  CHECK_FALSE(rules.failing(70s));
-  rules.exited(80s);
-  CHECK_FALSE(rules.may_start(81s));
+  CHECK_FALSE(rules.failing());
+  rules.exited(210s);
+  CHECK_FALSE(rules.may_start(211s));
   rules.healthy(9s);
-  CHECK(rules.failing(139s));
-  CHECK_FALSE(rules.failing(140s));
+  rules.runs_elsewhere(59s);
+  CHECK(rules.failing());
   rules.healthy(10s);
-  CHECK_FALSE(rules.failing(95s));
+  CHECK_FALSE(rules.failing());
+}
+
+TEST_CASE("restarts: a failure outlasts time alone, and a relapse needs a longer recovery") {
+  restart_rules rules(10s);
+  rules.fail(1s);
+  rules.begin_start(24h);
+  rules.runs_elsewhere(0s);
+  CHECK(rules.failing());
+  rules.runs_elsewhere(60s);
+  CHECK_FALSE(rules.failing());
+  rules.fail(100s);
+  rules.runs_elsewhere(119s);
+  CHECK(rules.failing());
+  rules.runs_elsewhere(120s);
+  CHECK_FALSE(rules.failing());
+}
+
+namespace {
+
+config_version version_at(std::uint64_t revision, bool proven = false) {
+  return {std::to_string(revision), fmt::format("{}-1", revision), revision, revision, false, proven};
+}
+
+/// Runs the supervisor's loop, one start a second, until a version works. Returns the versions that it started.
+std::string starts_until(config_history& history, const std::function<bool(const std::string&, int)>& works) {
+  std::string out;
+  for (int second = 0; second < 100; ++second) {
+    const auto wanted = history.wanted().value_or(config_version());
+    if (history.current().value_or(config_version()).directory != wanted.directory)
+      history.use(wanted, false);
+    history.started(std::chrono::seconds(second));
+    out += wanted.directory;
+    if (works(wanted.directory, second)) {
+      history.ran();
+      break;
+    }
+    history.failed(std::chrono::seconds(second));
+  }
+  return out;
+}
+
+} // namespace
+
+TEST_CASE("configurations: a version is retried, and one that has started is the last resort") {
+  config_history history({}, "", false, 3s);
+  history.learn({version_at(2, true), version_at(1, true)}, "");
+  history.offer(version_at(3));
+  history.offer(version_at(4));
+  auto other = history;
+  CHECK(starts_until(other, [](const auto&, int second) { return second == 2; }) == "444");
+  other = history;
+  CHECK(starts_until(other, [](const auto& version, int) { return version == "2"; }) == "44442");
+  CHECK(other.news().value_or(history_news()).rejected_id == "4-1");
+  other = history;
+  CHECK(starts_until(other, [](const auto&, int second) { return second == 14; }) == "444422224444244");
+  history.learn({version_at(2, true)}, "4-1");
+  CHECK(starts_until(history, [](const auto& version, int) { return version == "2"; }) == "442");
+}
+
+TEST_CASE("configurations: reloads never displace the last version that started") {
+  auto own = version_at(1, true);
+  own.proven_here = true;
+  for (const bool keeps_own : {false, true}) {
+    version_list list{own};
+    for (std::uint64_t revision = 2; revision <= 9; ++revision)
+      list = with_version(list, version_at(revision, revision == 3), keeps_own);
+    std::string kept;
+    for (const auto& one : list)
+      kept += one.directory;
+    CHECK(kept == (keeps_own ? "9831" : "983"));
+  }
+}
+
+TEST_CASE("configurations: the newest comes first after a restore has set the revisions back") {
+  config_history history({version_at(900), {version_at(900, true)}}, "900", false, 3s);
+  history.offer(version_at(5));
+  CHECK(starts_until(history, [](const auto&, int) { return true; }) == "5");
+}
+
+TEST_CASE("configurations: a cut or altered copy is refused") {
+  config_set set;
+  set.files = {{"a", "1\n2\n"}, {"b/c", ""}, {"d", std::string(3, '\0')}};
+  const auto bytes = pack_files(set);
+  CHECK(unpack_files(bytes).files == set.files);
+  for (const auto& wrong :
+       {bytes.substr(0, bytes.size() - 1), std::string(), std::string("../a\n0\n"), std::string("a\n-1\n")})
+    CHECK_THROWS_AS(static_cast<void>(unpack_files(wrong)), failure);
 }
 
 } // namespace holdfast::cli::services_test

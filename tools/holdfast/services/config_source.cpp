@@ -48,7 +48,7 @@ config_source key_source(std::string prefix) {
   return [prefix = std::move(prefix),
           cursor = std::string()](member_client& client, bool always) mutable -> std::optional<config_set> {
     const auto changes = client.poll_keys({{"prefix", prefix}, {"values", "false"}}, always ? "" : cursor,
-                                          std::chrono::seconds(1));
+                                          std::chrono::milliseconds(400));
     if (!flag(changes, "Reset") && json::array_at(changes, "Keys").empty() &&
         json::array_at(changes, "Deleted").empty()) {
       cursor = text(changes, "Cursor");

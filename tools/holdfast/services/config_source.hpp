@@ -14,7 +14,7 @@ struct config_set {
   std::string warning;                      ///< what was left out
 };
 
-/// Blocks for about a second. Returns nothing if the set has not changed since the last call, unless `always` is set.
+/// Blocks for up to half a second. Returns nothing if the set has not changed since the last call, unless `always` is set.
 using config_source = std::function<std::optional<config_set>(member_client& client, bool always)>;
 
 [[nodiscard]] config_source key_source(std::string prefix);

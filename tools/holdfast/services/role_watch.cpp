@@ -15,6 +15,7 @@ role_watch::role_watch(const service_context& service)
 void role_watch::verify_membership() {
   const auto state = local_.get("system/consensus/state");
   const bool enrolled = flag(state, "Enabled") || flag(state, "ConsensusEnabled");
+  paired_ = enrolled && !flag(state, "ConsensusEnabled") && text(state, "ConsensusAddr").empty();
   if (enrolled == std::filesystem::exists(enrolled_mark_))
     return;
   if (!enrolled)
@@ -58,6 +59,9 @@ bool role_watch::should_stop() {
   };
   if (unless_unknown([this] { return active_here(); }))
     return false;
+  // A pair's node steps down on purpose, and nobody may renew the lock for a while, so the program needs all the time left.
+  if (paired_ && unless_unknown([this] { return text(local_.get("system/standby"), "Role") != "active"; }))
+    return true;
   return boot_now() - active_at_ > ttl_ || unless_unknown([this] {
            const auto active = cluster_.get("system/consensus/active");
            return !json::text(active).empty() && json::text(active) != own_id_;

@@ -23,6 +23,7 @@ private:
   std::chrono::milliseconds ttl_;
   std::filesystem::path enrolled_mark_; ///< exists once this host has been in a cluster or pair
   std::string own_id_;
+  bool paired_ = false;
   boot_time active_at_{0};
   boot_time verified_until_{0};
 };

@@ -45,12 +45,13 @@ std::string probe_socket(const socket_check& check) {
              : fmt::format("{}{} returned status {}", place, check.path, status);
 }
 
-std::string check_once(const service_context& service) {
+std::string check_once(const service_context& service, pid_t fence) {
   try {
     if (service.definition.check_socket)
       return probe_socket(*service.definition.check_socket);
-    const auto outcome =
-        run_helper(service.command(service.definition.check_command, service.config_link()), check_limit);
+    auto command = service.command(service.definition.check_command, service.config_link());
+    command.joins = fence; // so that it sees the program, and PID files mean the same
+    const auto outcome = run_helper(std::move(command), check_limit);
     return outcome.substr(0, outcome.find(": ")); // its output may quote a sealed file
   } catch (const std::exception& error) {
     return error.what();
@@ -59,20 +60,21 @@ std::string check_once(const service_context& service) {
 
 } // namespace
 
-service_check::service_check(const service_context& service) {
+service_check::service_check(const service_context& service, pid_t fence) {
   if (!service.definition.check_socket && service.definition.check_command.empty())
     return;
-  thread_ = periodic_thread([this, &service, counts_from = boot_now() + service.definition.start_timeout] {
-    const auto began = boot_now();
-    auto next = results_.get();
-    next.error = check_once(service);
-    if (next.error.empty())
-      next = {began, 0, ""};
-    const bool starting = next.passed_at.count() == 0 && began < counts_from;
-    next.failures += next.error.empty() || starting ? 0 : 1;
-    results_.set(next);
-    return std::chrono::milliseconds(starting ? 200 : 1000);
-  });
+  thread_ =
+      periodic_thread([this, &service, fence, counts_from = boot_now() + service.definition.start_timeout] {
+        const auto began = boot_now();
+        auto next = results_.get();
+        next.error = check_once(service, fence);
+        if (next.error.empty())
+          next = {began, 0, ""};
+        const bool starting = next.passed_at.count() == 0 && began < counts_from;
+        next.failures += next.error.empty() || starting ? 0 : 1;
+        results_.set(next);
+        return std::chrono::milliseconds(starting ? 200 : 1000);
+      });
 }
 
 check_results service_check::results() const {

@@ -13,7 +13,7 @@ struct check_results {
 
 class service_check {
 public:
-  explicit service_check(const service_context& service);
+  service_check(const service_context& service, pid_t fence);
   /// A service without a check always passes.
   [[nodiscard]] check_results results() const;
 

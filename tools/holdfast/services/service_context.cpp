@@ -1,6 +1,7 @@
 #include "tools/holdfast/services/service_context.hpp"
 
 #include "tools/holdfast/client/printable.hpp"
+#include "tools/holdfast/services/trusted_path.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <fcntl.h>
@@ -8,6 +9,7 @@
 #include <sys/stat.h>
 
 #include <iostream>
+#include <span>
 
 namespace holdfast::cli {
 
@@ -21,18 +23,29 @@ void require_written(bool succeeded, const std::filesystem::path& path) {
 } // namespace
 
 fence_options service_context::command(std::vector<std::string> words, const std::string& config) const {
-  for (auto& word : std::span(words).subspan(1)) {
-    boost::replace_all(word, "{config}", config);
-    boost::replace_all(word, "{runtime}", work_directory().string());
-    boost::replace_all(word, "{files}", file_root);
-  }
+  require_trusted_program(words.at(0), account.uid);
   fence_options out;
+  out.directory = work_directory();
+  const auto expand = [&](std::string& word) {
+    boost::replace_all(word, "{config}", config);
+    boost::replace_all(word, "{runtime}", out.directory);
+    boost::replace_all(word, "{files}", file_root);
+  };
+  std::ranges::for_each(std::span(words).subspan(1), expand);
+  auto variables = definition.environment;
+  for (auto& variable : variables)
+    expand(variable.second);
+  variables.insert({{"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
+                    {"LANG", "C.UTF-8"},
+                    {"HOME", out.directory},
+                    {"HOLDFAST_SERVICE", name}});
+  for (const auto& [variable, content] : variables)
+    out.environment.push_back(fmt::format("{}={}", variable, content));
   out.arguments = std::move(words);
   out.account = account;
-  out.directory = work_directory();
-  out.environment = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8",
-                     "HOME=" + out.directory, "HOLDFAST_SERVICE=" + name};
-  out.grace = definition.stop_timeout;
+  out.writable_paths = definition.writable_paths;
+  out.stop_signal = definition.stop_signal;
+  out.grace = out.stop_time = definition.stop_timeout;
   return out;
 }
 

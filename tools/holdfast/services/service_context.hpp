@@ -19,7 +19,8 @@ struct service_context : loaded_service {
   [[nodiscard]] std::filesystem::path work_directory() const { return paths.runtime(name) / "work"; }
   [[nodiscard]] std::filesystem::path config_link() const { return paths.state(name) / "config"; }
 
-  /// Replaces {config}, {runtime} and {files}. The environment is fixed, so the runner's credentials stay out of it.
+  /// Replaces {config}, {runtime} and {files}. Nothing is inherited from the runner's environment, which may hold credentials.
+  /// Throws failure if another user could have replaced the program.
   [[nodiscard]] fence_options command(std::vector<std::string> words, const std::string& config) const;
   void log(const std::string& line) const;
   /// Sets a text of the status, and logs it if it is new.

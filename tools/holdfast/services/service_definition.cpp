@@ -1,5 +1,6 @@
 #include "tools/holdfast/services/service_definition.hpp"
 
+#include "nodefiles/service_files.hpp"
 #include "store/key_records.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
 #include "tools/holdfast/services/cluster_lock.hpp"
@@ -105,6 +106,67 @@ std::uint64_t capabilities_of(const std::vector<std::string>& words) {
   return out;
 }
 
+int stop_signal_of(const std::string& word) {
+  return choose_word<int>(word,
+                          {{"term", SIGTERM},
+                           {"int", SIGINT},
+                           {"quit", SIGQUIT},
+                           {"hup", SIGHUP},
+                           {"usr1", SIGUSR1},
+                           {"usr2", SIGUSR2},
+                           {"winch", SIGWINCH}},
+                          "sig");
+}
+
+std::vector<std::string> service_names_of(const value& field) {
+  auto out = field.IsString() ? std::vector{scalar_of(field)} : scalars_of(field);
+  for (const auto& name : out) {
+    if (!cluster::is_service_name(name))
+      throw failure{"'" + name + "' is not the name of a service: give its file name without .yaml"};
+  }
+  return out;
+}
+
+std::vector<std::string> writable_paths_of(const value& field) {
+  auto out = field.IsString() ? std::vector{scalar_of(field)} : scalars_of(field);
+  for (const auto& path : out) {
+    if (!path.starts_with('/') || path.find_first_not_of("/.") == std::string::npos)
+      throw failure{"expected a full path below /, not '" + path + "'"};
+  }
+  return out;
+}
+
+/// Errors never quote a value, which may be a secret.
+std::map<std::string, std::string> environment_of(const value& field) {
+  if (!field.IsObject())
+    throw failure{"expected a map such as {NAME: value}"};
+  std::map<std::string, std::string> out;
+  for (const auto& [key, one] : field.GetObject()) {
+    const auto name = string_of(key);
+    const auto is_word = [](unsigned char c) { return (c < 0x80 && std::isalnum(c) != 0) || c == '_'; };
+    if (name.empty() || !std::ranges::all_of(name, is_word) || std::isdigit(name.front()) != 0)
+      throw failure{"a name consists of letters, digits and '_'; write NAME: value"};
+    if (name == "HOLDFAST_FENCE" || name == "HOLDFAST_SERVICE")
+      throw failure{name + " is set by the runner"};
+    if (!one.IsString() || json::text(one).find('\0') != std::string_view::npos)
+      throw failure{name + " needs a single value; put it in quotes"};
+    if (!out.emplace(name, string_of(one)).second)
+      throw failure{name + " is given twice"};
+  }
+  return out;
+}
+
+void require_consistent(const service_definition& service) {
+  if (service.run.empty())
+    throw failure{"add `run`, the command of the service"};
+  auto words = fmt::format("{} {}", fmt::join(service.run, " "), fmt::join(service.check_command, " "));
+  for (const auto& variable : service.environment)
+    words += ' ' + variable.second;
+  const bool names_config = words.find("{config}") != std::string::npos;
+  if (!service.has_config() && (names_config || !service.validate.empty() || service.reload_signal != 0))
+    throw failure{"validate, reload and {config} need `config`, a key prefix"};
+}
+
 void apply_dnsmasq(const value& field, service_definition& out) {
   if (!out.active_only || !out.run.empty() || !out.validate.empty() || !out.config_prefix.empty() ||
       out.reload_signal != 0)
@@ -176,6 +238,10 @@ service_definition definition_of(const value& doc) {
           {"ttl", duration(out.ttl)},
           {"start_timeout", duration(out.start_timeout)},
           {"stop_timeout", duration(out.stop_timeout)},
+          {"stop_signal", [&](const value& one) { out.stop_signal = stop_signal_of(scalar_of(one)); }},
+          {"after", [&](const value& one) { out.after = service_names_of(one); }},
+          {"environment", [&](const value& one) { out.environment = environment_of(one); }},
+          {"writable_paths", [&](const value& one) { out.writable_paths = writable_paths_of(one); }},
           {"dnsmasq", [&](const value& one) { dnsmasq = &one; }},
       });
   if (!active_only)
@@ -183,13 +249,7 @@ service_definition definition_of(const value& doc) {
   out.active_only = *active_only;
   if (dnsmasq != nullptr)
     apply_dnsmasq(*dnsmasq, out);
-  if (out.run.empty())
-    throw failure{"add `run`, the command of the service"};
-  const bool names_config =
-      fmt::format("{} {}", fmt::join(out.run, " "), fmt::join(out.check_command, " ")).find("{config}") !=
-      std::string::npos;
-  if (!out.has_config() && (names_config || !out.validate.empty() || out.reload_signal != 0))
-    throw failure{"validate, reload and {config} need `config`, a key prefix"};
+  require_consistent(out);
   return out;
 }
 

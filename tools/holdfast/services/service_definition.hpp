@@ -5,6 +5,7 @@
 #include "util/ip_text.hpp"
 
 #include <filesystem>
+#include <map>
 
 namespace holdfast::cli {
 
@@ -31,6 +32,10 @@ struct service_definition {
   std::chrono::milliseconds ttl{3000};
   std::chrono::milliseconds start_timeout{10000};
   std::chrono::milliseconds stop_timeout{5000};
+  int stop_signal = SIGTERM;
+  std::vector<std::string> after; ///< services of this host that start earlier and stop later
+  std::map<std::string, std::string> environment;
+  std::vector<std::string> writable_paths;
   std::optional<dnsmasq_settings> dnsmasq;
 
   [[nodiscard]] bool has_config() const { return dnsmasq || !config_prefix.empty(); }
@@ -45,7 +50,8 @@ struct loaded_service {
   service_account account;
 };
 
-/// Also checks that the user and the programs exist, and that no other user can replace the file or the programs.
+/// Also checks that the user, the programs, the writable paths and the services in `after` exist, and that no other user can
+/// replace the file or the programs.
 [[nodiscard]] loaded_service load_service(const std::filesystem::path& file);
 
 } // namespace holdfast::cli

@@ -1,6 +1,7 @@
 // Checks a service file against this host.
 #include "tools/holdfast/client/document.hpp"
 #include "tools/holdfast/services/service_definition.hpp"
+#include "tools/holdfast/services/service_order.hpp"
 #include "tools/holdfast/services/trusted_path.hpp"
 #include "util/text_input.hpp"
 
@@ -44,6 +45,13 @@ loaded_service load_service(const std::filesystem::path& file) {
       if (!command.empty())
         require_trusted_program(command[0], out.account.uid);
     }
+    for (const auto& path : out.definition.writable_paths) {
+      if (std::error_code ignored; !std::filesystem::exists(path, ignored))
+        throw failure{"writable_paths: " + path + " does not exist: create it for the service's user"};
+    }
+    auto all = read_service_files(file.parent_path());
+    all[file.stem()] = out.definition;
+    require_valid_order(all, file.stem());
   } catch (const failure& error) {
     throw failure{file.string() + ": " + error.what()};
   }

@@ -1,4 +1,4 @@
-// `holdfast run`: starts, reloads, restarts and stops the program of one service.
+// `holdfast run`: sets up the directories, the status file and the supervisor of one service.
 #pragma once
 
 #include "tools/holdfast/services/service_context.hpp"

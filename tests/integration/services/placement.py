@@ -1,0 +1,160 @@
+"""Several services on several members: the last good configuration, their order, and where the role goes. Needs root.
+
+    placement.py DAEMON CLI [TEST...]
+"""
+import json
+import shutil
+import sys
+
+import _paths  # noqa: F401
+from cluster_tools import expect, run_tests, select_tests
+from harness import wait_for
+from service_site import expect_exit, service_site
+
+# Notes its file at each start, and exits if that has a typo.
+APP = "cat {config}/v >>starts; echo >>starts; ! grep -q typo {config}/v || exit 1; exec sleep 1000"
+
+
+def lines_of(file):
+    return file.read_text().split() if file.exists() else []
+
+
+def starts(server, name="app"):
+    return lines_of(server.system / f"run/holdfast-run/{name}/work/starts")
+
+
+def transfer(server, target=""):
+    wait_for(lambda: server.run(f"ha transfer {target}").returncode == 0, 20, "a switchover", step=0.5)
+
+
+def wait_listed(server, count):
+    wait_for(lambda: sum(one["Where"] != "" for one in server.ask("services")) == count, 20, "the daemons to see the services", step=0.2)
+
+
+def wait_running(server, name, version):
+    wait_for(lambda: starts(server, name)[-1:] == [version] and server.service(name)["ConfigRevision"] != 0 and
+             server.service(name)["State"] == "running", 20, f"{server.name} to run {version}")
+
+
+def role_moves(site):
+    return sum(server.log().count("event=role_moved") for server in site.servers)
+
+
+def last_good(site):
+    """The third member never sees the good version among the keys."""
+    first, second, late = site.servers
+    app = {"where": "active", "ttl": "10s", "config": "app/", "user": "nobody", "start_timeout": "1h", "run": ["/bin/sh", "-c", APP]}
+    for server in (first, second):
+        server.define("app", **app)
+    wait_listed(first, 2)
+    expect_exit(first.push("app/", {"v": "old"}), 0)
+    expect_exit(first.push("app/", {"v": "good", "key": "hunter2"}, "--wait --timeout 2m --seal key"), 0)
+    for version in ("typo1", "typo2"):
+        expect_exit(first.push("app/", {"v": version}), 1, "rolled back", "status 1")
+        wait_running(first, "app", "good")
+        expect(starts(first).count(version) >= 2, f"a failed start was not retried: {starts(first)}")
+    revision = first.ask("kv get app/v --revision")
+    wait_for(lambda: first.ask("kv get .holdfast/services/app/good")["RejectedId"] == f"{revision}-1", 10, "the cluster to know")
+    expect("hunter2" not in first.run("kv list .holdfast/").stdout, "a sealed file was stored in plain text")
+    late.define("app", **app)
+    wait_listed(first, 3)
+    site.check_whole()
+    first.power_off()
+    successor = site.holder(other_than=first)
+    wait_running(successor, "app", "good")
+    other = late if successor is second else second
+    transfer(successor, other.name)
+    wait_running(other, "app", "good")
+    expect(all(set(starts(one)) == {"typo2", "good"} for one in (second, late)), [starts(second), starts(late)])
+    expect((late.system / "var/lib/holdfast-run/app/config/key").read_text() == "hunter2", "the sealed file of the fallback")
+    expect(role_moves(site) == 0, "a health rule moved the role")
+
+
+def order(site):
+    """`app` comes after `db`. `eager` does not, and exits until `db` is ready. The test decides when that is."""
+    events = site.folder / "events"
+    for server in site.servers:
+        ready = server.system / "ready"
+        server.define("db", where="active", ttl="20s", start_timeout="1h", stop_timeout="1m", check=["/usr/bin/test", "-e", ready],
+                      run=["/bin/sh", "-c", f"trap 'echo db-{server.k}-stops >>{events}; exit' TERM; sleep 1000 & wait"])
+        server.define("app", where="active", ttl="20s", after=["db"], stop_timeout="1m",
+                      run=["/bin/sh", "-c", f"trap 'sleep 1.5; echo app-{server.k}-stopped >>{events}; exit' TERM; "
+                                            f"echo app-{server.k}-starts >>{events}; sleep 1000 & wait"])
+        server.define("eager", where="active", ttl="20s", start_timeout="1h", config="eager/", user="nobody",
+                      run=["/bin/sh", "-c", f"test -e {ready} || exit 1; {APP}"])
+    first, second, _ = site.servers
+    (first.system / "ready").touch()
+    wait_listed(first, 9)
+    for version in ("old", "new"):
+        expect_exit(first.push("eager/", {"v": version}), 0)
+    wait_for(lambda: lines_of(events) == ["app-1-starts"], 10, "the first start")
+    transfer(first, second.name)
+    wait_for(lambda: second.service("eager")["Restarts"] >= 5, 20, "five exits")
+    second.wait_service("app", State="waiting", Error="waiting for the service db")
+    second.wait_service("db", State="starting")
+    (second.system / "ready").touch()
+    wait_running(second, "eager", "new")
+    wait_for(lambda: "app-2-starts" in lines_of(events), 10, "the application on the successor")
+    expect(role_moves(site) == 0 and starts(second, "eager") == ["new"], starts(second, "eager"))
+    for name in ("db", "app"):  # as at a shutdown
+        second.runners[name].process.terminate()
+    wait_for(lambda: "db-2-stops" in lines_of(events), 20, "both to stop")
+    expect(lines_of(events)[:6] == ["app-1-starts", "app-1-stopped", "db-1-stops", "app-2-starts", "app-2-stopped", "db-2-stops"],
+           lines_of(events))
+
+
+def lacking_member(site):
+    first, lacking, third = site.servers
+    for server in (first, third):
+        server.define("app", where="active", ttl="10s", run=["/bin/sleep", "1000"])
+    first.ask(f"ha priority {lacking.name} 200")
+    wait_listed(first, 2)
+    site.check_whole()
+    transfer(first)
+    expect(site.holder(other_than=first) is third, "the switchover chose the member without the service")
+    transfer(third, lacking.name)
+    for server in (first, lacking):
+        wait_for(lambda s=server: (done := s.run("status")).returncode != 0 and "service-nowhere" in done.stdout, 20, "the finding",
+                 step=0.3)
+    findings = json.loads(first.run("ha doctor").stdout)["Findings"]
+    expect(any(one["Rule"] == "service-nowhere" and "app" in json.dumps(one) for one in findings), findings)
+    transfer(lacking)
+    holder = site.holder(other_than=lacking)
+    holder.wait_service("app", State="running")
+    site.check_whole()
+    holder.power_off()
+    (third if holder is first else first).wait_service("app", State="running")
+
+
+def in_a_pair(site):
+    active, standby = site.servers
+    for server in site.servers:
+        server.define("app", where="all", config="app/", user="nobody", run=["/bin/sh", "-c", APP])
+        server.define("db", where="active", ttl="30s", stop_timeout="1m",
+                      run=["/bin/sh", "-c", "trap 'sleep 2; echo saved >>starts; exit' TERM; echo started >>starts; sleep 1000 & wait"])
+    wait_listed(active, 4)
+    expect_exit(active.push("app/", {"v": "good"}), 0)
+    expect(starts(standby) == ["good"], "--wait did not wait for the standby")
+    expect_exit(active.push("app/", {"v": "typo"}), 1, "rolled back")
+    for server in site.servers:
+        wait_running(server, "app", "good")
+        wait_for(lambda s=server: "app: running on server-1, server-2" in s.run("status").stdout, 20, "both in status", step=0.3)
+    standby.runners["app"].terminate()
+    shutil.rmtree(standby.system / "var/lib/holdfast-run/app")
+    (standby.system / "run/holdfast-run/app/work/starts").unlink()
+    standby.start_runner("app")
+    wait_running(standby, "app", "good")
+    active.wait_service("db", State="running")
+    standby.ask("system active --force")
+    wait_for(lambda: starts(standby, "db") == ["started"], 20, "the service on the promoted node")
+    expect(starts(active, "db") == ["started", "saved"], starts(active, "db"))
+
+
+def main():
+    for test in select_tests([last_good, order, lacking_member, in_a_pair], sys.argv[3:]):
+        with service_site(*sys.argv[1:3], count=2 if test is in_a_pair else 3, paired=test is in_a_pair) as site:
+            run_tests([test], site)
+
+
+if __name__ == "__main__":
+    main()

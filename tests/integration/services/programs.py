@@ -1,0 +1,141 @@
+"""What one service's program sees and gets: signals, environment, paths and reloads. Needs root.
+
+    programs.py DAEMON CLI [TEST...]
+"""
+import os
+import shutil
+import signal
+import sys
+
+import _paths  # noqa: F401
+from cluster_tools import expect, run_tests
+from harness import wait_for
+from service_site import expect_exit, send_signal, service_site
+
+
+def notes(server, name):
+    file = server.system / f"run/holdfast-run/{name}/work/notes"
+    return file.read_text().split() if file.exists() else []
+
+
+def wait_notes(server, name, *wanted):
+    wait_for(lambda: len(notes(server, name)) >= len(wanted), 20, f"{name} to note {wanted}")
+    expect(notes(server, name) == list(wanted), notes(server, name))
+
+
+def retire(server, name):
+    expect(server.runners[name].terminate() == 0, server.runners[name].log_tail())
+    (server.definitions / f"{name}.yaml").unlink()
+
+
+def stopping(site):
+    server, = site.servers
+    inner = 'trap "sleep 1; echo saved >>notes; exit" {}; echo up >>notes; while :; do sleep 0.1; done'
+    server.define("wrapped", where="active", ttl="1m", stop_timeout="1h", run=["/bin/sh", "-c", f"sh -c '{inner.format('TERM')}'; true"])
+    server.define("chosen", where="all", stop_signal="SIGINT", stop_timeout="1h",
+                  run=["/bin/sh", "-c", "trap '' TERM; " + inner.format("INT")])
+    server.define("deaf", where="all", stop_timeout="1s", run=["/bin/sh", "-c", "trap '' TERM; echo up >>notes; exec sleep 1000"])
+    server.define("crashed", where="all", stop_timeout="1h",
+                  run=["/bin/sh", "-c", f"[ ! -e notes ] || exec sleep 1000; sh -c '{inner.format('TERM')}' & "
+                                        "until [ -e notes ]; do sleep 0.1; done"])
+    for name in ("wrapped", "chosen", "deaf"):
+        wait_notes(server, name, "up")
+        retire(server, name)
+        expect(notes(server, name) == (["up"] if name == "deaf" else ["up", "saved"]), f"{name}: {notes(server, name)}")
+    expect("stop_timeout" in server.runners["deaf"].log_text(), "the kill was not reported")
+    wait_notes(server, "crashed", "up", "saved")
+    retire(server, "crashed")
+
+
+def surroundings(site):
+    """The runner sees `data` read-only, as under its unit."""
+    server, = site.servers
+    data = server.system / "data"
+    for name in ("own", "other"):
+        (data / name).mkdir(parents=True)
+        shutil.chown(data / name, "nobody")
+    read_only = ["unshare", "-m", "sh", "-c", f'mount --bind -o ro {data} {data} && exec "$@"', "sh"]
+    script = f'touch {data}/own/file; touch {data}/other/file; echo $$ >pid; echo "$GREETING,$LANG,$DATA" $$ >>notes; exec sleep 1000'
+    server.define("app", read_only, where="all", user="nobody", writable_paths=[data / "own"], run=["/bin/sh", "-c", script],
+                  environment={"GREETING": "$HOME=010", "LANG": "C", "DATA": "{runtime}/x"},
+                  check=["/bin/sh", "-c", "pgrep -x sleep && kill -0 $(cat pid) && ! pgrep -x holdfastd"])
+    server.wait_service("app", State="running")
+    expect(notes(server, "app")[0] == f"$HOME=010,C,{server.system}/run/holdfast-run/app/work/x", notes(server, "app"))
+    expect([file.parent.name for file in data.glob("*/file")] == ["own"], "only the listed path must be writable")
+    send_signal(server.processes("sleep"), signal.SIGKILL)
+    wait_for(lambda: len(notes(server, "app")) == 4, 20, "the restart")
+    expect(len({"2", *notes(server, "app")[1::2]}) == 3, f"the runs share a PID: {notes(server, 'app')}")
+    retire(server, "app")
+
+
+def links(site):
+    server, = site.servers
+    top = server.system / "opt"
+    for name in ("bin", "deploy", "release", "sticky"):
+        (top / name).mkdir(parents=True)
+    (top / "sticky").chmod(0o1777)
+    (top / "release/app").write_text("#!/bin/sh\necho up >>notes; exec sleep 1000\n")
+    (top / "release/script").write_text(f"#! {top}/bin/app -x\n")
+    for name in ("app", "script"):
+        (top / "release" / name).chmod(0o755)
+    (top / "bin/app").symlink_to("../deploy/current/app")
+    (top / "bin/loop").symlink_to("loop")
+    for name in ("deploy/current", "sticky/current"):
+        (top / name).symlink_to("../release")
+    os.lchown(top / "sticky/current", 65534, 65534)
+    server.define("linked", where="all", run=[top / "bin/app"])
+    wait_notes(server, "linked", "up")
+    shutil.chown(top / "deploy", "nobody")
+    send_signal(server.processes("sleep"), signal.SIGKILL)
+    wait_for(lambda: f"chown root {top}/deploy" in server.service("linked")["Error"], 20, "the refusal at the next start")
+    expect(notes(server, "linked") == ["up"], "it ran through a link that another user controls")
+    retire(server, "linked")
+    for path, reason in (("bin/app", "deploy`"), ("deploy/../release/app", "deploy`"), ("release/script", "interpreter"),
+                         ("sticky/current/app", "chown -h"), ("bin/loop", "levels")):
+        (server.definitions / "linked.yaml").write_text(f"{{where: all, run: [{top}/{path}]}}")
+        server.refuses("services check linked", reason)
+    (server.definitions / "linked.yaml").unlink()
+
+
+def reloads(site):
+    """Like HAProxy, the program keeps its old settings if a reload brings a typo, but cannot start with one."""
+    server, = site.servers
+    script = "load() { echo $1-$(cat {config}/v) >>notes; }; trap 'load reload' HUP; ! grep -q typo {config}/v || exit 1; load start; " \
+             "while :; do sleep 1000 & wait $!; kill $! || exit 3; done"
+    server.define("proxy", ["nohup"], where="all", config="proxy/", user="nobody", reload="HUP", start_timeout="1s",
+                  run=["/bin/sh", "-c", script])
+    wait_for(lambda: "kv push" in server.run("services").stdout, 10, "the daemon to see the service")
+    for version in ("first", "second", "typo"):
+        expect_exit(server.push("proxy/", {"v": version}), 0)
+    wait_notes(server, "proxy", "start-first", "reload-second", "reload-typo")
+    expect(server.runners["proxy"].terminate() == 0, "the runner's exit")
+    server.start_runner("proxy")
+    wait_notes(server, "proxy", "start-first", "reload-second", "reload-typo", "start-second")
+    expect("rolled back" in server.service("proxy")["ConfigError"], server.service("proxy"))
+    retire(server, "proxy")
+
+    server.define("deaf-proxy", where="all", config="other/", user="nobody", reload="HUP",
+                  run=["/bin/sh", "-c", "trap '' HUP; cat {config}/v >>notes; exec sleep 1000"])
+    wait_for(lambda: "deaf-proxy" in (listed := server.run("services").stdout) and '"proxy"' not in listed, 10, "the change of services")
+    for version in ("first\n", "second\n"):
+        expect_exit(server.push("other/", {"v": version}), 0)
+    wait_notes(server, "deaf-proxy", "first", "second")
+    retire(server, "deaf-proxy")
+
+
+def replaced_certificate(site):
+    """The file is replaced, but the daemon has not been told to load it."""
+    server, = site.servers
+    server.net(f"openssl req -x509 -key {server.root}/server.key -subj /CN=replaced -out {server.root}/server.crt")
+    server.define("late", where="active", ttl="1m", run=["/bin/sleep", "1000"])
+    server.wait_service("late", State="running")
+    retire(server, "late")
+
+
+def main():
+    with service_site(*sys.argv[1:3], count=1) as site:
+        run_tests([stopping, surroundings, links, reloads, replaced_certificate], site, chosen=sys.argv[3:])
+
+
+if __name__ == "__main__":
+    main()
