@@ -9,9 +9,10 @@ from one_command import SystemdServer, main
 
 # isort: split
 from examples import TESTS
+from real_programs import database_and_application
 from service_site import ServiceServer
 
-PACKAGES = {"dhcp": "dnsmasq-base", "lb": "haproxy", "http": "nginx"}
+PACKAGES = {"dhcp": "dnsmasq-base", "lb": "haproxy", "http": "nginx", "db": "postgresql"}
 
 
 class SystemdServices(SystemdServer, ServiceServer):
@@ -25,8 +26,9 @@ class SystemdServices(SystemdServer, ServiceServer):
     def enable_example(self, name):
         self.host.run(f"apt-get -y -q --no-install-recommends install {PACKAGES[name]}; "
                       f"cp /usr/share/holdfast/services/{name}.* /etc/holdfast/services/")
-        if name != "dhcp":
+        if name in ("lb", "http"):
             self.refuses(f"services enable {name}", f"systemctl disable --now {PACKAGES[name]}")
+        if name != "dhcp":
             self.host.run(f"systemctl disable --now {PACKAGES[name]}")
         self.ask(f"services enable {name}")
 
@@ -37,9 +39,9 @@ def on_a_cluster(test):
         site.form()
         test(site)
         host = site.holder().host
-        host.run("apt-get -y -q purge holdfastd; ! pgrep -x 'holdfast|dnsmasq|haproxy|nginx' && test ! -e /var/lib/holdfast-run")
+        host.run("apt-get -y -q purge holdfastd; ! pgrep -x 'holdfast|dnsmasq|haproxy|nginx|postgres' && test ! -e /var/lib/holdfast-run")
     return run
 
 
 if __name__ == "__main__":
-    main([on_a_cluster(test) for test in TESTS], SystemdServices, " ".join(PACKAGES.values()), __doc__)
+    main([on_a_cluster(test) for test in (*TESTS, database_and_application)], SystemdServices, " ".join(PACKAGES.values()), __doc__)
