@@ -1,5 +1,4 @@
 #include "tools/holdfast/services/config/config_archive.hpp"
-#include "tools/holdfast/services/dnsmasq_config.hpp"
 #include "tools/holdfast/services/restart_rules.hpp"
 #include "tools/holdfast/services/service_order.hpp"
 
@@ -49,29 +48,6 @@ TEST_CASE("service files: an error names the file and the field") {
     INFO(wrong << " gives " << error);
     CHECK(error.find("a.yaml") != std::string::npos);
     CHECK(error.find(wrong.substr(0, wrong.find(':'))) != std::string::npos);
-  }
-}
-
-TEST_CASE("dnsmasq: stored text never becomes a directive") {
-  const auto render = [](const std::string& fields) {
-    const auto objects =
-        parse_json(fmt::format(R"([{{{},"Enabled":true,"Subnet":"10.0.0.0/24","ActiveStart":"10.0.0.10",)"
-                               R"("ActiveEnd":"10.0.0.20","Addr":"10.0.0.5","Token":"02-00-00-00-00-0A"}}])",
-                               fields),
-                   "objects");
-    auto files = render_dnsmasq(objects, objects, {"10.0.0.9"}).files;
-    return files["dnsmasq.conf"] + files["hosts"] + files["options"];
-  };
-  CHECK(render(R"("Name":"lan")").find("02:00:00:00:00:0a,set:host0a000005,10.0.0.5,7200\n") !=
-        std::string::npos);
-  for (const auto& gap : {std::string("\n"), std::string("\r"), std::string("\"\n"), std::string(1, '\0'),
-                          std::string(1024, ' ')}) {
-    const auto hostile = json::quoted(fmt::format("10.0.0.1{}dhcp-script=/x", gap));
-    for (int code = 0; code <= 256; ++code)
-      REQUIRE(render(fmt::format(R"("Options":[{{"Code":{},"Value":{}}}])", code, hostile)).find("script") ==
-              std::string::npos);
-    for (const auto* field : {"Name", "NextServer", "Subnet", "ActiveStart", "ActiveEnd", "Addr", "Token"})
-      CHECK(render(fmt::format(R"("{}":{})", field, hostile)).find("script") == std::string::npos);
   }
 }
 

@@ -1,7 +1,7 @@
 #include "tools/holdfast/services/config_source.hpp"
 
 #include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/services/dnsmasq_config.hpp"
+#include "tools/holdfast/services/dhcp/dhcp_state.hpp"
 #include "util/base64.hpp"
 
 #include <fmt/format.h>
@@ -64,7 +64,7 @@ config_source key_source(std::string prefix) {
 }
 
 config_source dnsmasq_source(dnsmasq_settings wanted) {
-  return [wanted = std::move(wanted),
+  return [wanted = std::move(wanted), poller = dhcp_state_poller(),
           known = std::string()](member_client& client, bool always) mutable -> std::optional<config_set> {
     if (!always)
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -73,12 +73,17 @@ config_source dnsmasq_source(dnsmasq_settings wanted) {
                            nullptr, 10);
     };
     const std::array revisions{revision_of("subnets"), revision_of("reservations")};
-    const auto listen =
-        wanted.listen.empty() ? virtual_ipv4_addresses(client.get("system/consensus/state")) : wanted.listen;
-    const auto version = fmt::format("{} {}", fmt::join(revisions, " "), fmt::join(listen, " "));
+    auto used = wanted;
+    if (used.listen.empty())
+      used.listen = virtual_ipv4_addresses(client.get("system/consensus/state"));
+    const auto& state = poller.poll(client, wanted, revisions[0]);
+    auto version = fmt::format("{} {} {}", fmt::join(revisions, " "), fmt::join(used.listen, " "),
+                               fmt::join(state.missing_files, " "));
+    for (const auto& [address, lease] : state.held)
+      version += fmt::format(" {}={}", address, lease.mac);
     if (version == known && !always)
       return std::nullopt;
-    auto out = render_dnsmasq(client.get("subnets"), client.get("reservations"), listen);
+    auto out = render_dnsmasq(client.get("subnets"), client.get("reservations"), used, state);
     out.revision = out.read_at = std::ranges::max(revisions);
     known = version;
     return out;

@@ -1,126 +1,70 @@
 #include "tools/holdfast/services/dnsmasq_config.hpp"
 
 #include "tools/holdfast/client/json_access.hpp"
-#include "util/values.hpp"
+#include "tools/holdfast/services/dhcp/boot_files.hpp"
+#include "tools/holdfast/services/dhcp/option_values.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-
-#include <charconv>
 
 namespace holdfast::cli {
 
 namespace {
 
-// Option codes by type (RFC 2132 and later). Any other option is a list of decimal bytes.
-constexpr std::array address_options{1,  3,  4,  5,  6,  7,  8,  9,  10, 11, 16, 21, 28, 32, 33, 41,
-                                     42, 44, 45, 48, 49, 65, 68, 69, 70, 71, 72, 73, 74, 75, 76, 150};
-constexpr std::array text_options{12, 14, 15, 17, 18, 40, 47, 60, 64, 66, 67, 100, 101, 114, 209, 210, 252};
-constexpr std::array two_byte_options{13, 22, 26};
-constexpr std::array four_byte_options{2, 24, 35, 38, 58, 59, 108, 211};
-constexpr std::array protocol_options{50, 51, 52, 53, 54, 55, 56, 57, 61, 81, 82};
-constexpr std::array boot_options{66, 67};
-constexpr int search_list_option = 119;
-constexpr int routes_option = 121;
-
-bool is_among(const auto& codes, std::int64_t code) {
-  return std::ranges::count(codes, code) > 0;
-}
-
-std::string dotted(std::uint32_t address) {
-  return fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
-                     address & 255U);
-}
-
-std::uint32_t require_ipv4(std::string_view word) {
-  const auto address = parse_ipv4(word);
-  if (!address)
-    throw failure{"expected an IPv4 address"};
-  return *address;
-}
-
-std::int64_t require_integer(std::string_view word, std::int64_t least, std::int64_t most) {
-  std::int64_t out = 0;
-  const auto [rest, error] = std::from_chars(word.begin(), word.end(), out);
-  if (error != std::errc() || rest != word.end() || out < least || out > most)
-    throw failure{fmt::format("expected a number from {} to {}", least, most)};
-  return out;
-}
-
-std::string quoted_option(std::string_view content) {
-  std::string out = "\"";
-  for (const char c : content) {
-    if (c < ' ' || c > '~')
-      throw failure{"expected printable ASCII"};
-    out.append(c == '"' || c == '\\' ? "\\" : "").push_back(c);
-  }
-  return out + '"';
-}
-
-std::string option_value(std::int64_t code, const std::string& content) {
-  if (code < 1 || code > 254 || is_among(protocol_options, code))
-    throw failure{"this code cannot be set"};
-  if (content.find("{{") != std::string::npos)
-    throw failure{"templates are not supported"};
-  if (content.size() > 255) // also keeps the line below 1024 bytes, after which dnsmasq would begin a new one
-    throw failure{"the value is longer than 255 bytes"};
-  if (is_among(text_options, code))
-    return quoted_option(content);
-  if (is_among(two_byte_options, code))
-    return fmt::format("{}s", require_integer(util::trim(content), 0, UINT16_MAX));
-  if (is_among(four_byte_options, code))
-    return fmt::format("{}i", require_integer(util::trim(content), code == 2 ? INT32_MIN : 0, INT32_MAX));
-  auto words = split_words(content, ", ");
-  const bool routes = code == routes_option && content.find('/') != std::string::npos;
-  const bool bytes = !routes && !is_among(address_options, code) && code != search_list_option;
-  for (auto& word : words) {
-    const auto network = routes ? net::parse_cidr(word) : std::nullopt;
-    if (network)
-      word = fmt::format("{}/{}", dotted(require_ipv4(network->address)), network->length);
-    else if (bytes)
-      word = fmt::format(fmt::runtime(words.size() == 1 ? "{}b" : "{:02x}"),
-                         require_integer(word, 0, UINT8_MAX));
-    else if (code != search_list_option)
-      word = dotted(require_ipv4(word));
-    else if (!net::is_host_name(word))
-      throw failure{"expected domain names"};
-  }
-  return fmt::format("{}", fmt::join(words, bytes ? ":" : ","));
-}
+constexpr int boot_server_option = 66;
+constexpr int boot_file_option = 67;
 
 std::uint64_t lease_seconds(const value& object, const char* field, std::uint64_t otherwise) {
   const auto seconds = number(object, field);
   return seconds == 0 ? otherwise : std::min<std::uint64_t>(seconds, INT32_MAX);
 }
 
+/// The last value that is not empty, which is the one that dnsmasq would send.
+std::string stored_option(const value& object, int code) {
+  std::string out;
+  for (const auto& option : json::array_at(object, "Options")) {
+    if (whole(option, "Code") == code && !text(option, "Value").empty())
+      out = text(option, "Value");
+  }
+  return out;
+}
+
+/// 0 if there is none.
+std::uint32_t next_server_of(const value& object) {
+  return parse_ipv4(text(object, "NextServer")).value_or(0);
+}
+
+bool is_in_active_range(const value& subnet, std::uint32_t address) {
+  return !flag(subnet, "OnlyReservations") &&
+         parse_ipv4(text(subnet, "ActiveStart")).value_or(UINT32_MAX) <= address &&
+         address <= parse_ipv4(text(subnet, "ActiveEnd")).value_or(0);
+}
+
 class dnsmasq_renderer {
 public:
-  config_set render(const value& subnets, const value& reservations, const std::vector<std::string>& listen) {
-    // With `interface`, the server identifier would be this member's own address, and renewals would go to a dead host.
-    for (const auto& address : listen)
-      main_ += fmt::format("listen-address={}\n", dotted(require_ipv4(address)));
+  dnsmasq_renderer(const value& subnets, const dnsmasq_settings& wanted, const dhcp_state& state)
+      : wanted_(wanted), state_(state), networks_(networks_of(subnets)) {}
+
+  config_set render(const value& subnets, const value& reservations) {
+    add_settings();
     for (const auto& one : subnets.GetArray())
       attempt("subnet " + text(one, "Name"), [&](const std::string& label) { add_subnet(one, label); });
     for (const auto& one : reservations.GetArray())
       attempt("reservation " + text(one, "Addr"),
               [&](const std::string& label) { add_reservation(one, label); });
+    add_held_leases();
+    ignore_unknown_clients();
+    for (const auto& line : tag_directives_)
+      main_ += line + '\n';
     config_set out;
     out.files = {{"dnsmasq.conf", main_}, {"hosts", hosts_}, {"options", options_}};
-    if (!left_out_.empty())
-      out.warning = fmt::format("left out: {}", fmt::join(left_out_, "; "));
-    if (listen.empty())
+    out.warning = warning();
+    if (wanted_.listen.empty())
       out.defect = "there is no virtual IPv4 address: set `listen` below `dnsmasq` in the service file";
     return out;
   }
 
 private:
-  struct network {
-    std::uint32_t address;
-    std::uint32_t mask;
-    const value* subnet;
-  };
-
   void attempt(const std::string& label, const std::function<void(const std::string&)>& add) {
     try {
       add(label);
@@ -129,84 +73,183 @@ private:
     }
   }
 
+  void add_settings() {
+    // An authoritative dnsmasq refuses requests that are meant for another server, against RFC 2131 §4.3.2.
+    if (wanted_.authoritative)
+      main_ += "dhcp-authoritative\n";
+    if (!wanted_.client_ids)
+      main_ += "dhcp-ignore-clid\n";
+    // With `interface`, the server identifier would be this member's own address, and renewals would go to a dead host.
+    for (const auto& address : wanted_.listen)
+      main_ += fmt::format("listen-address={}\n", dotted(require_ipv4(address)));
+  }
+
   void add_options(const value& object, const std::string& tag, const std::string& label, bool boots) {
-    if (const auto server = parse_ipv4(text(object, "NextServer")); boots && server && *server != 0)
-      options_ += fmt::format("tag:{},option:server-ip-address,{}\n", tag, dotted(*server));
+    if (const auto server = next_server_of(object); boots && server != 0)
+      options_ += fmt::format("tag:{},option:server-ip-address,{}\n", tag, dotted(server));
     for (const auto& option : json::array_at(object, "Options")) {
       const auto code = whole(option, "Code");
-      if (!text(option, "Value").empty() && (boots || !is_among(boot_options, code)))
-        attempt(fmt::format("option {} of {}", code, label), [&](const std::string&) {
-          options_ += fmt::format("tag:{},{},{}\n", tag, code, option_value(code, text(option, "Value")));
-        });
+      if (text(option, "Value").empty() || code == boot_file_option || (code == boot_server_option && !boots))
+        continue;
+      attempt(fmt::format("option {} of {}", code, label), [&](const std::string& name) {
+        const auto converted = convert_option(code, text(option, "Value"));
+        options_ += fmt::format("tag:{},{},{}\n", tag, code, converted.value);
+        if (!converted.remark.empty())
+          remarks_.push_back(fmt::format("{}: {}", name, converted.remark));
+      });
     }
   }
 
+  /// `object` is the subnet itself or one of its reservations.
+  void add_boot_files(const value& object, const value& subnet, const std::string& tag,
+                      const std::string& label) {
+    const auto stored = stored_option(object, boot_file_option);
+    const bool served_here = wanted_.tftp && next_server_of(object) == 0 && next_server_of(subnet) == 0;
+    attempt("option 67 of " + label, [&](const std::string& name) {
+      const auto choice = choose_boot_files(stored, wanted_.boot);
+      std::string lines;
+      for (const auto& rule : choice.rules)
+        lines += fmt::format("tag:{},{}67,{}\n", tag, rule.tags,
+                             convert_option(boot_file_option, rule.file).value);
+      options_ += lines;
+      tag_directives_.insert(choice.directives.begin(), choice.directives.end());
+      if (served_here)
+        check_boot_files(choice, stored.find("{{") != std::string::npos, name);
+    });
+  }
+
+  void check_boot_files(const boot_choice& choice, bool from_template, const std::string& name) {
+    std::set<std::string> outside;
+    for (const auto& rule : choice.rules) {
+      if (state_.missing_files.contains(rule.file))
+        missing_files_.insert(rule.file);
+      // Digital Rebar puts its boot loaders at the top of the TFTP directory, where no upload can.
+      if (from_template && rule.file.find('/') == std::string::npos)
+        outside.insert(rule.file);
+    }
+    if (!outside.empty())
+      remarks_.push_back(
+          fmt::format("{} names {}, but uploaded files are below files/: upload them and write "
+                      "files/NAME in the option, or remove it and use `boot` in the service file",
+                      name, fmt::join(outside, ", ")));
+  }
+
   void add_subnet(const value& subnet, const std::string& label) {
-    const auto cidr = net::parse_cidr(text(subnet, "Subnet")).value_or(net::ip_prefix{});
-    const auto inside = require_ipv4(cidr.address);
-    const auto mask = static_cast<std::uint32_t>(~0ULL << (32 - cidr.length));
-    networks_.push_back({inside & mask, mask, &subnet});
+    const auto network = network_of(subnet);
+    if (!network)
+      throw failure{"expected an IPv4 network"};
     if (!flag(subnet, "Enabled"))
       return;
     if (flag(subnet, "Proxy"))
       throw failure{"proxy DHCP is not supported"};
-    const auto tag = fmt::format("subnet{:08x}", inside & mask);
+    const auto tag = fmt::format("subnet{:08x}", network->address);
     const auto range = flag(subnet, "OnlyReservations")
-                           ? dotted(inside & mask) + ",static"
+                           ? dotted(network->address) + ",static"
                            : fmt::format("{},{}", dotted(require_ipv4(text(subnet, "ActiveStart"))),
                                          dotted(require_ipv4(text(subnet, "ActiveEnd"))));
-    main_ += fmt::format("dhcp-range=set:{},{},{},{}\n", tag, range, dotted(mask),
+    main_ += fmt::format("dhcp-range=set:{},{},{},{}\n", tag, range, dotted(network->mask),
                          lease_seconds(subnet, "ActiveLeaseTime", 120));
+    served_[network->address] = &subnet;
     add_options(subnet, tag, label, !flag(subnet, "Unmanaged"));
+    if (flag(subnet, "Unmanaged"))
+      return;
+    add_boot_files(subnet, subnet, tag, label);
+    if (stored_option(subnet, boot_file_option).empty() && wanted_.boot.empty() &&
+        !wanted_.boot_in_arguments && (wanted_.tftp || next_server_of(subnet) != 0))
+      without_boot_file_.insert(text(subnet, "Name"));
   }
 
   void add_reservation(const value& reservation, const std::string& label) {
     const auto address = require_ipv4(text(reservation, "Addr"));
     const auto mac = canonical_mac(text(reservation, "Token"));
-    const auto home = std::ranges::find_if(
-        networks_, [address](const network& one) { return (address & one.mask) == one.address; });
-    if (mac.empty() || home == networks_.end())
+    const auto* home = find_network(networks_, address);
+    if (mac.empty() || home == nullptr)
       throw failure{mac.empty() ? "its Token is not a MAC address" : "it is in no subnet"};
+    const auto& subnet = *home->subnet;
+    // dnsmasq uses the last entry of a MAC address in a subnet.
+    if (const auto earlier = std::exchange(reserved_[{mac, home->address}], address); earlier != 0)
+      left_out_.push_back(
+          fmt::format("reservation {} ({} has the same MAC address)", dotted(earlier), label));
+    reserved_addresses_.insert(address);
     const auto tag = fmt::format("host{:08x}", address);
-    hosts_ += fmt::format(
-        "{},set:{},{},{}\n", mac, tag, dotted(address),
-        lease_seconds(reservation, "Duration", lease_seconds(*home->subnet, "ReservedLeaseTime", 7200)));
-    add_options(reservation, tag, label, !flag(*home->subnet, "Unmanaged"));
+    hosts_ +=
+        fmt::format("{},set:{},{},{}\n", mac, tag, dotted(address),
+                    lease_seconds(reservation, "Duration", lease_seconds(subnet, "ReservedLeaseTime", 7200)));
+    add_options(reservation, tag, label, !flag(subnet, "Unmanaged"));
+    if (!flag(subnet, "Unmanaged") && !stored_option(reservation, boot_file_option).empty()) {
+      add_boot_files(reservation, subnet, tag, label);
+      without_boot_file_.erase(text(subnet, "Name"));
+    }
   }
 
-  std::string main_ = "port=0\nno-hosts\nno-resolv\ndhcp-authoritative\ndhcp-ignore-clid\ndhcp-no-"
-                      "override\ndhcp-lease-max=65536\n";
+  void add_held_leases() {
+    for (const auto& [address, lease] : state_.held) {
+      const auto* home = find_network(networks_, address);
+      // An entry must not let a client renew an address that it could not get otherwise.
+      if (home != nullptr && is_in_active_range(*home->subnet, address) &&
+          !reserved_addresses_.contains(address) && !reserved_.contains({lease.mac, home->address}))
+        hosts_ += fmt::format("{},{}\n", lease.mac, dotted(address));
+    }
+  }
+
+  /// Without this, dnsmasq would answer DHCPINFORM from another server's clients, and refuse their requests if it still has an
+  /// older lease of theirs. An entry applies to the whole link, which a subnet with a range may share.
+  void ignore_unknown_clients() {
+    if (wanted_.authoritative || !std::ranges::all_of(served_, [](const auto& entry) {
+          return flag(*entry.second, "OnlyReservations");
+        }))
+      return;
+    for (const auto& entry : served_) {
+      if (!reserved_addresses_.contains(
+              entry.first)) // the network's address selects the subnet, and is never leased
+        hosts_ += fmt::format("*:*:*:*:*:*,{},ignore\n", dotted(entry.first));
+    }
+  }
+
+  [[nodiscard]] std::string warning() const {
+    std::vector<std::string> parts;
+    if (!left_out_.empty())
+      parts.push_back(fmt::format("left out: {}", fmt::join(left_out_, "; ")));
+    parts.insert(parts.end(), remarks_.begin(), remarks_.end());
+    if (!without_boot_file_.empty())
+      parts.push_back(
+          fmt::format("no boot file for subnet {}: set `boot` below `dnsmasq` in the service file, as "
+                      "the shipped dhcp.yaml does, or set option 67 or Unmanaged in the subnet",
+                      fmt::join(without_boot_file_, ", ")));
+    if (!missing_files_.empty())
+      parts.push_back(
+          fmt::format("missing boot files {}: run `holdfast files upload FILE as NAME` for each (the "
+                      "package ipxe has loaders in /usr/lib/ipxe), or set Unmanaged in subnets that "
+                      "do not boot",
+                      fmt::join(missing_files_, ", ")));
+    return fmt::format("{}", fmt::join(parts, "; "));
+  }
+
+  const dnsmasq_settings& wanted_;
+  const dhcp_state& state_;
+  const std::vector<dhcp_network> networks_;
+  std::map<std::uint32_t, const value*> served_;                            ///< subnets by network address
+  std::map<std::pair<std::string, std::uint32_t>, std::uint32_t> reserved_; ///< by MAC and network address
+  std::set<std::uint32_t> reserved_addresses_;
+
+  std::string main_ = "port=0\nno-hosts\nno-resolv\ndhcp-no-override\ndhcp-lease-max=65536\n";
+  std::set<std::string> tag_directives_;
   std::string hosts_;
   std::string options_ = "option:router\n"; ///< otherwise dnsmasq names itself
-  std::vector<network> networks_;
+
   std::vector<std::string> left_out_;
+  std::vector<std::string> remarks_;
+  std::set<std::string> without_boot_file_; ///< names of subnets
+  std::set<std::string> missing_files_;
 };
 
 } // namespace
 
-std::optional<std::uint32_t> parse_ipv4(std::string_view address) {
-  in_addr parsed{};
-  if (address.find('\0') != std::string_view::npos ||
-      ::inet_pton(AF_INET, std::string(address).c_str(), &parsed) != 1)
-    return std::nullopt;
-  return ntohl(parsed.s_addr);
-}
-
-std::string canonical_mac(std::string_view token) {
-  auto digits = util::to_lower(util::trim(token));
-  std::erase_if(digits, [](char c) { return c == ':' || c == '-' || c == '.'; });
-  if (digits.size() != 12 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)
-    return {};
-  for (std::size_t at = 10; at > 0; at -= 2)
-    digits.insert(at, 1, ':');
-  return digits;
-}
-
-config_set render_dnsmasq(const value& subnets, const value& reservations,
-                          const std::vector<std::string>& listen) {
+config_set render_dnsmasq(const value& subnets, const value& reservations, const dnsmasq_settings& wanted,
+                          const dhcp_state& state) {
   if (!subnets.IsArray() || !reservations.IsArray())
     throw failure{"the server did not return lists of subnets and reservations"};
-  return dnsmasq_renderer().render(subnets, reservations, listen);
+  return dnsmasq_renderer(subnets, wanted, state).render(subnets, reservations);
 }
 
 } // namespace holdfast::cli

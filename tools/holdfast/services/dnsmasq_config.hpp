@@ -3,15 +3,18 @@
 #pragma once
 
 #include "tools/holdfast/services/config_source.hpp"
+#include "tools/holdfast/services/dhcp/held_leases.hpp"
 
 namespace holdfast::cli {
 
-[[nodiscard]] std::optional<std::uint32_t> parse_ipv4(std::string_view address);
-/// Lower case with colons; empty if it is not an Ethernet address.
-[[nodiscard]] std::string canonical_mac(std::string_view token);
+struct dhcp_state {
+  lease_table held;
+  std::set<std::string> missing_files; ///< those of dnsmasq_settings::boot that have not been uploaded
+};
 
 /// The files dnsmasq.conf, hosts and options. What cannot be expressed is left out and named in the warning.
+/// `wanted.listen` holds the addresses to use, also where the service file names none.
 [[nodiscard]] config_set render_dnsmasq(const value& subnets, const value& reservations,
-                                        const std::vector<std::string>& listen);
+                                        const dnsmasq_settings& wanted, const dhcp_state& state);
 
 } // namespace holdfast::cli

@@ -1,14 +1,12 @@
 #include "tools/holdfast/services/lease_sync.hpp"
 
 #include "net/http/http_status.hpp"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/services/dnsmasq_config.hpp"
 #include "util/json_text.hpp"
 #include "util/text_input.hpp"
-#include "util/timestamp.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sstream>
 
@@ -22,6 +20,38 @@ std::string lease_path(std::uint32_t address) {
   return fmt::format("leases/{:08X}", address);
 }
 
+std::vector<unsigned> client_id_octets(const dhcp_lease& lease) {
+  std::vector<unsigned> out;
+  out.reserve(lease.client_id.size());
+  for (const char c : lease.client_id)
+    out.push_back(static_cast<unsigned char>(c));
+  return out;
+}
+
+// A line of the lease file has the expiry, MAC address, IP address, host name and client identifier. `*` stands for none.
+std::string print_lease_line(std::uint32_t address, const dhcp_lease& lease) {
+  const auto id = fmt::format("{:02x}", fmt::join(client_id_octets(lease), ":"));
+  return fmt::format("{} {} {} * {}\n", lease.expires_s, lease.mac, dotted(address), id.empty() ? "*" : id);
+}
+
+lease_table parse_lease_file(const std::string& content) {
+  lease_table out;
+  for (const auto& line : split_words(content, "\n")) {
+    dhcp_lease lease;
+    std::string ip;
+    std::string host_name;
+    std::string id;
+    std::istringstream(line) >> lease.expires_s >> lease.mac >> ip >> host_name >> id;
+    lease.mac = canonical_mac(lease.mac);
+    lease.expires_s = lease.expires_s == 0 ? INT32_MAX : lease.expires_s; // 0 is infinite
+    for (const auto& octet : split_words(id, ":*"))
+      lease.client_id.push_back(static_cast<char>(std::strtoul(octet.c_str(), nullptr, 16)));
+    if (const auto address = parse_ipv4(ip); address && !lease.mac.empty())
+      out[*address] = std::move(lease);
+  }
+  return out;
+}
+
 } // namespace
 
 lease_sync::lease_sync(service_context& service)
@@ -29,16 +59,10 @@ lease_sync::lease_sync(service_context& service)
       file_(service.paths.runtime(service.name) / "leases") {
   auto list = make_request("GET", "leases");
   list.limit = std::chrono::seconds(10);
-  const auto leases = parse_json(client_.call(list).body, "the response");
-  for (const auto& one : leases.GetArray()) {
-    const auto address = parse_ipv4(text(one, "Addr"));
-    const auto mac = canonical_mac(text(one, "Token"));
-    const auto expires = util::parse_timestamp(text(one, "ExpireTime"));
-    if (!address || mac.empty() || !expires)
-      continue;
-    stored_[*address] = {mac, expires->seconds};
-    if (expires->seconds > std::time(nullptr))
-      stored_text_ += fmt::format("{} {} {} * *\n", expires->seconds, mac, text(one, "Addr"));
+  stored_ = read_leases(parse_json(client_.call(list).body, "the response"));
+  for (const auto& [address, lease] : stored_) {
+    if (lease.expires_s > std::time(nullptr))
+      stored_text_ += print_lease_line(address, lease);
   }
   // dnsmasq owns the file but not its directory, so it cannot make the runner read another one.
   std::filesystem::remove(file_);
@@ -61,16 +85,13 @@ void lease_sync::store_changes() {
     if (content == stored_text_)
       return;
     std::string refusal; // one refused lease must not hold up the others
-    for (const auto& line : split_words(content, "\n")) {
-      lease granted;
-      std::string ip;
-      std::istringstream(line) >> granted.expires_s >> granted.mac >> ip;
-      granted.mac = canonical_mac(granted.mac);
-      granted.expires_s = granted.expires_s == 0 ? INT32_MAX : granted.expires_s; // 0 is infinite
+    const auto in_file = parse_lease_file(content);
+    for (const auto& [address, granted] : in_file) {
       try {
-        if (const auto address = parse_ipv4(ip);
-            address && !granted.mac.empty() && stored_[*address] != granted)
-          store(*address, ip, granted);
+        if (stored_[address] != granted) {
+          delete_replaced(address, granted.mac, in_file);
+          store(address, granted);
+        }
       } catch (const error_answer& error) {
         refusal = error.what();
       }
@@ -85,22 +106,34 @@ void lease_sync::store_changes() {
   }
 }
 
-void lease_sync::store(std::uint32_t address, const std::string& ip, const lease& granted) {
-  auto write = make_request("POST", "leases");
-  write.body = msg::json_object()
-                   .text("Addr", ip)
-                   .text("Token", granted.mac)
-                   .text("Strategy", "MAC")
-                   .text("State", "ACK")
-                   .text("ExpireTime", fmt::format("{:%FT%TZ}", fmt::gmtime(granted.expires_s)))
-                   .take();
-  // A client has one lease, so it has given up any other address.
+/// A client that takes an address gives up its earlier one in that subnet. Its leases in other subnets last until they expire.
+void lease_sync::delete_replaced(std::uint32_t address, const std::string& mac, const lease_table& in_file) {
   for (auto& [other, old] : stored_) {
-    if (other != address && old.mac == granted.mac) {
-      client_.call(make_request("DELETE", lease_path(other)), {http_status::not_found});
-      old = {};
+    if (old.mac != mac || in_file.contains(other))
+      continue;
+    if (old.expires_s > std::time(nullptr)) {
+      const auto subnets = client_.get("subnets");
+      const auto networks = networks_of(subnets);
+      if (find_network(networks, other) != find_network(networks, address))
+        continue;
     }
+    client_.call(make_request("DELETE", lease_path(other)), {http_status::not_found});
+    old = {};
   }
+}
+
+void lease_sync::store(std::uint32_t address, const dhcp_lease& granted) {
+  msg::json_object fields;
+  fields.text("Addr", dotted(address))
+      .text("Token", granted.mac)
+      .text("Strategy", "MAC")
+      .text("State", "ACK")
+      .text("ExpireTime", fmt::format("{:%FT%TZ}", fmt::gmtime(granted.expires_s)));
+  if (!granted.client_id.empty())
+    fields.raw("ProvidedOptions",
+               fmt::format(R"([{{"Code":61,"Value":"{}"}}])", fmt::join(client_id_octets(granted), ",")));
+  auto write = make_request("POST", "leases");
+  write.body = fields.take();
   if (client_.call(make_request("HEAD", lease_path(address)), {http_status::not_found}).status ==
       http_status::ok) {
     write.method = "PUT";

@@ -3,6 +3,7 @@
 // dnsmasq rewrites the file in place, so a missing line proves nothing. A released lease therefore stays stored until it expires.
 #pragma once
 
+#include "tools/holdfast/services/dhcp/held_leases.hpp"
 #include "tools/holdfast/services/service_context.hpp"
 
 namespace holdfast::cli {
@@ -15,20 +16,15 @@ public:
   void finish();
 
 private:
-  struct lease {
-    std::string mac;
-    std::int64_t expires_s = 0; ///< Unix time
-    bool operator==(const lease&) const = default;
-  };
-
   void store_changes();
-  void store(std::uint32_t address, const std::string& ip, const lease& granted);
+  void store(std::uint32_t address, const dhcp_lease& granted);
+  void delete_replaced(std::uint32_t address, const std::string& mac, const lease_table& in_file);
 
   service_context& service_;
   member_client client_;
   std::filesystem::path file_;
   std::string stored_text_; ///< the file, when all of it was last in the cluster
-  std::map<std::uint32_t, lease> stored_;
+  lease_table stored_;
   std::jthread thread_;
 };
 

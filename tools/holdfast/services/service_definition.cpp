@@ -180,15 +180,38 @@ void apply_dnsmasq(const value& field, service_definition& out) {
              "--dhcp-leasefile={runtime}/../leases",
              "--pid-file",
              "--log-facility=-"};
+  const auto boolean = [](bool& into) {
+    return [&into](const value& one) { into = read_bool("the value", scalar_of(one)); };
+  };
+  const auto boot_file = [&wanted](const char* client) {
+    return [&wanted, client](const value& one) {
+      const auto& file = wanted.boot[client] = scalar_of(one);
+      if (file.empty() || std::ranges::any_of(file, [](char c) { return c < ' ' || c > '~'; }))
+        throw failure{"expected a file name such as files/ipxe.efi"};
+    };
+  };
+  const auto boot = [&boot_file](const value& one) {
+    read_fields(one, {{"bios", boot_file("bios")},
+                      {"uefi", boot_file("uefi")},
+                      {"arm64", boot_file("arm64")},
+                      {"ipxe", boot_file("ipxe")}});
+  };
+  const auto arguments = [&](const value& one) {
+    for (const auto& word : scalars_of(one)) {
+      out.run.push_back(word);
+      for (const auto* part : {"boot", "pxe", "--conf-", "-M", "67,"})
+        wanted.boot_in_arguments = wanted.boot_in_arguments || word.find(part) != std::string::npos;
+    }
+  };
   if (!field.IsNull())
-    read_fields(
-        field,
-        {
-            {"tftp", [&](const value& one) { wanted.tftp = read_bool("the value", scalar_of(one)); }},
-            {"listen", [&](const value& one) { wanted.listen = scalars_of(one); }},
-            {"arguments",
-             [&](const value& one) { std::ranges::copy(scalars_of(one), std::back_inserter(out.run)); }},
-        });
+    read_fields(field, {
+                           {"tftp", boolean(wanted.tftp)},
+                           {"authoritative", boolean(wanted.authoritative)},
+                           {"client_ids", boolean(wanted.client_ids)},
+                           {"boot", boot},
+                           {"listen", [&](const value& one) { wanted.listen = scalars_of(one); }},
+                           {"arguments", arguments},
+                       });
   if (!std::ranges::all_of(wanted.listen, [](const std::string& ip) {
         return net::is_ip(ip) && net::same_family(ip, "0.0.0.0");
       }))

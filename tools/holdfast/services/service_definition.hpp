@@ -16,7 +16,11 @@ struct socket_check {
 
 struct dnsmasq_settings {
   bool tftp = false;
-  std::vector<std::string> listen; ///< IPv4 addresses; empty: the virtual IPs
+  bool authoritative = false;
+  bool client_ids = false;
+  std::vector<std::string> listen;         ///< IPv4 addresses; empty: the virtual IPs
+  std::map<std::string, std::string> boot; ///< boot files by kind of client: bios, uefi, arm64, ipxe
+  bool boot_in_arguments = false;          ///< the user's own dnsmasq options may name a boot file
 };
 
 struct service_definition {

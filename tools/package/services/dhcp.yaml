@@ -2,3 +2,10 @@
 where: active
 dnsmasq:
   tftp: true
+  # Firmware loads iPXE, which then runs your script. Upload all three; the package ipxe has the loaders in /usr/lib/ipxe.
+  boot:
+    bios: files/undionly.kpxe
+    uefi: files/ipxe.efi
+    ipxe: files/boot.ipxe
+  # Only where no other DHCP server serves these networks:
+  # authoritative: true

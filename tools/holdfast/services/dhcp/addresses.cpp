@@ -1,0 +1,70 @@
+#include "tools/holdfast/services/dhcp/addresses.hpp"
+
+#include "tools/holdfast/client/json_access.hpp"
+#include "util/ip_text.hpp"
+#include "util/values.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::cli {
+
+std::optional<std::uint32_t> parse_ipv4(std::string_view address) {
+  in_addr parsed{};
+  if (address.find('\0') != std::string_view::npos ||
+      ::inet_pton(AF_INET, std::string(address).c_str(), &parsed) != 1)
+    return std::nullopt;
+  return ntohl(parsed.s_addr);
+}
+
+std::uint32_t require_ipv4(std::string_view address) {
+  const auto parsed = parse_ipv4(address);
+  if (!parsed)
+    throw failure{"expected an IPv4 address"};
+  return *parsed;
+}
+
+std::string dotted(std::uint32_t address) {
+  return fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
+                     address & 255U);
+}
+
+std::string canonical_mac(std::string_view token) {
+  auto digits = util::to_lower(util::trim(token));
+  std::erase_if(digits, [](char c) { return c == ':' || c == '-' || c == '.'; });
+  if (digits.size() != 12 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)
+    return {};
+  for (std::size_t at = 10; at > 0; at -= 2)
+    digits.insert(at, 1, ':');
+  return digits;
+}
+
+std::optional<dhcp_network> network_of(const value& subnet) {
+  const auto cidr = net::parse_cidr(text(subnet, "Subnet")).value_or(net::ip_prefix{});
+  const auto inside = parse_ipv4(cidr.address);
+  if (!inside)
+    return std::nullopt;
+  const auto mask = static_cast<std::uint32_t>(~0ULL << (32 - cidr.length));
+  return dhcp_network{*inside & mask, mask, &subnet};
+}
+
+std::vector<dhcp_network> networks_of(const value& subnets) {
+  if (!subnets.IsArray())
+    throw failure{"the server did not return a list of subnets"};
+  std::vector<dhcp_network> out;
+  for (const auto& one : subnets.GetArray()) {
+    if (const auto network = network_of(one))
+      out.push_back(*network);
+  }
+  return out;
+}
+
+const dhcp_network* find_network(const std::vector<dhcp_network>& networks, std::uint32_t address) {
+  const auto found = std::ranges::find_if(
+      networks, [address](const dhcp_network& one) { return (address & one.mask) == one.address; });
+  return found == networks.end() ? nullptr : &*found;
+}
+
+} // namespace holdfast::cli
