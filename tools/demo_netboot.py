@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Boots a QEMU guest through the virtual IP, powers the active host off, and boots it again. This is demo.sh --netboot. Needs root.
+"""Boots a BIOS and a UEFI guest through the virtual IP, before and after a power loss. This is demo.sh --netboot. Needs root.
 
     demo_netboot.py [DAEMON CLI]      without arguments, it installs what it needs and builds both
 """
@@ -18,14 +18,19 @@ from harness import wait_for
 from service_site import service_site
 from vip_rig import sh
 
-MAC = "52:54:00:12:34:56"
-KERNEL = "/boot/ipxe.lkrn"  # a small image in the format of a Linux kernel, which runs its command line
+MACS = {"BIOS": "52:54:00:12:34:56", "UEFI": "52:54:00:12:34:57"}
+FIRMWARE = {"BIOS": [], "UEFI": ["-bios", "/usr/share/ovmf/OVMF.fd"]}
+UPLOADS = {"undionly.kpxe": "/usr/lib/ipxe/undionly.kpxe", "ipxe.efi": "/usr/lib/ipxe/ipxe.efi",
+           # Small images in the formats of a Linux kernel and of a UEFI program, which stand in for an installer.
+           "kernel-pcbios": "/usr/lib/ipxe/ipxe.lkrn", "kernel-efi": "/usr/lib/ipxe/snponly.efi"}
 BOOT_SCRIPT = """#!ipxe
-kernel http://${next-server}:8091/files/kernel prompt booted with ${ip} from ${dhcp-server} ok
+kernel http://${next-server}:8091/files/kernel-${platform}
+echo booting ${platform} with ${ip} from ${dhcp-server} ok
 boot
 """
+BOOTED = r"(?s)booting (\w+) with (\S+) from (\S+) ok.*iPXE initialising devices"  # the last words come from the started image
 SUBNET = {"Name": "lan", "Subnet": "10.77.0.0/24", "ActiveStart": "10.77.0.100", "ActiveEnd": "10.77.0.150", "ActiveLeaseTime": 3600,
-          "Strategy": "MAC", "Enabled": True, "Options": [{"Code": 67, "Value": "files/boot.ipxe"}]}
+          "Strategy": "MAC", "Enabled": True}
 
 
 def show(server: Any, words: str) -> Any:
@@ -33,27 +38,29 @@ def show(server: Any, words: str) -> Any:
     return server.ask(words)
 
 
-def boot_guest(site: Any) -> str:
-    """Returns the address that the guest's kernel reports."""
+def boot_guest(site: Any, firmware: str) -> str:
+    """Returns the address that the guest reports."""
     console = site.folder / "guest-console"
-    command = ["nsenter", f"--net=/run/netns/{site.rig.prefix}-sw", "qemu-system-x86_64", "-accel", "tcg", "-m", "128", "-nographic",
-               "-boot", "n", "-netdev", "tap,id=lan,ifname=guest,script=no,downscript=no", "-device", f"e1000,netdev=lan,mac={MAC}"]
+    # QEMU's BIOS boots with iPXE in the card's ROM. Without that ROM, UEFI uses its own PXE client, as most servers do.
+    card = f"virtio-net-pci,netdev=lan,mac={MACS[firmware]},bootindex=1" + (",romfile=" if firmware == "UEFI" else "")
+    command = ["nsenter", f"--net=/run/netns/{site.rig.prefix}-sw", "qemu-system-x86_64", "-accel", "tcg", "-m", "256", "-nographic",
+               *FIRMWARE[firmware], "-netdev", "tap,id=lan,ifname=guest,script=no,downscript=no", "-device", card]
 
     def screen() -> str:
         return re.sub(r"\x1b(\[[\d;?]*\w|c)", "", console.read_text(errors="replace"))
 
     with console.open("w") as out, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out) as guest:
         try:
-            pattern = r"booted with (\S+) from (\S+) ok"
-            wait_for(lambda: guest.poll() is not None or re.search(pattern, screen()), 120, "the guest to boot", step=0.2)
+            wait_for(lambda: guest.poll() is not None or re.search(BOOTED, screen()), 180, f"the {firmware} guest to boot", step=0.2)
         finally:
             guest.kill()
-    for line in re.findall(r"^(?:net0: \d+\.|tftp:|http:|booted).*", screen(), re.MULTILINE):
-        print(f"  guest: {line}")
-    booted = re.findall(pattern, screen())
+            for line in re.findall(r"^ *((?:NBP filename|net0: \d+\.|tftp:|http:|booting).*)", screen(), re.MULTILINE):
+                print(f"  {firmware} guest: {line}")
+    booted = re.findall(BOOTED, screen())
     vip = site.rig.vip
-    expect(booted and booted[0][1] == vip and f"tftp://{vip}/" in screen() and f"http://{vip}:" in screen(), f"no boot through {vip}")
-    return str(booted[0][0])
+    expect(booted and booted[0][2] == vip and f"tftp://{vip}/" in screen() and f"http://{vip}:" in screen(), f"no boot through {vip}")
+    expect((booted[0][0] == "efi") == (firmware == "UEFI"), f"the {firmware} guest ran as {booted[0][0]}")
+    return str(booted[0][1])
 
 
 def main(daemon: str, cli: str) -> None:
@@ -63,25 +70,28 @@ def main(daemon: str, cli: str) -> None:
         first = site.servers[0]
         show(first, f"subnets create '{json.dumps(SUBNET)}'")
         show(first, f"files upload {first.put_file('boot.ipxe', BOOT_SCRIPT)} as boot.ipxe")
-        show(first, f"files upload {KERNEL} as kernel")
+        for name, path in UPLOADS.items():
+            show(first, f"files upload {path} as {name}")
         say("Each runs the shipped services dhcp (dnsmasq) and http (nginx)")
         for server in site.servers:
             server.enable_example("dhcp")
             server.enable_example("http")
         wait_for(lambda: sum(one["State"] == "running" for one in first.ask("services")) == 4, 30, "the services", step=0.3)
         print(show(first, "services -F table"))
-        say("A guest without a disk boots")
-        address = boot_guest(site)
+        say("Two guests without disks boot")
+        addresses = {firmware: boot_guest(site, firmware) for firmware in FIRMWARE}
         print(show(first, "leases list -F table -J Addr,Token,ExpireTime"))
         active = site.holder()
-        say(f"{active.name} is active and loses power; the guest boots again")
+        say(f"{active.name} is active and loses power; the guests boot again")
         active.power_off()
         successor = site.holder(other_than=active)
         successor.wait_service("dhcp", State="running")
         # dnsmasq derives addresses from the MAC, so an equal address alone would not prove that the lease was replicated.
-        expect(f"{MAC} {address} " in (successor.system / "run/holdfast-run/dhcp/leases").read_text(), "the successor lacks the lease")
-        expect(boot_guest(site) == address, "the guest got another address")
-        say(f"{successor.name} served the same lease, {address}")
+        leases = (successor.system / "run/holdfast-run/dhcp/leases").read_text()
+        for firmware, address in addresses.items():
+            expect(f"{MACS[firmware]} {address} " in leases, "the successor lacks a lease")
+            expect(boot_guest(site, firmware) == address, f"the {firmware} guest got another address")
+        say(f"{successor.name} served the same leases, {' and '.join(addresses.values())}")
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
   libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base nginx-light)
-guest_packages=(qemu-system-x86 ipxe-qemu ipxe)
+guest_packages=(qemu-system-x86 ipxe-qemu ipxe ovmf)
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
   "${service_packages[@]}" haproxy busybox 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
