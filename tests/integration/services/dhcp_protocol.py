@@ -196,18 +196,18 @@ def two_subnets(lab):
         lab.subnet(network)
         lab.reserve(3, f"{network}.50", Scoped=True)
     lab.start()
-    held = {}
-    for network in (LAN, VLAN):
-        held[network] = lab.lease(network, 1, {50: packed(f"{network}.111")})
-        lab.wait_leases(*held.values())
+    lab.ask(LAN, 4, INFORM, {}, own=f"{LAN}.10")  # acknowledged, but no lease
+    # Both interfaces start together, so the first lease is in dnsmasq's file only for a moment.
+    held = {network: lab.lease(network, 1, {50: packed(f"{network}.111")}) for network in (LAN, VLAN)}
+    lab.wait_leases(*held.values())
+    expect(f"DHCPACK(c0) {held[LAN]}" in lab.server.runners["dhcp"].log_text(), "dnsmasq's log is not in the runner's")
     check_held()
     lab.start()
     check_held()
     equal([lab.lease(network, 1) for network in (LAN, VLAN, LAN)], [held[LAN], held[VLAN], held[LAN]])
-    for network in (LAN, VLAN):
-        equal(lab.lease(network, 3), f"{network}.50")
-        held[network, 3] = f"{network}.50"
-        lab.wait_leases(*held.values())
+    reserved = [f"{LAN}.50", f"{VLAN}.50"]
+    equal([lab.lease(network, 3) for network in (LAN, VLAN)], reserved)
+    lab.wait_leases(*held.values(), *reserved)
 
 
 def client_ids(lab):

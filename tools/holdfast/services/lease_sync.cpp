@@ -1,6 +1,7 @@
 #include "tools/holdfast/services/lease_sync.hpp"
 
 #include "net/http/http_status.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "util/json_text.hpp"
 #include "util/text_input.hpp"
 
@@ -56,7 +57,8 @@ lease_table parse_lease_file(const std::string& content) {
 
 lease_sync::lease_sync(service_context& service)
     : service_(service), client_(service.client, std::chrono::seconds(1)),
-      file_(service.paths.runtime(service.name) / "leases") {
+      file_(service.paths.runtime(service.name) / "leases"),
+      log_(service.work_directory() / "dnsmasq.log", service.account.uid) {
   auto list = make_request("GET", "leases");
   list.limit = std::chrono::seconds(10);
   stored_ = read_leases(parse_json(client_.call(list).body, "the response"));
@@ -80,12 +82,19 @@ void lease_sync::finish() {
 
 void lease_sync::store_changes() {
   try {
+    for (auto& [address, mac] : log_.read_acknowledged())
+      acknowledged_[address] = std::move(mac);
     auto content = util::read_file(file_, std::size_t{64} << 20);
     content.resize(content.rfind('\n') + 1); // whole lines
-    if (content == stored_text_)
+    if (content == stored_text_ && acknowledged_.empty())
       return;
     std::string refusal; // one refused lease must not hold up the others
     const auto in_file = parse_lease_file(content);
+    try {
+      store_displaced(in_file);
+    } catch (const error_answer& error) {
+      refusal = error.what();
+    }
     for (const auto& [address, granted] : in_file) {
       try {
         if (stored_[address] != granted) {
@@ -103,6 +112,25 @@ void lease_sync::store_changes() {
       service_.report(&msg::service_status::error, "");
   } catch (const std::exception& error) {
     service_.report(&msg::service_status::error, std::string(lease_error) + error.what());
+  }
+}
+
+/// Stores the leases that left the file before it was read. The log has no lease time, so they get their subnet's.
+void lease_sync::store_displaced(const lease_table& in_file) {
+  std::erase_if(acknowledged_, [&in_file](const auto& entry) { return in_file.contains(entry.first); });
+  if (acknowledged_.empty())
+    return;
+  const auto subnets = client_.get("subnets");
+  const auto networks = networks_of(subnets);
+  while (!acknowledged_.empty()) {
+    const auto next = acknowledged_.begin();
+    if (const auto* home = find_network(networks, next->first); home != nullptr && networks.size() > 1) {
+      constexpr std::int64_t shortest_lease_s = 120; // dnsmasq's minimum
+      const auto seconds =
+          std::clamp<std::int64_t>(whole(*home->subnet, "ActiveLeaseTime"), shortest_lease_s, INT32_MAX);
+      store(next->first, {next->second, std::time(nullptr) + seconds, ""});
+    }
+    acknowledged_.erase(next);
   }
 }
 

@@ -3,6 +3,7 @@
 // dnsmasq rewrites the file in place, so a missing line proves nothing. A released lease therefore stays stored until it expires.
 #pragma once
 
+#include "tools/holdfast/services/dhcp/dnsmasq_log.hpp"
 #include "tools/holdfast/services/dhcp/held_leases.hpp"
 #include "tools/holdfast/services/service_context.hpp"
 
@@ -17,13 +18,16 @@ public:
 
 private:
   void store_changes();
+  void store_displaced(const lease_table& in_file);
   void store(std::uint32_t address, const dhcp_lease& granted);
   void delete_replaced(std::uint32_t address, const std::string& mac, const lease_table& in_file);
 
   service_context& service_;
   member_client client_;
   std::filesystem::path file_;
-  std::string stored_text_; ///< the file, when all of it was last in the cluster
+  dnsmasq_log log_;
+  std::map<std::uint32_t, std::string> acknowledged_; ///< from the log, and not yet compared with the file
+  std::string stored_text_;                           ///< the file, when all of it was last in the cluster
   lease_table stored_;
   std::jthread thread_;
 };

@@ -179,7 +179,7 @@ void apply_dnsmasq(const value& field, service_definition& out) {
              "--dhcp-optsfile={config}/options",
              "--dhcp-leasefile={runtime}/../leases",
              "--pid-file",
-             "--log-facility=-"};
+             "--log-facility={runtime}/dnsmasq.log"};
   const auto boolean = [](bool& into) {
     return [&into](const value& one) { into = read_bool("the value", scalar_of(one)); };
   };
