@@ -1,6 +1,6 @@
 // holdfast lock.
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/services/cluster_lock.hpp"
+#include "tools/holdfast/services/locks/cluster_lock.hpp"
 #include "tools/holdfast/services/signal_queue.hpp"
 
 #include <CLI/CLI.hpp>

@@ -2,7 +2,7 @@
 
 #include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/services/cluster_lock.hpp"
+#include "tools/holdfast/services/locks/cluster_lock.hpp"
 
 namespace holdfast::cli {
 

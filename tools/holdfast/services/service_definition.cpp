@@ -3,7 +3,7 @@
 #include "nodefiles/service_files.hpp"
 #include "store/key_records.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
-#include "tools/holdfast/services/cluster_lock.hpp"
+#include "tools/holdfast/services/locks/cluster_lock.hpp"
 #include "util/text_input.hpp"
 #include "util/values.hpp"
 

@@ -1,8 +1,8 @@
 #include "tools/holdfast/services/service_supervisor.hpp"
 
-#include "tools/holdfast/services/cluster_lock.hpp"
 #include "tools/holdfast/services/config/config_delivery.hpp"
 #include "tools/holdfast/services/lease_sync.hpp"
+#include "tools/holdfast/services/locks/cluster_lock.hpp"
 #include "tools/holdfast/services/restart_rules.hpp"
 #include "tools/holdfast/services/role_watch.hpp"
 #include "tools/holdfast/services/service_check.hpp"

@@ -1,4 +1,4 @@
-#include "tools/holdfast/services/cluster_lock.hpp"
+#include "tools/holdfast/services/locks/cluster_lock.hpp"
 
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"

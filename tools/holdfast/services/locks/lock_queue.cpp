@@ -1,4 +1,4 @@
-#include "tools/holdfast/services/lock_queue.hpp"
+#include "tools/holdfast/services/locks/lock_queue.hpp"
 
 #include "crypto/random.hpp"
 #include "net/http/http_status.hpp"

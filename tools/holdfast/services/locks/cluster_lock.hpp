@@ -2,7 +2,7 @@
 #pragma once
 
 #include "tools/holdfast/services/fence.hpp"
-#include "tools/holdfast/services/lock_queue.hpp"
+#include "tools/holdfast/services/locks/lock_queue.hpp"
 
 #include <thread>
 
