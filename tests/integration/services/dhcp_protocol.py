@@ -195,13 +195,16 @@ def two_subnets(lab):
     for network in (LAN, VLAN):
         lab.subnet(network)
         lab.reserve(3, f"{network}.50", Scoped=True)
+    lab.reserve(5, f"{LAN}.55", {15: "lan"})
     lab.start()
+    lab.offer(LAN, 5, IPXE)  # dnsmasq 2.90 crashes if it then reloads this host's tag
     lab.ask(LAN, 4, INFORM, {}, own=f"{LAN}.10")  # acknowledged, but no lease
     # Both interfaces start together, so the first lease is in dnsmasq's file only for a moment.
     held = {network: lab.lease(network, 1, {50: packed(f"{network}.111")}) for network in (LAN, VLAN)}
     lab.wait_leases(*held.values())
     expect(f"DHCPACK(c0) {held[LAN]}" in lab.server.runners["dhcp"].log_text(), "dnsmasq's log is not in the runner's")
     check_held()
+    equal(lab.server.service("dhcp")["Restarts"], 0)
     lab.start()
     check_held()
     equal([lab.lease(network, 1) for network in (LAN, VLAN, LAN)], [held[LAN], held[VLAN], held[LAN]])

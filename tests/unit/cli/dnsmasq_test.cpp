@@ -23,8 +23,7 @@ TEST_CASE("dnsmasq: stored text never becomes a directive") {
     auto files = render_dnsmasq(objects, objects, listening(), {}).files;
     return files["dnsmasq.conf"] + files["hosts"] + files["options"];
   };
-  CHECK(render(R"("Name":"lan")").find("02:00:00:00:00:0a,set:host0a000005,10.0.0.5,7200\n") !=
-        std::string::npos);
+  CHECK(render(R"("Name":"lan")").find("02:00:00:00:00:0a,10.0.0.5,7200\n") != std::string::npos);
   for (const auto& gap : {std::string("\n"), std::string("\r"), std::string("\"\n"), std::string(1, '\0'),
                           std::string(1024, ' ')}) {
     const auto hostile = json::quoted(fmt::format("10.0.0.1{}dhcp-script=/x", gap));

@@ -166,20 +166,23 @@ private:
     if (mac.empty() || home == nullptr)
       throw failure{mac.empty() ? "its Token is not a MAC address" : "it is in no subnet"};
     const auto& subnet = *home->subnet;
-    // dnsmasq uses the last entry of a MAC address in a subnet.
-    if (const auto earlier = std::exchange(reserved_[{mac, home->address}], address); earlier != 0)
-      left_out_.push_back(
-          fmt::format("reservation {} ({} has the same MAC address)", dotted(earlier), label));
+    if (const auto [entry, added] = reserved_.try_emplace(std::pair(mac, home->address), address); !added)
+      throw failure{fmt::format("{} has the same MAC address", dotted(entry->second))};
     reserved_addresses_.insert(address);
     const auto tag = fmt::format("host{:08x}", address);
-    hosts_ +=
-        fmt::format("{},set:{},{},{}\n", mac, tag, dotted(address),
-                    lease_seconds(reservation, "Duration", lease_seconds(subnet, "ReservedLeaseTime", 7200)));
+    const auto options_before = options_.size();
     add_options(reservation, tag, label, !flag(subnet, "Unmanaged"));
     if (!flag(subnet, "Unmanaged") && !stored_option(reservation, boot_file_option).empty()) {
       add_boot_files(reservation, subnet, tag, label);
       without_boot_file_.erase(text(subnet, "Name"));
     }
+    const auto seconds =
+        lease_seconds(reservation, "Duration", lease_seconds(subnet, "ReservedLeaseTime", 7200));
+    // dnsmasq 2.90 can crash when it reloads a host that sets a tag, so those go into the file that it reads only once.
+    if (options_.size() == options_before)
+      hosts_ += fmt::format("{},{},{}\n", mac, dotted(address), seconds);
+    else
+      main_ += fmt::format("dhcp-host={},set:{},{},{}\n", mac, tag, dotted(address), seconds);
   }
 
   void add_held_leases() {
