@@ -130,6 +130,7 @@ def waits_for_the_daemon(locks):
             waiter.wait(5)
         node.start()
         expect(waiter.wait(DEADLINE) == 4, waiter.stderr.read())
+    options["env"]["HOME"] = str(locks.folder / "without-tokens")
     done = subprocess.run([locks.cli.binary, "-P", "wrong", "lock", "early", "--timeout", "1h", "--", "true"], timeout=DEADLINE, **options)
     expect_exit(done, 1, "password")
     node.terminate()

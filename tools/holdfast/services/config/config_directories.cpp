@@ -115,7 +115,7 @@ stored_history config_directories::load_history() const {
   std::erase_if(out.good, is_missing);
   if (out.newest && is_missing(*out.newest))
     out.newest.reset();
-  if (const auto current = linked(); !out.newest && !current.empty()) {
+  if (const auto current = linked(); !saved && !current.empty()) {
     const auto previous = linked("previous");
     out.newest.emplace().directory = current;
     if (out.good.empty())

@@ -51,6 +51,9 @@ config_history::config_history(stored_history stored, const std::string& linked,
     : stored_(std::move(stored)), every_member_(every_member), start_timeout_(start_timeout) {
   if (linked.empty())
     return;
+  // It was rolled back. The cluster offers it again once the program runs, so that a boot does not depend on it.
+  if (stored_.newest && stored_.newest->directory != linked && is_good(linked))
+    stored_.newest.reset();
   const auto all = candidates();
   const auto found = std::ranges::find(all, linked, &config_version::directory);
   current_.emplace(found == all.end() ? config_version() : *found).directory = linked;
