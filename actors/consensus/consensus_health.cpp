@@ -181,6 +181,7 @@ std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member
 
 std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
   role_situation present{own_, activated, vip_.managed, {}, has_slow_elections(), now() - ill_since_};
+  present.service_fails = std::ranges::any_of(host_.services, &msg::service_status::failing);
   for (const auto& one : candidates()) {
     if (!one.voter || one.observer)
       continue;

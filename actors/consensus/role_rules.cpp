@@ -16,6 +16,7 @@ constexpr auto role_stays_for = std::chrono::hours(1);
 constexpr auto rule_rests_for = std::chrono::minutes(1);
 constexpr unsigned rule_of_room = 6;
 constexpr unsigned rule_of_reach = 11;
+constexpr unsigned rule_of_services = 12;
 constexpr unsigned rule_of_file_root = 13;
 /// A request notices a failed file root at once, and an idle member only at its next probe, up to a second later.
 constexpr auto others_probe_roots_within = std::chrono::seconds(2);
@@ -47,6 +48,10 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
     return its <= standing::ill;
   if (present.own.draining) // a member that has only just recovered would soon return the role
     return its <= standing::ill && (!other.digest || msg::duties_of(other.digest->unstable) == msg::all_duties);
+  // A member that lacks services looks healthy only because it would not run them.
+  if (rule == rule_of_services && present.service_fails &&
+      other.services < present.own.services.value_or(msg::service_counts{}).defined)
+    return false;
   // The actor is repaired within seconds here, and may have failed there for good without being reported.
   if ((rule == 1 || rule == 2) && other.digest && !reports_actors(*other.digest))
     return false;

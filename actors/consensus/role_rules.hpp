@@ -78,6 +78,7 @@ struct role_situation {
   std::vector<role_candidate> others;
   bool slow_elections = false; ///< see elections_are_slow()
   raft::duration ill_for = raft::duration::max(); ///< since own.illness began
+  bool service_fails = false; ///< R12 is caused by a service, and not by --health-check alone
 };
 
 struct role_move {

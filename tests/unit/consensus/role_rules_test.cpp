@@ -336,3 +336,17 @@ TEST_CASE("R9 tolerates delays in proportion to the election timeout") {
   CHECK(member.run(60s) <= 11s);
   CHECK(member.verdict.rule == 9);
 }
+
+TEST_CASE("a failing service does not move the role to a member that lacks services") {
+  auto present = ill_with("R12");
+  present.own.services = msg::service_counts{.defined = 2};
+  present.others[0].services = 1;
+  CHECK(goes_to(present) == 2);
+  present.service_fails = true;
+  CHECK(goes_to(present) == 0);
+  present.others[1].services = 2;
+  CHECK(goes_to(present) == 3);
+  present.others[1].services = 0;
+  present.own.illness = "R8";
+  CHECK(goes_to(present) == 2);
+}
