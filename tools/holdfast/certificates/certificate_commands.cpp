@@ -35,6 +35,13 @@ std::string certificate_from(session& server, const std::string& pem) {
   return net::certificates_only(pem, "the response", net::corrupt_tail::ignore);
 }
 
+bool is_paired(session& server) {
+  request what;
+  what.path = "system/standby";
+  const auto response = server.call_any(std::move(what));
+  return !http_status::is_error(response.status) && flag(parse_json(response.body, "the response"), "Paired");
+}
+
 /// Prints all or nothing, because a client with a partial file would fail only after a failover.
 void export_certificates(context& c, bool with_members) {
   const auto own = fetch_certificates(c.server());
@@ -52,6 +59,10 @@ void export_certificates(context& c, bool with_members) {
         out.push_back(std::move(pem));
     }
   }
+  if (own.cluster.empty() && (!peers.IsArray() || peers.Size() <= 1) && is_paired(c.server()))
+    c.warnings()(
+        "the other node of this pair is not known yet: export again once `holdfast ha peers` lists it, or "
+        "clients will fail after a failover");
   for (const auto& pem : out)
     *c.out << pem;
 }
