@@ -80,10 +80,11 @@ class ServiceServer(Server):
         return self.run(f"kv push {folder} {prefix} {options}")
 
 
-def form_pair(site):
-    for server in site.servers:
+def form_pair(site, addresses):
+    for server, address in zip(site.servers, addresses, strict=True):
         server.options |= {"RS_HA_ENABLED": "true", "RS_HA_ID": "pair", "RS_HA_ADDRESS": site.rig.cidr, "RS_HA_INTERFACE": "c0",
-                           "RS_HA_TOKEN": "a token for this test only", "RS_HA_PASSIVE": str(server.k > 1).lower()}
+                           "RS_HA_TOKEN": "a token for this test only", "RS_HA_PASSIVE": str(server.k > 1).lower(),
+                           "RS_STATIC_IP": address}
     active, standby = site.servers
     active.start()
     standby.launch()
@@ -92,8 +93,9 @@ def form_pair(site):
 
 
 @contextlib.contextmanager
-def service_site(daemon, cli, count=3, default_timings=False, paired=False):
-    """A cluster or pair with a virtual IP."""
+def service_site(daemon, cli, count=3, default_timings=False, pair_ips=None):
+    """A cluster with a virtual IP, or a pair whose nodes have these values of RS_STATIC_IP."""
+    count = len(pair_ips) if pair_ips else count
     os.umask(0o022)
     daemon, cli = os.path.abspath(daemon), os.path.abspath(cli)
     with Workplace(daemon) as place, Rig(count) as rig:
@@ -102,10 +104,10 @@ def service_site(daemon, cli, count=3, default_timings=False, paired=False):
         for server in site.servers:
             if default_timings:
                 server.options = {"RS_SERVICES_ROOT": str(server.system)}
-            if not paired:
+            if not pair_ips:
                 server.start()
-        if paired:
-            form_pair(site)
+        if pair_ips:
+            form_pair(site, pair_ips)
         else:
             site.form()
         yield site

@@ -96,7 +96,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](ticket_atom, std::uint64_t) {},
       [](fitness_atom, const vip_fitness&) {},
       [this](pulse_atom, const actor_health& actors) { actor_faults_ = actors.faults; },
-      [](vitals_atom, const host_vitals&) {},
+      [this](vitals_atom, const host_vitals& host) { services_ = host.services; },
       [](listener_atom, std::uint32_t) {},
       [](unreached_atom, const std::string&) {},
       [](prefer_atom, const role_preferences&) {},
@@ -463,6 +463,7 @@ msg::consensus_status sink_impl::status() const {
   msg::consensus_status out;
   out.role = "follower";
   out.applied_index = applied_;
+  out.services = services_;
   out.faults = actor_faults_;
   if (!file_root_trouble_.empty())
     out.faults.push_back({msg::part::file_root, 13, file_root_trouble_});

@@ -119,6 +119,7 @@ private:
   bool asking_files_ = false;
   bool disk_full_ = false;
   std::vector<msg::part_fault> actor_faults_;
+  std::vector<msg::service_status> services_;
   std::string file_root_trouble_;
   /// Set from a failure of the file root until this node again has the content that the log names up to this index.
   std::optional<std::uint64_t> refill_to_;

@@ -80,6 +80,7 @@ std::vector<examined_member> seen_from(msg::member_health health, msg::pair_repo
   std::vector<std::int64_t> clocks_ms{0};
   for (const auto& row : health.members) {
     if (row.consensus_id == health.consensus_id) {
+      out.front().address = row.api_url;
       out.front().observer = row.observer;
       continue;
     }

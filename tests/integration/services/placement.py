@@ -61,12 +61,12 @@ def last_good(site):
     site.check_whole()
     first.power_off()
     successor = site.holder(other_than=first)
-    wait_running(successor, "app", "good")
-    other = late if successor is second else second
-    transfer(successor, other.name)
-    wait_running(other, "app", "good")
+    for server in (successor, late if successor is second else second):
+        if server is not successor:
+            transfer(successor, server.name)
+        wait_running(server, "app", "good")
+        expect((server.system / "var/lib/holdfast-run/app/config/key").read_text() == "hunter2", "the sealed file of the fallback")
     expect(all(set(starts(one)) == {"typo2", "good"} for one in (second, late)), [starts(second), starts(late)])
-    expect((late.system / "var/lib/holdfast-run/app/config/key").read_text() == "hunter2", "the sealed file of the fallback")
     expect(role_moves(site) == 0, "a health rule moved the role")
 
 
@@ -148,11 +148,24 @@ def in_a_pair(site):
     standby.ask("system active --force")
     wait_for(lambda: starts(standby, "db") == ["started"], 20, "the service on the promoted node")
     expect(starts(active, "db") == ["started", "saved"], starts(active, "db"))
+    active.define("extra", where="active", run=["/bin/sleep", "1000"])
+    for command in ("status", "ha doctor"):
+        wait_for(lambda c=command: (done := standby.run(c)).returncode != 0 and "service-nowhere" in done.stdout, 20, command, step=0.3)
+
+
+def pair_on_loopback(site):
+    """The package's RS_STATIC_IP was left unchanged."""
+    active, _ = site.servers
+    for command in ("status", "ha doctor"):
+        wait_for(lambda c=command: "same API URL" in active.run(c).stdout, 30, command, step=0.3)
+    active.define("app", where="all", config="app/", user="nobody", run=["/bin/sh", "-c", APP])
+    expect_exit(active.push("app/", {"v": "good"}, "--wait --timeout 1s"), 1, "another node responds")
 
 
 def main():
-    for test in select_tests([last_good, order, lacking_member, in_a_pair], sys.argv[3:]):
-        with service_site(*sys.argv[1:3], count=2 if test is in_a_pair else 3, paired=test is in_a_pair) as site:
+    for test in select_tests([last_good, order, lacking_member, in_a_pair, pair_on_loopback], sys.argv[3:]):
+        pair_ips = {in_a_pair: ["10.77.0.11", "10.77.0.12"], pair_on_loopback: ["127.0.0.1"] * 2}.get(test)
+        with service_site(*sys.argv[1:3], pair_ips=pair_ips) as site:
             run_tests([test], site)
 
 

@@ -1,6 +1,11 @@
 #include "tools/holdfast/console/verdict.hpp"
 
+#include "util/json_text.hpp"
+
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <set>
 
 namespace holdfast::cli::console {
 
@@ -32,6 +37,36 @@ bool is_superseded(const model& seen, const member& reporter, const line& findin
           std::ranges::any_of(or_empty(subject->node).list("Unresponsive"), sends_digests));
 }
 
+/// The nodes of a pair exchange no digests, so only a client of both can find `service-nowhere`. Null: no finding.
+line_ptr services_lacking_in_pair(const model& seen, const member& active) {
+  const auto& own = or_empty(active.node).list("Services");
+  std::set<std::string> lacking;
+  for (const auto& other : seen.members()) {
+    const auto& node = or_empty(other.node);
+    if (!seen.answers(other) || other.observer || node.whole("Voters") != 0)
+      continue;
+    for (const auto& service : node.list("Services")) {
+      const auto same = [&service](const line& one) { return one.text("Name") == service.text("Name"); };
+      if (service.text("Where") == "active" && std::ranges::none_of(own, same))
+        lacking.insert(service.text("Name"));
+    }
+  }
+  if (lacking.empty() || !seen.answers(active))
+    return nullptr;
+  return line::parse(
+      msg::json_object()
+          .text("Rule", "service-nowhere")
+          .text("Severity", "error")
+          .text("Node", active.id)
+          .text("Member", active.id)
+          .text("MemberName", active.name)
+          .number("Since", static_cast<std::uint64_t>(seen.now_ms()))
+          .text("What", fmt::format("is active, but lacks services, which therefore run nowhere: {}",
+                                    fmt::join(lacking, ", ")))
+          .text("Remedy", "copy the service files to its host and enable them")
+          .take());
+}
+
 /// `active`: null unless the cluster takes writes.
 std::vector<line_ptr> standing_findings(const model& seen, const member* active) {
   std::map<std::string, line_ptr> once;
@@ -50,6 +85,8 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
   std::vector<line_ptr> out;
   for (const auto& [key, told] : once)
     out.push_back(told);
+  if (auto lacking = active != nullptr ? services_lacking_in_pair(seen, *active) : nullptr)
+    out.push_back(std::move(lacking));
   std::stable_sort(out.begin(), out.end(), [](const line_ptr& a, const line_ptr& b) {
     return gravity(*a) != gravity(*b) ? gravity(*a) > gravity(*b)
                                       : a->text("MemberName") < b->text("MemberName");

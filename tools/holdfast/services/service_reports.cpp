@@ -10,21 +10,23 @@ namespace holdfast::cli {
 
 std::vector<member_services> ask_for_services(context& c) {
   std::vector<member_services> out;
-  const auto ask = [&out](session& server) {
+  const auto ask = [&out](session& server, const std::string& expected_id) {
     const auto health = server.get("system/consensus/health");
+    if (const auto id = text(health, "ConsensusID"); !expected_id.empty() && !id.empty() && id != expected_id)
+      throw failure{"another node responds at " + server.endpoint() + ": see `holdfast status`"};
     out.back().member = out.back().member.empty() ? text(health, "Name") : out.back().member;
     json::field_reader{health}("Services", out.back().services);
   };
   const auto peers = c.server().members();
   if (!peers.IsArray() || peers.Size() <= 1) {
     out.emplace_back();
-    ask(c.server());
+    ask(c.server(), "");
     return out;
   }
   for (const auto& peer : peers.GetArray()) {
     out.emplace_back().member = name_of_member(peer);
     try {
-      ask(*session_with(c, peer, looking_limit));
+      ask(*session_with(c, peer, looking_limit), text(peer, "ConsensusID"));
     } catch (const failure& error) {
       out.back().error = error.what();
     }
