@@ -44,4 +44,5 @@ def on_a_cluster(test):
 
 
 if __name__ == "__main__":
-    main([on_a_cluster(test) for test in (*TESTS, database_and_application)], SystemdServices, " ".join(PACKAGES.values()), __doc__)
+    main([on_a_cluster(test) for test in (*TESTS, database_and_application)], SystemdServices, " ".join([*PACKAGES.values(), "busybox"]),
+         __doc__)

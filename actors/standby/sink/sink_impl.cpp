@@ -6,8 +6,6 @@
 #include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
 
-#include <raft/codec.hpp>
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -21,24 +19,6 @@ constexpr auto sink_news_interval = std::chrono::milliseconds(250);
 constexpr std::uint64_t ticks_between_progress = 20; ///< 5 s
 constexpr std::uint64_t backlog_bytes = std::uint64_t{4} << 20;
 constexpr std::uint64_t whole_percent = 100;
-
-/// The end of what was found, and the configuration that is in effect where replay stands.
-sink_plan::own_log found_log(const msg::recovered_log& found, const msg::log_digest& end) {
-  sink_plan::own_log out;
-  out.last = end.asked_index;
-  out.term = end.last_term;
-  out.chain = end.chain;
-  out.applied = found.applied.value;
-  out.members = raft::encode_config(found.snapshot.members);
-  for (const auto& entry : found.log) {
-    if (entry.index > found.applied)
-      break;
-    if (entry.kind == raft::kind_config && entry.payload)
-      out.members = *entry.payload;
-  }
-  out.only_founded = out.last == 1 && found.log.size() == 1 && found.log.front().kind == raft::kind_config;
-  return out;
-}
 
 } // namespace
 

@@ -397,4 +397,21 @@ void sink_plan::on_lost(const std::string& why) {
   news_.trouble = why;
 }
 
+sink_plan::own_log found_log(const msg::recovered_log& found, const msg::log_digest& end) {
+  sink_plan::own_log out;
+  out.last = end.asked_index;
+  out.term = end.last_term;
+  out.chain = end.chain;
+  out.applied = found.applied.value;
+  out.members = raft::encode_config(found.snapshot.members);
+  for (const auto& entry : found.log) {
+    if (entry.index > found.applied)
+      break;
+    if (entry.kind == raft::kind_config && entry.payload)
+      out.members = *entry.payload;
+  }
+  out.only_founded = out.last == 1 && found.log.size() == 1 && found.log.front().kind == raft::kind_config;
+  return out;
+}
+
 } // namespace holdfast::standby

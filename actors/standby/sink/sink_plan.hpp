@@ -1,6 +1,8 @@
 // What a node that follows does with each frame of the stream. Pure: no clock, no CAF, no Asio. Requirements: SYN-05, SYN-06.
 #pragma once
 
+#include "messages/consensus.hpp"
+#include "messages/log_digest.hpp"
 #include "messages/standby.hpp"
 
 #include <cstdint>
@@ -128,5 +130,8 @@ private:
   std::uint64_t generation_ = 1;
   msg::sink_news news_;
 };
+
+/// The end of what was found, and the configuration that is in effect where replay stands.
+[[nodiscard]] sink_plan::own_log found_log(const msg::recovered_log& found, const msg::log_digest& end);
 
 } // namespace holdfast::standby
