@@ -158,10 +158,33 @@ TEST_CASE("configurations: reloads never displace the last version that started"
   }
 }
 
-TEST_CASE("configurations: the newest comes first after a restore has set the revisions back") {
+TEST_CASE("configurations: the newest comes first in a cluster with lower revisions") {
   config_history history({version_at(900), {version_at(900, true)}}, "900", false, 3s);
   history.offer(version_at(5));
   CHECK(starts_until(history, [](const auto&, int) { return true; }) == "5");
+}
+
+TEST_CASE("configurations: a version from after the restored point does not return") {
+  auto later = version_at(900, true);
+  later.proven_here = true;
+  for (const bool every_member : {false, true}) {
+    config_history history({later, {later}, "0"}, "900", every_member, 1s);
+    history.ran();
+    history.follow_timeline("1");
+    CHECK_FALSE(history.news());
+    history.learn({version_at(2, true)}, "");
+    history.offer(version_at(950));
+    CHECK(starts_until(history, [](const auto& version, int) { return version != "950"; }) == "9509502");
+  }
+}
+
+TEST_CASE("configurations: a fallback that 0.3.0 has left is shared, and sealed") {
+  const auto inherited = version_of_unknown_origin("old");
+  config_history history({inherited, {inherited}}, "old", false, 1s);
+  history.offer(version_at(7));
+  CHECK(starts_until(history, [](const auto& version, int) { return version == "old"; }) == "77old");
+  const auto news = history.news().value_or(history_news());
+  CHECK((news.good.directory == "old" && news.good.sealed && news.rejected_id == "7-1"));
 }
 
 TEST_CASE("configurations: a cut or altered copy is refused") {

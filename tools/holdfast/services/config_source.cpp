@@ -14,6 +14,8 @@ namespace {
 config_set config_of_keys(const value& page, const std::string& prefix) {
   config_set out;
   out.read_at = number(page, "Revision");
+  const auto cursor = text(page, "Cursor");
+  out.timeline = cursor.substr(cursor.find('-') + 1);
   for (const auto& one : json::array_at(page, "Keys")) {
     const auto key = text(one, "Key");
     const auto content = net::from_base64(json::text_at(one, "Value"));

@@ -10,8 +10,9 @@ struct config_set {
   std::vector<std::string> secrets;         ///< the sealed ones among them
   std::uint64_t revision = 0;               ///< of the newest file
   std::uint64_t read_at = 0;                ///< the revision of the store
-  std::string defect;                       ///< why the set is unusable
-  std::string warning;                      ///< what was left out
+  std::string timeline; ///< of the store; it changes when a restore sets the revisions back
+  std::string defect;   ///< why the set is unusable
+  std::string warning;  ///< what was left out
 };
 
 /// Blocks for up to half a second. Returns nothing if the set has not changed since the last call, unless `always` is set.

@@ -1,6 +1,7 @@
 #include "tools/holdfast/services/service_supervisor.hpp"
 
 #include "tools/holdfast/services/config/config_delivery.hpp"
+#include "tools/holdfast/services/dhcp/addresses.hpp"
 #include "tools/holdfast/services/lease_sync.hpp"
 #include "tools/holdfast/services/locks/cluster_lock.hpp"
 #include "tools/holdfast/services/restart_rules.hpp"
@@ -22,6 +23,8 @@ constexpr std::chrono::milliseconds supervisor_tick{100};
 constexpr std::chrono::seconds settling_time{1};
 /// How long the runner may be unable to start its program before the service counts as failing.
 constexpr std::chrono::seconds start_patience{15};
+/// How long a new runner waits for the cluster's configuration before it uses the files on this host, which may be outdated.
+constexpr std::chrono::seconds first_read_patience{2};
 
 enum class run_end : std::uint8_t { failed, new_config, role_lost, terminated };
 
@@ -86,6 +89,8 @@ private:
   }
 
   void step() {
+    if (!config_.up_to_date() && boot_now() - created_at_ < first_read_patience)
+      return std::this_thread::sleep_for(supervisor_tick / 10);
     const bool live = std::exchange(stopped_for_config_, false);
     if (config_.change_pending() && config_.activate(live)) {
       new_start_ = new_start_ || !config_.history().all_have_failed();
@@ -98,6 +103,8 @@ private:
       return stay_passive();
     if (!may_start())
       return std::this_thread::sleep_for(supervisor_tick);
+    if (definition_.dnsmasq && !definition_.dnsmasq->listen.empty())
+      require_one_local(definition_.dnsmasq->listen);
     auto command = service_.command(definition_.run, service_.config_link());
     if (!definition_.active_only || lock_.try_acquire(5 * supervisor_tick))
       run_program(std::move(command));
@@ -260,6 +267,7 @@ private:
   bool stopped_for_config_ = false;
   bool waiting_ = false;
   bool blocked_ = false; ///< the last step failed before the program started
+  boot_time created_at_ = boot_now();
   boot_time unblocked_at_ = boot_now();
   std::uint64_t token_elsewhere_ = 0;
   boot_time token_seen_at_{0};

@@ -48,6 +48,8 @@ public:
 
   /// Stages the archived versions that are not among `present`. False if nothing has changed since the last call.
   bool fetch(const std::set<std::string>& present);
+  /// Makes the next fetch() read everything.
+  void forget() { fetched_.clear(); }
   /// Those that this host can use.
   [[nodiscard]] version_list versions() const;
   [[nodiscard]] const std::string& rejected_id() const { return index_.rejected_id; }

@@ -34,6 +34,10 @@ bool config_delivery::usable() const {
   return !service_.definition.has_config() || !directories_.linked().empty();
 }
 
+bool config_delivery::up_to_date() const {
+  return up_to_date_ || !service_.definition.has_config();
+}
+
 bool config_delivery::change_pending() const {
   const auto wanted = history().wanted();
   return wanted && wanted->directory != directories_.linked();
@@ -77,6 +81,14 @@ void config_delivery::deliver(const config_set& set) {
   });
 }
 
+void config_delivery::follow_timeline(const std::string& timeline) {
+  if (timeline == history().stored().timeline)
+    return;
+  state_.update([&timeline](shared_state& state) { state.history.follow_timeline(timeline); });
+  archive_.forget();
+  fetch_archive_at_ = {};
+}
+
 void config_delivery::exchange_with_cluster() {
   const auto before = history();
   const auto& news = before.news();
@@ -111,9 +123,13 @@ std::chrono::nanoseconds config_delivery::poll() {
   constexpr std::chrono::milliseconds pause{50};
   try {
     save_and_prune();
-    exchange_with_cluster();
-    if (const auto set = source_(client_, boot_now() >= reread_at_))
+    const auto set = source_(client_, boot_now() >= reread_at_);
+    if (set)
+      follow_timeline(set->timeline);
+    exchange_with_cluster(); // first, so that a rejected set finds a fallback
+    if (set)
       deliver(*set);
+    up_to_date_ = true;
     return pause;
   } catch (const cluster_unavailable& error) {
     if (!usable())
@@ -155,6 +171,10 @@ bool config_delivery::activate(bool live) {
       return conclude(state, fmt::format("cannot be activated: {}", error.what()));
     }
     linked = true;
+    // A newer version is reported once it has run. An older one replaces files that have not worked.
+    service_.status.update([revision = wanted->revision](auto& status) {
+      status.config_revision = std::min(status.config_revision, revision);
+    });
     state.history.use(*wanted, live);
     state.current_ran = service_.definition.dnsmasq.has_value();
     conclude_if_in_use(state);

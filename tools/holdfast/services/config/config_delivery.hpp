@@ -13,6 +13,8 @@ public:
 
   /// There is a version that the program can start with.
   [[nodiscard]] bool usable() const;
+  /// The cluster's keys have been read since the runner started.
+  [[nodiscard]] bool up_to_date() const;
   /// The program should have another version than the linked one.
   [[nodiscard]] bool change_pending() const;
   [[nodiscard]] bool needs_restart() const;
@@ -42,6 +44,7 @@ private:
 
   std::chrono::nanoseconds poll();
   void deliver(const config_set& set);
+  void follow_timeline(const std::string& timeline);
   void exchange_with_cluster();
   void save_and_prune();
   /// Call these two while holding `state_`.
@@ -51,6 +54,7 @@ private:
   service_context& service_;
   config_directories directories_;
   synchronized_value<shared_state> state_;
+  std::atomic<bool> up_to_date_ = false;
 
   // Of the thread.
   member_client client_;

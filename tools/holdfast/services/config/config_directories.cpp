@@ -117,9 +117,8 @@ stored_history config_directories::load_history() const {
     out.newest.reset();
   if (const auto current = linked(); !saved && !current.empty()) {
     const auto previous = linked("previous");
-    out.newest.emplace().directory = current;
-    if (out.good.empty())
-      out.good.emplace_back().directory = previous.empty() ? current : previous;
+    out.newest = version_of_unknown_origin(current);
+    out.good = {version_of_unknown_origin(previous.empty() ? current : previous)};
   }
   return out;
 }

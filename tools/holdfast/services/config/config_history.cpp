@@ -21,7 +21,7 @@ void insert_version(version_list& list, config_version added) {
     list.erase(same);
     if (other.read_at > added.read_at)
       std::swap(other, added);
-    added.sealed = added.sealed || other.sealed;
+    added.sealed = added.sealed || (other.sealed && other.revision != 0);
     added.proven = added.proven || other.proven;
     added.proven_here = added.proven_here || other.proven_here;
     added.shared = added.shared || other.shared;
@@ -32,6 +32,10 @@ void insert_version(version_list& list, config_version added) {
 }
 
 } // namespace
+
+config_version version_of_unknown_origin(std::string directory) {
+  return {.directory = std::move(directory), .id = "0-0", .sealed = true};
+}
 
 version_list with_version(version_list list, const config_version& added, bool keeps_own) {
   insert_version(list, added);
@@ -70,8 +74,25 @@ version_list config_history::candidates() const {
   return out;
 }
 
+void config_history::follow_timeline(const std::string& timeline) {
+  const auto before = std::exchange(stored_.timeline, timeline);
+  if (before.empty() || before == timeline)
+    return;
+  const auto forget_origin = [](config_version& one) {
+    one = version_of_unknown_origin(one.directory);
+    one.shared = true; // so that it is dropped unless the restored list has it
+  };
+  std::ranges::for_each(stored_.good, forget_origin);
+  if (current_)
+    forget_origin(*current_);
+  stored_.newest.reset();
+  news_.reset();
+  rejected_.clear();
+  idle();
+}
+
 void config_history::offer(const config_version& newest) {
-  // A restore sets the revisions back.
+  // The revisions of another cluster, which this host has left, may be higher.
   for (auto& one : stored_.good)
     one.read_at = std::min(one.read_at, newest.read_at - (one.directory == newest.directory ? 0 : 1));
   if (!stored_.newest || stored_.newest->directory != newest.directory) {

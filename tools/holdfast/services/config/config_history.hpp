@@ -29,6 +29,10 @@ struct config_version {
   }
 };
 
+/// Files that the store's history does not account for: 0.3.0 delivered them, or they were pushed after a restored point. They
+/// are older than any other version, and may hold secrets.
+[[nodiscard]] config_version version_of_unknown_origin(std::string directory);
+
 /// Versions that have run, the newest first.
 using version_list = std::vector<config_version>;
 
@@ -40,9 +44,12 @@ using version_list = std::vector<config_version>;
 struct stored_history {
   std::optional<config_version> newest; ///< that the validator has accepted
   version_list good;
+  std::string timeline{}; ///< to which the revisions belong; empty: not known
 
   bool operator==(const stored_history&) const = default;
-  static void fields(auto& self, auto&& map) { map("Newest", self.newest, "Good", self.good); }
+  static void fields(auto& self, auto&& map) {
+    map("Newest", self.newest, "Good", self.good, "Timeline", self.timeline);
+  }
 };
 
 /// What the other members should learn.
@@ -62,6 +69,8 @@ public:
   /// `every_member`: all run the service, so each can judge a version for its own host.
   config_history(stored_history stored, const std::string& linked, bool every_member, time start_timeout);
 
+  /// After a restore, this host's versions remain only as a last resort, until learn() replaces them.
+  void follow_timeline(const std::string& timeline);
   void offer(const config_version& newest);
   /// `rejected_id`: a version that has failed on another member.
   void learn(const version_list& shared, std::string rejected_id);

@@ -2,10 +2,13 @@
 
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/ip_text.hpp"
+#include "util/unique_fd.hpp"
 #include "util/values.hpp"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 
@@ -29,6 +32,20 @@ std::uint32_t require_ipv4(std::string_view address) {
 std::string dotted(std::uint32_t address) {
   return fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
                      address & 255U);
+}
+
+void require_one_local(const std::vector<std::string>& addresses) {
+  for (const auto& address : addresses) {
+    const net::unique_fd probe(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    sockaddr_in local{};
+    local.sin_family = AF_INET;
+    local.sin_addr.s_addr = htonl(require_ipv4(address));
+    if (::bind(probe.get(), reinterpret_cast<const sockaddr*>(&local), sizeof local) == 0 ||
+        errno != EADDRNOTAVAIL)
+      return;
+  }
+  throw failure{fmt::format("this host has none of the addresses in `listen` ({}): correct the service file",
+                            fmt::join(addresses, ", "))};
 }
 
 std::string canonical_mac(std::string_view token) {

@@ -12,6 +12,8 @@ namespace holdfast::cli {
 /// Throws failure.
 [[nodiscard]] std::uint32_t require_ipv4(std::string_view address);
 [[nodiscard]] std::string dotted(std::uint32_t address);
+/// Throws failure unless this host has one of the addresses. dnsmasq would wait for them silently.
+void require_one_local(const std::vector<std::string>& addresses);
 /// Lower case with colons; empty if it is not an Ethernet address.
 [[nodiscard]] std::string canonical_mac(std::string_view token);
 
