@@ -252,6 +252,13 @@ def boot_files(lab):
     expect(f"no boot file for subnet net{LAN}: set `boot`" in lab.warning(), lab.warning())
 
 
+def wrong_listen_address(lab):
+    lab.subnet(LAN)
+    lab.server.define("dhcp", where="active", dnsmasq={"listen": [f"{LAN}.201"]})
+    wait_for(lambda: "none of the addresses in `listen`" in lab.server.service("dhcp").get("Error", ""), 20, "the error")
+    lab.start(listen=[f"{LAN}.201", f"{LAN}.11"])
+
+
 def main():
     def on_empty_cluster(test):
         def run(lab):
@@ -263,8 +270,8 @@ def main():
     for program in ("dnsmasq", "ss"):
         need_program(program)
     with service_site(*sys.argv[1:3], count=1) as site:
-        run_tests([on_empty_cluster(test) for test in (neighbor, notations, two_subnets, client_ids, boot_files)], Lab(site),
-                  chosen=sys.argv[3:])
+        tests = (neighbor, notations, two_subnets, client_ids, boot_files, wrong_listen_address)
+        run_tests([on_empty_cluster(test) for test in tests], Lab(site), chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

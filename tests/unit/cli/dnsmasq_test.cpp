@@ -35,6 +35,15 @@ TEST_CASE("dnsmasq: stored text never becomes a directive") {
   }
 }
 
+TEST_CASE("dnsmasq: a reservation of the server's address is named as left out") {
+  const auto subnets =
+      parse_json(R"([{"Enabled":true,"Subnet":"10.0.0.0/24","OnlyReservations":true}])", "subnets");
+  const auto reservations =
+      parse_json(R"([{"Addr":"10.0.0.9","Token":"02:00:00:00:00:0a"}])", "reservations");
+  CHECK(render_dnsmasq(subnets, reservations, listening(), {})
+            .warning.starts_with("left out: reservation 10.0.0.9"));
+}
+
 TEST_CASE("dnsmasq: a malformed search list is refused") {
   for (const std::string bytes :
        {"192,0", "1,97,192,0", "1,97,0,192,9", "1,97,0,192", "1,97", "1,10,0", "1,46,0"}) {

@@ -165,6 +165,8 @@ private:
     const auto* home = find_network(networks_, address);
     if (mac.empty() || home == nullptr)
       throw failure{mac.empty() ? "its Token is not a MAC address" : "it is in no subnet"};
+    if (std::ranges::count(wanted_.listen, std::optional(address), parse_ipv4) > 0)
+      throw failure{"the DHCP server itself has this address"};
     const auto& subnet = *home->subnet;
     if (const auto [entry, added] = reserved_.try_emplace(std::pair(mac, home->address), address); !added)
       throw failure{fmt::format("{} has the same MAC address", dotted(entry->second))};

@@ -54,11 +54,13 @@ void service_context::log(const std::string& line) const {
 }
 
 void service_context::report(std::string msg::service_status::*field, const std::string& message) {
-  const auto shown = printable(message.substr(0, 2000));
+  constexpr std::size_t longest = 2000;
+  const auto shown = printable(message.substr(0, longest)) +
+                     (message.size() > longest ? "... (the runner's log has more)" : "");
   bool changed = false;
   status.update([&](auto& current) { changed = std::exchange(current.*field, shown) != shown; });
   if (changed && !shown.empty())
-    log(shown);
+    log(message.substr(0, 16 * longest));
 }
 
 void make_directory(const std::filesystem::path& path, uid_t owner, gid_t group, mode_t mode) {
