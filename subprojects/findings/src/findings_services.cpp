@@ -55,19 +55,18 @@ void examine_active_services(const examined_member& active, const std::vector<ex
   const auto& listed = active.health.consensus.services;
   const bool has_list = lists_services(active) || active.own_view;
   std::set<std::string> lacking;
-  unsigned most = 0;
+  bool another_has_more = false;
   for (const auto& member : all) {
+    // A runner that has not reported yet, or is of an earlier release, counts only as defined.
     if (const auto counts = service_counts_of(member, all); counts && !member.observer)
-      most = std::max<unsigned>(most, counts->single);
+      another_has_more = another_has_more || (counts->single > own->single && counts->defined > own->defined);
     for (const auto& one : member.health.consensus.services) {
       if (has_list && !member.observer && one.where == "active" &&
           std::ranges::count(listed, one.name, &msg::service_status::name) == 0)
         lacking.insert(one.name);
     }
   }
-  // A runner that has not reported yet, or is of an earlier release, does not say where its service runs.
-  const bool unsure = has_list && std::ranges::count(listed, "", &msg::service_status::where) > 0;
-  if (!lacking.empty() || (own->single < most && !unsure))
+  if (!lacking.empty() || another_has_more)
     out.push_back(
         {"service-nowhere", severity::error, active.id,
          "is active, but lacks services, which therefore run nowhere" +
@@ -115,12 +114,14 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         out.push_back({rule, how, member.id, fmt::format("{}{}", start, fmt::join(items, "; ")), remedy});
     };
     add("service-fails", severity::error, "", failures,
-        "see `journalctl -u holdfast-run@NAME` on its host; the active role moves to a member whose services "
-        "work");
+        "see `journalctl -u holdfast-run@NAME` on its host; a cluster moves the active role to a member "
+        "whose "
+        "services work, and a pair does not");
     add("service-config", severity::warning, "", rejections,
-        "correct the configuration; until then the last good one stays in use");
+        "correct the configuration; if it was rejected as a whole, the last good one stays in use");
     add("service-down", severity::error, "", waiting,
-        "`holdfast kv get locks/NAME` shows who holds its lock");
+        "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
+        "locks/NAME` shows the holder");
     if (!member.observer && lists_services(member))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
           "copy the service file to its host and run `systemctl enable --now holdfast-run@NAME` there");

@@ -37,15 +37,14 @@ bool is_superseded(const model& seen, const member& reporter, const line& findin
           std::ranges::any_of(or_empty(subject->node).list("Unresponsive"), sends_digests));
 }
 
-/// The nodes of a pair exchange no digests, so only a client of both can find `service-nowhere`. Null: no finding.
-line_ptr services_lacking_in_pair(const model& seen, const member& active) {
+/// Members know only the number of each other's services, and the nodes of a pair not even that. Null: no finding.
+line_ptr lacking_services(const model& seen, const member& active, const line& reported) {
   const auto& own = or_empty(active.node).list("Services");
   std::set<std::string> lacking;
   for (const auto& other : seen.members()) {
-    const auto& node = or_empty(other.node);
-    if (!seen.answers(other) || other.observer || node.whole("Voters") != 0)
+    if (!seen.answers(other) || other.observer)
       continue;
-    for (const auto& service : node.list("Services")) {
+    for (const auto& service : or_empty(other.node).list("Services")) {
       const auto same = [&service](const line& one) { return one.text("Name") == service.text("Name"); };
       if (service.text("Where") == "active" && std::ranges::none_of(own, same))
         lacking.insert(service.text("Name"));
@@ -53,6 +52,7 @@ line_ptr services_lacking_in_pair(const model& seen, const member& active) {
   }
   if (lacking.empty() || !seen.answers(active))
     return nullptr;
+  const auto since = reported.whole("Since") != 0 ? reported.whole("Since") : seen.now_ms();
   return line::parse(
       msg::json_object()
           .text("Rule", "service-nowhere")
@@ -60,10 +60,10 @@ line_ptr services_lacking_in_pair(const model& seen, const member& active) {
           .text("Node", active.id)
           .text("Member", active.id)
           .text("MemberName", active.name)
-          .number("Since", static_cast<std::uint64_t>(seen.now_ms()))
+          .number("Since", static_cast<std::uint64_t>(since))
           .text("What", fmt::format("is active, but lacks services, which therefore run nowhere: {}",
                                     fmt::join(lacking, ", ")))
-          .text("Remedy", "copy the service files to its host and enable them")
+          .text("Remedy", "copy the service files to its host and enable them, or move the active role")
           .take());
 }
 
@@ -82,11 +82,15 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
         known = told;
     }
   }
+  if (active != nullptr) {
+    const auto key = "service-nowhere " + active->id;
+    const line_ptr reported = once.contains(key) ? once[key] : nullptr;
+    if (auto named = lacking_services(seen, *active, or_empty(reported)))
+      once[key] = std::move(named);
+  }
   std::vector<line_ptr> out;
   for (const auto& [key, told] : once)
     out.push_back(told);
-  if (auto lacking = active != nullptr ? services_lacking_in_pair(seen, *active) : nullptr)
-    out.push_back(std::move(lacking));
   std::stable_sort(out.begin(), out.end(), [](const line_ptr& a, const line_ptr& b) {
     return gravity(*a) != gravity(*b) ? gravity(*a) > gravity(*b)
                                       : a->text("MemberName") < b->text("MemberName");
