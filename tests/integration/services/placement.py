@@ -139,6 +139,7 @@ def in_a_pair(site):
     for server in site.servers:
         wait_running(server, "app", "good")
         wait_for(lambda s=server: "app: running on server-1, server-2" in s.run("status").stdout, 20, "both in status", step=0.3)
+    expect(standby.ask("lock -n free -- echo ran") == "ran", "a lock on the standby's host")
     standby.runners["app"].terminate()
     shutil.rmtree(standby.system / "var/lib/holdfast-run/app")
     (standby.system / "run/holdfast-run/app/work/starts").unlink()

@@ -75,13 +75,32 @@ void member_client::refresh_members() {
       now + (members_.size() < 3 ? std::chrono::seconds(2) : member_refresh); // a cluster may be forming
 }
 
+reply member_client::call_active(const request& what) {
+  auto response = session_->call_any(what);
+  const auto is_from_standby = [&response] {
+    return response.status == http_status::service_unavailable &&
+           response.body.find("Not serving here") != std::string::npos;
+  };
+  if (!is_from_standby() || what.one_node.value_or(false))
+    return response;
+  refresh_members();
+  const auto refused_by = session_->endpoint();
+  for (const auto& member : members_) {
+    if (member == refused_by || !is_from_standby())
+      continue;
+    session_->turn_to(member);
+    response = session_->call_any(what);
+  }
+  return response;
+}
+
 reply member_client::call(const request& what, std::initializer_list<unsigned> expected) {
   reply response;
   try {
     // A new session learns the members from its endpoint, so new credentials are best taken up before that fails.
     if (std::exchange(failed_, true) || std::chrono::steady_clock::now() >= refresh_at_)
       connect();
-    response = session_->call_any(what);
+    response = call_active(what);
     if (response.status == http_status::forbidden &&
         response.body.find("Invalid token") != std::string::npos) {
       check_login_allowed();
@@ -102,7 +121,7 @@ reply member_client::call(const request& what, std::initializer_list<unsigned> e
   }
   if (response.status != http_status::service_unavailable && response.status != http_status::gateway_timeout)
     throw error_answer{response};
-  refresh_members(); // the standby of a pair serves nothing, but names the active node
+  refresh_members();
   if (!members_.empty())
     session_->turn_to(members_[next_member_++ % members_.size()]);
   throw cluster_unavailable{error_text(response)};

@@ -41,6 +41,8 @@ public:
 private:
   void connect();
   void refresh_members();
+  /// The standby of a pair forwards nothing, so its refusal is followed by a request to the other nodes.
+  [[nodiscard]] reply call_active(const request& what);
   void check_login_allowed() const;
   void note_login(const session& attempt);
 
