@@ -105,6 +105,33 @@ def stops_all_processes(locks):
     expect((locks.folder / "saved").exists() and not (locks.folder / "next").exists(), "the inner program got no time")
 
 
+def lets_background_work_finish(locks):
+    done = locks.run("job --ttl 1h", "bash", "-c", "exec > >(sleep 0.1; cat >copied); echo whole")
+    expect((locks.folder / "copied").read_text() == "whole\n" and not done.stderr, done)
+    expect_exit(locks.run("job --ttl 1h", "sh", "-c", "sleep 1000 & exit 3"), 3, "in the background")
+
+
+def passes_signals_once(locks):
+    """SIGTERM goes to the process group, and then SIGUSR1 to `holdfast` alone, which forwards them in this order."""
+    counter = ("import signal as s; both = {s.SIGUSR1, s.SIGTERM}; s.pthread_sigmask(s.SIG_BLOCK, both); print(flush=True)\n"
+               "while s.sigwait(both) == s.SIGTERM: print('got', flush=True)\n"
+               "print(*s.sigpending(), end='')")
+    with subprocess.Popen([locks.cli.binary, "lock", "job", "--ttl", "1h", "--", sys.executable, "-c", counter], start_new_session=True,
+                          **locks.options()) as holder:
+        holder.stdout.readline()
+        os.kill(holder.pid, signal.SIGSTOP)  # so that a forwarded copy cannot merge with the pending signal
+        os.killpg(holder.pid, signal.SIGTERM)
+        first = holder.stdout.readline()
+        os.kill(holder.pid, signal.SIGCONT)
+        wait_for(lambda: "ShdPnd:\t" + "0" * 16 in pathlib.Path(f"/proc/{holder.pid}/status").read_text(), 10, "the signal to be taken")
+        holder.send_signal(signal.SIGUSR1)
+        expect(first == "got\n" and not holder.stdout.readline(), "the signal came twice")
+    show = f"{locks.cli.binary} lock job --ttl 1h -- grep SigIgn /proc/self/status; grep SigIgn /proc/self/status"
+    for trap in ("", "trap '' PIPE HUP; "):
+        inside, outside = subprocess.run(["sh", "-c", trap + show], timeout=DEADLINE, **locks.options()).stdout.splitlines()
+        expect(inside == outside, f"{inside} inside, {outside} outside")
+
+
 def ends_a_shell_loop(locks):
     job = "[ -e looped ] || { touch looped; exec sleep 200; }"
     loop = f"for round in 1 2; do {locks.cli.binary} lock loop --ttl 1m -- sh -c '{job}'; done"
@@ -124,6 +151,9 @@ def waits_for_the_daemon(locks):
     node = locks.cluster.workplace.node("alone").start()
     options = {**locks.options(), "env": locks.cli.variables(node)}
     node.terminate()
+    for limit in ("-n", "-w1"):
+        done = subprocess.run([locks.cli.binary, "lock", limit, "early", "--", "true"], timeout=DEADLINE, **options)
+        expect_exit(done, 1, "cannot reach")
     with subprocess.Popen([locks.cli.binary, "lock", "early", "--timeout", "1h", "--", "sh", "-c", "exit 4"], **options) as waiter:
         expect("waiting for lock" in waiter.stderr.readline(), "it did not wait")
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -175,8 +205,9 @@ def survives_a_failover(locks):
 def main():
     need_root()
     with Workplace(sys.argv[1]) as place:
-        run_tests([passes_everything_on, excludes_others, serves_in_order, stops_all_processes, ends_a_shell_loop, waits_for_the_daemon,
-                   fence_holds, needs_no_root, survives_a_failover], Locks(place), chosen=sys.argv[3:])
+        run_tests([passes_everything_on, excludes_others, serves_in_order, stops_all_processes, lets_background_work_finish,
+                   passes_signals_once, ends_a_shell_loop, waits_for_the_daemon, fence_holds, needs_no_root, survives_a_failover],
+                  Locks(place), chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

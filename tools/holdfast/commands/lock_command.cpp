@@ -17,7 +17,8 @@ namespace holdfast::cli {
 namespace {
 
 constexpr std::chrono::minutes first_contact_limit{1};
-/// For processes that the command has left in the background.
+/// For processes that the command has left in the background, such as the reader in `exec > >(tee log)`.
+constexpr std::chrono::seconds background_finish{1};
 constexpr std::chrono::seconds longest_background_stop{5};
 
 struct lock_arguments {
@@ -33,6 +34,7 @@ struct lock_arguments {
 fence_options inherit_from_caller(const std::vector<std::string>& command) {
   fence_options out;
   out.arguments = command;
+  out.ignores_sigpipe = inherited_ignored_sigpipe();
   for (char** variable = environ; *variable != nullptr; ++variable)
     out.environment.emplace_back(*variable);
   std::error_code ignored;
@@ -62,6 +64,7 @@ bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
       die_of_signal(number);
     }
     std::string reason;
+    bool responded = true;
     try {
       if (lock.try_acquire_in_turn(std::clamp(std::chrono::ceil<milliseconds>(deadline - boot_now()),
                                               milliseconds(0), milliseconds(500))))
@@ -70,12 +73,13 @@ bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
                     true); // to leave the queue; not during a password prompt
       reason = "it is held by " + lock.holder();
     } catch (const cluster_unavailable& error) {
-      if (lock.holder().empty() && (error.refused || boot_now() >= contact_by))
-        throw; // the cluster has never responded
+      responded = !lock.holder().empty();
+      if (!responded && (error.refused || boot_now() >= contact_by))
+        throw;
       reason = error.what();
-      std::this_thread::sleep_for(milliseconds(lock.holder().empty() ? 500 : 100));
+      std::this_thread::sleep_for(milliseconds(responded ? 100 : 500));
     }
-    const bool late = boot_now() >= deadline;
+    const bool late = responded && boot_now() >= deadline; // an outage must not look like a lock that is held
     if (late || std::exchange(told, reason) != reason)
       c.config.person.tell(fmt::format(
           "{} lock {}: {}", late ? "Error: timed out waiting for" : "waiting for", given.name, reason));
@@ -89,6 +93,7 @@ bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
 int run_under_lock(context& c, const lock_arguments& given) {
   auto options = inherit_from_caller(given.command);
   const auto ttl = parse_lock_ttl(given.ttl);
+  options.finish_time = background_finish;
   options.stop_time = std::min<std::chrono::milliseconds>(ttl / 4, longest_background_stop);
   cluster_lock lock({c.config, c.make_transport}, given.name, ttl);
   if (!acquire_lock(c, lock, given))

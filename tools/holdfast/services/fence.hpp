@@ -40,8 +40,11 @@ struct fence_options {
   boot_time deadline{0};                  ///< 0: none
   std::chrono::nanoseconds grace{0};      ///< the stop signal comes this long before the deadline
   int stop_signal = SIGTERM;
-  std::chrono::nanoseconds stop_time{
-      0}; ///< that the other processes get after the first has exited by itself
+  /// After the first process has exited by itself, the others get `finish_time`, then the stop signal and `stop_time`.
+  std::chrono::nanoseconds finish_time{0};
+  std::chrono::nanoseconds stop_time{0};
+  bool ignores_sigpipe =
+      false; ///< the caller's own disposition says nothing, because the CLI always ignores it
   std::vector<std::string> writable_paths; ///< that lose their read-only flag, for this program alone
   /// The fence of a running program, whose PID namespace this one joins and ends with. 0: it gets its own.
   pid_t joins = 0;

@@ -30,11 +30,15 @@ constexpr unsigned capability_bits = 64;
 /// The value of SIGRTMIN from the fence to init. Any other value is a signal for the first process.
 constexpr int stop_all = 0;
 
-[[noreturn]] void exit_with_error(int status, const char* action, const char* object = "") {
-  for (const char* part : {"Error: cannot ", action, object, ": ", ::strerrordesc_np(errno), "\n"}) {
+void write_error(std::initializer_list<const char*> parts) {
+  for (const char* part : parts) {
     if (::write(STDERR_FILENO, part, std::strlen(part)) < 0)
       break;
   }
+}
+
+[[noreturn]] void exit_with_error(int status, const char* action, const char* object = "") {
+  write_error({"Error: cannot ", action, object, ": ", ::strerrordesc_np(errno), "\n"});
   ::_exit(status);
 }
 
@@ -147,7 +151,8 @@ void set_next_pid(pid_t next) {
              "enter the working directory");
   for (int number = 1; number < NSIG; ++number) {
     // A command keeps what nohup has set. A service must not, because a shell cannot trap a signal that it inherits as ignored.
-    if (std::signal(number, SIG_DFL) == SIG_IGN && number != SIGPIPE && !launch.options.account)
+    if (std::signal(number, SIG_DFL) == SIG_IGN && !launch.options.account &&
+        (number != SIGPIPE || launch.options.ignores_sigpipe))
       static_cast<void>(std::signal(number, SIG_IGN));
   }
   sigset_t none;
@@ -157,43 +162,81 @@ void set_next_pid(pid_t next) {
   exit_with_error(errno == ENOENT ? 127 : 126, "run ", launch.arguments[0]);
 }
 
-/// Init's loop. Its exit kills the processes that remain.
-[[noreturn]] void reap_until_exit(const fence_options& options, pid_t program) {
-  sigset_t all;
-  ::sigfillset(&all);
-  bool stopping = false;
-  std::optional<int> result;
-  std::optional<boot_time>
-      leave_at; ///< only if the program has exited by itself; a stop is timed by the caller
-  const auto stop = [&] {
-    if (!std::exchange(stopping, true) && ::kill(-1, options.stop_signal) == 0)
-      ::kill(-1, SIGCONT);
-  };
-  for (;;) {
-    siginfo_t info{};
-    const auto left = to_timespec(std::max(leave_at.value_or(boot_time(0)) - boot_now(), boot_time(0)));
-    // Only the fence queues signals. Those for the whole process group reach the program by themselves.
-    if (::sigtimedwait(&all, &info, leave_at ? &left : nullptr) == SIGRTMIN && info.si_code == SI_QUEUE) {
-      if (info.si_value.sival_int == stop_all)
-        stop();
-      else if (!result)
-        ::kill(program, info.si_value.sival_int);
+/// PID 1 of the namespace. Its exit kills the processes that remain.
+class init_process {
+public:
+  init_process(const fence_options& options, pid_t program) : options_(options), program_(program) {}
+
+  [[noreturn]] void run() {
+    for (;;) {
+      await_signal();
+      const bool alone = reap();
+      if (!result_)
+        continue;
+      if (alone || (leave_at_ && boot_now() >= *leave_at_))
+        ::_exit(*result_);
+      if (stopping_ || boot_now() < stop_at_)
+        continue;
+      if (stop_at_.count() != 0)
+        write_error({"warning: stopping the processes that the command has left in the background\n"});
+      leave_at_ = boot_now() + options_.stop_time;
+      stop();
     }
+  }
+
+private:
+  void await_signal() {
+    sigset_t all;
+    ::sigfillset(&all);
+    const auto until = result_ && !stopping_ ? std::optional(stop_at_) : leave_at_;
+    const auto left = to_timespec(std::max(until.value_or(boot_time(0)) - boot_now(), boot_time(0)));
+    siginfo_t info{};
+    const int number = ::sigtimedwait(&all, &info, until ? &left : nullptr);
+    if (number == SIGRTMIN && info.si_code == SI_QUEUE) // only the fence queues signals
+      obey(info.si_value.sival_int);
+    else if (number > 0 && (info.si_code == SI_USER || number == SIGHUP))
+      group_signal_at_.at(static_cast<std::size_t>(number)) = boot_now();
+  }
+
+  void obey(int number) {
+    if (number == stop_all)
+      return stop();
+    // A signal for the whole process group has reached the program already, and the caller forwards it too.
+    const auto received = std::exchange(group_signal_at_.at(static_cast<std::size_t>(number)), boot_time(0));
+    const bool duplicate = boot_now() - received < forwarded_within && ::getpgid(program_) == ::getpgid(0);
+    if (!result_ && !duplicate)
+      ::kill(program_, number);
+  }
+
+  /// True if no child is left.
+  bool reap() {
     int status = 0;
     pid_t ended = 0;
     while ((ended = ::waitpid(-1, &status, WNOHANG)) > 0) {
-      if (ended == program && !result)
-        result = shell_status(status);
+      if (ended != program_ || result_)
+        continue;
+      result_ = shell_status(status);
+      if (WIFEXITED(status) && options_.finish_time.count() != 0)
+        stop_at_ = boot_now() + options_.finish_time;
     }
-    if (!result)
-      continue;
-    if (!stopping)
-      leave_at = boot_now() + options.stop_time;
-    if (ended < 0 || (leave_at && boot_now() >= *leave_at))
-      ::_exit(*result);
-    stop();
+    return ended < 0;
   }
-}
+
+  void stop() {
+    if (!std::exchange(stopping_, true) && ::kill(-1, options_.stop_signal) == 0)
+      ::kill(-1, SIGCONT);
+  }
+
+  static constexpr std::chrono::seconds forwarded_within{1};
+
+  const fence_options& options_;
+  pid_t program_;
+  bool stopping_ = false;
+  std::optional<int> result_;
+  boot_time stop_at_{0};              ///< for the other processes, once there is a result; 0: at once
+  std::optional<boot_time> leave_at_; ///< only if the program has exited by itself; the caller times a stop
+  std::array<boot_time, NSIG> group_signal_at_{};
+};
 
 [[noreturn]] void become_init(const fence_launch& launch, int fence_pidfd, pid_t fence_pid) {
   check_call(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0, "set the parent-death signal");
@@ -210,7 +253,7 @@ void set_next_pid(pid_t next) {
   check_call(program >= 0, "fork");
   if (program == 0)
     become_program(launch);
-  reap_until_exit(launch.options, program);
+  init_process(launch.options, program).run();
 }
 
 void create_namespace(const fence_launch& launch) {

@@ -9,6 +9,8 @@ namespace holdfast::cli {
 void catch_signals(std::initializer_list<int> numbers, bool from_terminal);
 /// One of the caught signals; 0 if there is none.
 [[nodiscard]] int take_signal();
+/// This process inherited SIGPIPE as ignored, as it does from systemd.
+[[nodiscard]] bool inherited_ignored_sigpipe();
 /// SIGINT has arrived, from a terminal or not.
 [[nodiscard]] bool was_interrupted();
 
