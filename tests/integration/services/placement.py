@@ -149,7 +149,9 @@ def in_a_pair(site):
     standby.ask("system active --force")
     wait_for(lambda: starts(standby, "db") == ["started"], 20, "the service on the promoted node")
     expect(starts(active, "db") == ["started", "saved"], starts(active, "db"))
-    active.define("extra", where="active", run=["/bin/sleep", "1000"])
+    active.define("dhcp", where="active", dnsmasq={})
+    standby.ask("subnets create -", '{"Name": "lan", "Subnet": "10.77.0.0/24", "Strategy": "MAC", "OnlyReservations": true}')
+    wait_for(lambda: active.service("dhcp").get("ConfigRevision"), 20, "the new standby to render the subnets")
     for command in ("status", "ha doctor"):
         wait_for(lambda c=command: (done := standby.run(c)).returncode != 0 and "service-nowhere" in done.stdout, 20, command, step=0.3)
 

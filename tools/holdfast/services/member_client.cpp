@@ -77,9 +77,9 @@ void member_client::refresh_members() {
 
 reply member_client::call_active(const request& what) {
   auto response = session_->call_any(what);
-  const auto is_from_standby = [&response] {
+  const auto is_from_standby = [&] {
     return response.status == http_status::service_unavailable &&
-           response.body.find("Not serving here") != std::string::npos;
+           (what.method == "HEAD" || response.body.find("Not serving here") != std::string::npos);
   };
   if (!is_from_standby() || what.one_node.value_or(false))
     return response;
