@@ -166,6 +166,20 @@ def waits_for_the_daemon(locks):
     node.terminate()
 
 
+def distrusts_a_reset_node(locks):
+    node = locks.cluster.workplace.node("wiped").start()
+    node.client().call("PUT", "kv/locks/held?ttl=1h", "another host")
+    command = [locks.cli.binary, "--insecure", "lock", "held", "--", "echo", "ran"]
+    with subprocess.Popen(command, **{**locks.options(), "env": locks.cli.variables(node)}) as waiter:
+        wait_for(lambda: node.client().call("GET", "kv?prefix=locks/held/")["Keys"], 10, "the waiter to queue")
+        node.kill()
+        shutil.rmtree(node.root)
+        node.start()
+        output, errors = waiter.communicate(timeout=DEADLINE)
+    expect(waiter.returncode == 1 and not output and "was reset" in errors, output + errors)
+    node.terminate()
+
+
 def fence_holds(locks):
     """The command ignores SIGTERM, changes its user and detaches a child. Each of its processes holds the flock."""
     script = f"trap '' TERM; exec 9>alive; flock 9; setsid sleep 200 & echo; exec {' '.join(NOBODY)} sleep 200"
@@ -206,8 +220,8 @@ def main():
     need_root()
     with Workplace(sys.argv[1]) as place:
         run_tests([passes_everything_on, excludes_others, serves_in_order, stops_all_processes, lets_background_work_finish,
-                   passes_signals_once, ends_a_shell_loop, waits_for_the_daemon, fence_holds, needs_no_root, survives_a_failover],
-                  Locks(place), chosen=sys.argv[3:])
+                   passes_signals_once, ends_a_shell_loop, waits_for_the_daemon, distrusts_a_reset_node, fence_holds, needs_no_root,
+                   survives_a_failover], Locks(place), chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

@@ -23,6 +23,11 @@ lock_queue::lock_queue(member_client& client, std::string lock_key)
 
 void lock_queue::update(std::chrono::milliseconds wait) {
   const auto changes = client_.poll_keys({{"prefix", lock_key_}, {"values", "false"}}, cursor_, wait);
+  // A node that was reset has locks of its own, while the holder may still run in the former cluster.
+  if (number(changes, "Revision") < std::exchange(store_revision_, number(changes, "Revision")))
+    throw failure{"the server was reset or restored while this command waited for the lock, so the command "
+                  "was not run: "
+                  "check that the node is in its cluster, and try again"};
   cursor_ = text(changes, "Cursor");
   if (flag(changes, "Reset")) {
     waiters_.clear();

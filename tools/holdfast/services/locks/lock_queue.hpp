@@ -28,6 +28,7 @@ private:
   std::string lock_key_;
   std::string own_key_;
   std::string cursor_;
+  std::uint64_t store_revision_ = 0;
   std::uint64_t lock_revision_ = 0;
   std::map<std::string, std::uint64_t> waiters_; ///< revisions by key
   std::uint64_t own_revision_ = 0;
