@@ -44,6 +44,21 @@ TEST_CASE("dnsmasq: a reservation of the server's address is named as left out")
             .warning.starts_with("left out: reservation 10.0.0.9"));
 }
 
+TEST_CASE("dnsmasq: unknown clients are ignored unless their link has a range") {
+  const auto subnets = parse_json(R"([{"Enabled":true,"Subnet":"10.0.0.0/24","OnlyReservations":true},
+      {"Enabled":true,"Subnet":"10.0.1.0/24","ActiveStart":"10.0.1.10","ActiveEnd":"10.0.1.20"}])",
+                                  "subnets");
+  const auto hosts_with = [&subnets](link_addresses links) {
+    dhcp_state state;
+    state.links = std::move(links);
+    return render_dnsmasq(subnets, parse_json("[]", "reservations"), listening(), state).files["hosts"];
+  };
+  const auto first = require_ipv4("10.0.0.9");
+  const auto second = require_ipv4("10.0.1.9");
+  CHECK(hosts_with({{"eth0", {first}}, {"eth1", {second}}}) == "*:*:*:*:*:*,10.0.0.0,ignore\n");
+  CHECK(hosts_with({{"eth0", {first, second}}}).empty());
+}
+
 TEST_CASE("dnsmasq: a malformed search list is refused") {
   for (const std::string bytes :
        {"192,0", "1,97,192,0", "1,97,0,192,9", "1,97,0,192", "1,97", "1,10,0", "1,46,0"}) {

@@ -83,6 +83,8 @@ config_source dnsmasq_source(dnsmasq_settings wanted) {
                                fmt::join(state.missing_files, " "));
     for (const auto& [address, lease] : state.held)
       version += fmt::format(" {}={}", address, lease.mac);
+    for (const auto& [name, addresses] : state.links)
+      version += fmt::format(" {}:{}", name, fmt::join(addresses, ","));
     if (version == known && !always)
       return std::nullopt;
     auto out = render_dnsmasq(client.get("subnets"), client.get("reservations"), used, state);

@@ -197,17 +197,32 @@ private:
     }
   }
 
-  /// Without this, dnsmasq would answer DHCPINFORM from another server's clients, and refuse their requests if it still has an
-  /// older lease of theirs. An entry applies to the whole link, which a subnet with a range may share.
+  /// A relayed request has only the subnet of its relay agent.
+  [[nodiscard]] bool shares_link_with_range(const value& subnet) const {
+    return std::ranges::any_of(state_.links, [&](const auto& link) {
+      bool has_subnet = false;
+      bool has_range = false;
+      for (const auto address : link.second) {
+        const auto* home = find_network(networks_, address);
+        if (home == nullptr || !served_.contains(home->address))
+          continue;
+        has_subnet = has_subnet || home->subnet == &subnet;
+        has_range = has_range || !flag(*home->subnet, "OnlyReservations");
+      }
+      return has_subnet && has_range;
+    });
+  }
+
+  /// Without this, dnsmasq would answer DHCPINFORM from another server's clients, and refuse their requests if it has any lease
+  /// of theirs. An entry applies to the whole link.
   void ignore_unknown_clients() {
-    if (wanted_.authoritative || !std::ranges::all_of(served_, [](const auto& entry) {
-          return flag(*entry.second, "OnlyReservations");
-        }))
+    if (wanted_.authoritative || wanted_.ranges_in_arguments)
       return;
-    for (const auto& entry : served_) {
-      if (!reserved_addresses_.contains(
-              entry.first)) // the network's address selects the subnet, and is never leased
-        hosts_ += fmt::format("*:*:*:*:*:*,{},ignore\n", dotted(entry.first));
+    for (const auto& [network, subnet] :
+         served_) { // the network's address selects the subnet, and is never leased
+      if (flag(*subnet, "OnlyReservations") && !reserved_addresses_.contains(network) &&
+          !shares_link_with_range(*subnet))
+        hosts_ += fmt::format("*:*:*:*:*:*,{},ignore\n", dotted(network));
     }
   }
 

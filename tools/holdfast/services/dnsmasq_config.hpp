@@ -8,6 +8,7 @@
 namespace holdfast::cli {
 
 struct dhcp_state {
+  link_addresses links;
   lease_table held;
   std::set<std::string> missing_files; ///< those of dnsmasq_settings::boot that have not been uploaded
 };

@@ -201,6 +201,8 @@ void apply_dnsmasq(const value& field, service_definition& out) {
       out.run.push_back(word);
       for (const auto* part : {"boot", "pxe", "--conf-", "-M", "67,"})
         wanted.boot_in_arguments = wanted.boot_in_arguments || word.find(part) != std::string::npos;
+      for (const auto* part : {"dhcp-range", "shared-network", "bridge-interface", "--conf-", "-F"})
+        wanted.ranges_in_arguments = wanted.ranges_in_arguments || word.find(part) != std::string::npos;
     }
   };
   if (!field.IsNull())

@@ -21,6 +21,7 @@ struct dnsmasq_settings {
   std::vector<std::string> listen;         ///< IPv4 addresses; empty: the virtual IPs
   std::map<std::string, std::string> boot; ///< boot files by kind of client: bios, uefi, arm64, ipxe
   bool boot_in_arguments = false;          ///< the user's own dnsmasq options may name a boot file
+  bool ranges_in_arguments = false;        ///< they may add ranges, or join networks to one link
 };
 
 struct service_definition {

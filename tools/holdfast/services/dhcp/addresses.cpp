@@ -8,9 +8,12 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <ifaddrs.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <memory>
+#include <system_error>
 
 namespace holdfast::cli {
 
@@ -46,6 +49,21 @@ void require_one_local(const std::vector<std::string>& addresses) {
   }
   throw failure{fmt::format("this host has none of the addresses in `listen` ({}): correct the service file",
                             fmt::join(addresses, ", "))};
+}
+
+link_addresses local_links() {
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0)
+    throw std::system_error(errno, std::generic_category(), "cannot list this host's addresses");
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(first, ::freeifaddrs);
+  link_addresses out;
+  for (const auto* one = first; one != nullptr; one = one->ifa_next) {
+    const std::string label = one->ifa_name; // eth0:1 is an address of eth0
+    if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET)
+      out[label.substr(0, label.find(':'))].insert(
+          ntohl(reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr.s_addr));
+  }
+  return out;
 }
 
 std::string canonical_mac(std::string_view token) {

@@ -4,7 +4,9 @@
 #include "tools/holdfast/client/document.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 
 namespace holdfast::cli {
 
@@ -14,6 +16,10 @@ namespace holdfast::cli {
 [[nodiscard]] std::string dotted(std::uint32_t address);
 /// Throws failure unless this host has one of the addresses. dnsmasq would wait for them silently.
 void require_one_local(const std::vector<std::string>& addresses);
+/// This host's IPv4 addresses by interface.
+using link_addresses = std::map<std::string, std::set<std::uint32_t>>;
+/// Throws std::system_error.
+[[nodiscard]] link_addresses local_links();
 /// Lower case with colons; empty if it is not an Ethernet address.
 [[nodiscard]] std::string canonical_mac(std::string_view token);
 

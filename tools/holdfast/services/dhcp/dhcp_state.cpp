@@ -19,6 +19,7 @@ const dhcp_state& dhcp_state_poller::poll(member_client& client, const dnsmasq_s
                                           std::uint64_t subnets_revision) {
   poll_leases(client, subnets_revision);
   poll_boot_files(client, wanted);
+  state_.links = several_subnets_ ? local_links() : link_addresses();
   const auto now_s = std::time(nullptr);
   std::erase_if(state_.held, [now_s](const auto& entry) { return entry.second.expires_s <= now_s; });
   return state_;
