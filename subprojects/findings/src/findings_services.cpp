@@ -61,7 +61,7 @@ void examine_active_services(const examined_member& active, const std::vector<ex
     if (const auto counts = service_counts_of(member, all); counts && !member.observer)
       another_has_more = another_has_more || (counts->single > own->single && counts->defined > own->defined);
     for (const auto& one : member.health.consensus.services) {
-      if (has_list && !member.observer && one.where == "active" &&
+      if (has_list && one.where == "active" &&
           std::ranges::count(listed, one.name, &msg::service_status::name) == 0)
         lacking.insert(one.name);
     }

@@ -42,7 +42,7 @@ line_ptr lacking_services(const model& seen, const member& active, const line& r
   const auto& own = or_empty(active.node).list("Services");
   std::set<std::string> lacking;
   for (const auto& other : seen.members()) {
-    if (!seen.answers(other) || other.observer)
+    if (!seen.answers(other))
       continue;
     for (const auto& service : or_empty(other.node).list("Services")) {
       const auto same = [&service](const line& one) { return one.text("Name") == service.text("Name"); };
