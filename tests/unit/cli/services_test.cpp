@@ -144,6 +144,22 @@ TEST_CASE("configurations: a version is retried, and one that has started is the
   CHECK(starts_until(history, [](const auto& version, int) { return version == "2"; }) == "442");
 }
 
+TEST_CASE("configurations: a program that fails slowly proves nothing") {
+  config_history history({}, "", false, 1s);
+  history.learn({version_at(2, true)}, "");
+  history.offer(version_at(3));
+  CHECK(starts_until(history, [](const auto& version, int) { return version == "2"; }) == "332");
+  history.failed(3s);
+  CHECK(history.failed(4s) == config_history::verdict::none_works);
+  CHECK(history.wanted().value_or(config_version()).directory == "3");
+
+  config_history successor({}, "", false, 1h);
+  successor.learn({version_at(2, true)}, "3-1");
+  successor.offer(version_at(3));
+  CHECK(starts_until(successor, [](const auto&, int) { return true; }) == "3");
+  CHECK_FALSE(successor.news());
+}
+
 TEST_CASE("configurations: reloads never displace the last version that started") {
   auto own = version_at(1, true);
   own.proven_here = true;

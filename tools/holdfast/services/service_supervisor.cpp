@@ -177,7 +177,8 @@ private:
           new_start_ = true;
           return run_end::failed;
         }
-        return count_failure(fmt::format("{} exited with status {}", definition_.run[0], ended->status));
+        return count_failure(fmt::format("{} exited with status {}{}", definition_.run[0], ended->status,
+                                         ended->status == 0 ? ": it must stay in the foreground" : ""));
       }
       if (definition_.active_only && role_.should_stop())
         return run_end::role_lost;

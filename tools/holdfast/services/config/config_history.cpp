@@ -98,6 +98,7 @@ void config_history::offer(const config_version& newest) {
   if (!stored_.newest || stored_.newest->directory != newest.directory) {
     rejected_.erase(newest.directory);
     failed_.erase(newest.directory);
+    unconfirmed_.clear();
     all_have_failed_ = false;
   }
   stored_.newest = newest;
@@ -151,15 +152,21 @@ void config_history::add_good(const config_version& version) {
 void config_history::ran() {
   if (!current_)
     return;
-  rejected_.merge(failed_);
+  rejected_.insert(failed_.begin(), failed_.end());
   rejected_.erase(current_->directory);
-  failed_.clear();
+  unconfirmed_.merge(std::exchange(failed_, {}));
   std::erase_if(stored_.good,
                 [this](const auto& one) { return !one.proven && rejected_.contains(one.directory); });
-  add_good(*current_);
+  if (!has_failed_elsewhere()) // it may have run for as long there
+    add_good(*current_);
+}
+
+bool config_history::has_failed_elsewhere() const {
+  return current_ && !current_->id.empty() && current_->id == rejected_elsewhere_;
 }
 
 void config_history::stable(bool reloaded) {
+  unconfirmed_.clear();
   all_have_failed_ = live_ = false;
   failures_ = 0;
   first_start_.reset();
@@ -172,7 +179,12 @@ void config_history::stable(bool reloaded) {
 config_history::verdict config_history::failed(time now) {
   if (!current_)
     return verdict::retry;
-  const bool suspect = live_ || (!current_->id.empty() && current_->id == rejected_elsewhere_);
+  // The fallback fails too, only more slowly, so it says nothing about the newer files.
+  for (const auto& directory : std::exchange(unconfirmed_, {})) {
+    if (rejected_.erase(directory) > 0)
+      failed_.insert(directory);
+  }
+  const bool suspect = live_ || has_failed_elsewhere();
   // Once all have failed, the cause is probably not in the files. The newest should then be the one that runs when it ends.
   const bool brief = all_have_failed_ && !failed_.empty();
   const auto trial = suspect ? time(short_trial) : start_timeout_;
@@ -189,6 +201,7 @@ config_history::verdict config_history::failed(time now) {
 }
 
 void config_history::idle() {
+  unconfirmed_.clear();
   failed_.clear();
   all_have_failed_ = live_ = false;
   failures_ = 0;

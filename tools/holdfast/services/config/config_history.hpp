@@ -104,6 +104,7 @@ private:
   /// The newest first, without those that were rejected.
   [[nodiscard]] version_list candidates() const;
   void add_good(const config_version& version);
+  [[nodiscard]] bool has_failed_elsewhere() const;
 
   stored_history stored_;
   bool every_member_ = false;
@@ -114,8 +115,9 @@ private:
   unsigned failures_ = 0;
   std::optional<time> first_start_;
 
-  std::set<std::string> failed_;   ///< directories; the cause may still be the host or another service
-  std::set<std::string> rejected_; ///< failed, while an older version then ran
+  std::set<std::string> failed_;      ///< directories; the cause may still be the host or another service
+  std::set<std::string> rejected_;    ///< failed, while an older version then ran
+  std::set<std::string> unconfirmed_; ///< of those, the ones whose fallback is not stable yet
   bool all_have_failed_ = false;
   std::string rejected_elsewhere_;
   std::optional<history_news> news_;
