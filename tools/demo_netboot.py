@@ -19,7 +19,7 @@ from service_site import service_site
 from vip_rig import sh
 
 MACS = {"BIOS": "52:54:00:12:34:56", "UEFI": "52:54:00:12:34:57"}
-FIRMWARE = {"BIOS": [], "UEFI": ["-bios", "/usr/share/ovmf/OVMF.fd"]}
+FIRMWARE: dict[str, list[str]] = {"BIOS": [], "UEFI": ["-bios", "/usr/share/ovmf/OVMF.fd"]}
 UPLOADS = {"undionly.kpxe": "/usr/lib/ipxe/undionly.kpxe", "ipxe.efi": "/usr/lib/ipxe/ipxe.efi",
            # Small images in the formats of a Linux kernel and of a UEFI program, which stand in for an installer.
            "kernel-pcbios": "/usr/lib/ipxe/ipxe.lkrn", "kernel-efi": "/usr/lib/ipxe/snponly.efi"}
