@@ -48,8 +48,8 @@ public:
       try {
         step();
         unblocked_at_ = boot_now();
-        if (std::exchange(blocked_, false) && !rules_.failing())
-          report_error("");
+        if (std::exchange(blocked_, false))
+          clear_error();
       } catch (const std::exception& error) {
         report_error(error.what());
         blocked_ = true;
@@ -72,8 +72,10 @@ private:
   }
   void end_wait() {
     if (waiting_)
-      report_error("");
+      clear_error();
   }
+  /// A failing service keeps showing why its program failed.
+  void clear_error() { report_error(rules_.failing() ? last_failure_ : ""); }
 
   void publish(const std::string& state) {
     const bool rejected = !config_.usable() && !service_.status.get().config_error.empty();
@@ -153,7 +155,7 @@ private:
     fenced_process process(locked ? lock_.fenced(std::move(command)) : command);
     const auto renewal = locked ? lock_.keep_renewing(process) : std::jthread();
     if (std::exchange(blocked_, false))
-      report_error("");
+      clear_error();
     end_wait();
     if (std::exchange(new_start_, false))
       rules_.begin_start(boot_now());
@@ -228,7 +230,7 @@ private:
   }
 
   run_end count_failure(const std::string& reason) {
-    report_error(reason);
+    report_error(last_failure_ = reason);
     service_.status.update([](auto& status) { ++status.restarts; });
     rules_.exited(boot_now());
     config_.failed(reason);
@@ -266,6 +268,7 @@ private:
   bool terminating_ = false;
   bool new_start_ = true; ///< the next run begins a start_timeout
   bool stopped_for_config_ = false;
+  std::string last_failure_;
   bool waiting_ = false;
   bool blocked_ = false; ///< the last step failed before the program started
   boot_time created_at_ = boot_now();

@@ -107,7 +107,8 @@ void config_delivery::exchange_with_cluster() {
   } catch (const std::exception& error) {
     fetch_archive_at_ = boot_now() + validation_retry;
     if (std::exchange(archive_error_, error.what()) != error.what())
-      service_.log("only this host keeps the last good configuration: " + archive_error_);
+      service_.report(&msg::service_status::error,
+                      "only this host keeps the last good configuration: " + archive_error_);
   }
 }
 
