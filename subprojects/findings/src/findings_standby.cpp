@@ -58,7 +58,10 @@ private:
       look_at_stream(row);
     }
     if (pair_.alone)
-      add("standby-alone", severity::error, "no standby is in sync: new writes are stored only on this disk",
+      add("standby-alone", severity::error,
+          member_.health.consensus.write_refusal.empty()
+              ? "no standby is in sync: new writes are stored only on this disk"
+              : "no standby is in sync, and writes are refused",
           standbys ? "check the findings about the standbys; they resynchronize automatically"
                    : "start the second node with --ha-enabled --ha-passive and this node's address");
   }
