@@ -187,6 +187,7 @@ TEST_CASE("configurations: a version from after the restored point does not retu
     config_history history({later, {later}, "0"}, "900", every_member, 1s);
     history.ran();
     history.follow_timeline("1");
+    history.ran();
     CHECK_FALSE(history.news());
     history.learn({version_at(2, true)}, "");
     history.offer(version_at(950));

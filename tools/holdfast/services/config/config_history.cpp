@@ -80,6 +80,7 @@ void config_history::follow_timeline(const std::string& timeline) {
     return;
   const auto forget_origin = [](config_version& one) {
     one = version_of_unknown_origin(one.directory);
+    one.id.clear();    // so that it is not written into the restored cluster
     one.shared = true; // so that it is dropped unless the restored list has it
   };
   std::ranges::for_each(stored_.good, forget_origin);
