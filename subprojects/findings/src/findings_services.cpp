@@ -98,6 +98,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     std::vector<std::string> failures;
     std::vector<std::string> rejections;
     std::vector<std::string> waiting;
+    std::vector<std::string> unstored;
     for (const auto& one : member.health.consensus.services) {
       const auto& name = one.name;
       missing.erase(name);
@@ -105,6 +106,8 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         failures.push_back(fmt::format("service {} fails: {}", name, one.error));
       else if (one.state == "waiting" && member.health.consensus.active_id == member.id)
         waiting.push_back(fmt::format("is active, but service {} does not run: {}", name, one.error));
+      if (!one.storage_error.empty())
+        unstored.push_back(fmt::format("service {}: {}", name, one.storage_error));
       if (!one.config_error.empty())
         rejections.push_back(fmt::format("configuration of service {}: {}", name, one.config_error));
     }
@@ -119,6 +122,8 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         "services work, and a pair does not");
     add("service-config", severity::warning, "", rejections,
         "correct the configuration; if it was rejected as a whole, the last good one stays in use");
+    add("service-storage", severity::warning, "", unstored,
+        "correct the cause before a failover, because the next member would lack these data");
     add("service-down", severity::error, "", waiting,
         "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
         "locks/NAME` shows the holder");

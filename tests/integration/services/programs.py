@@ -2,6 +2,7 @@
 
     programs.py DAEMON CLI [TEST...]
 """
+import json
 import os
 import shutil
 import signal
@@ -132,9 +133,24 @@ def replaced_certificate(site):
     retire(server, "late")
 
 
+def account_without_rights(site):
+    """The account has what a runner of 0.3.0 needed."""
+    server, = site.servers
+    claim = {"Scope": "kv", "Action": "*", "Specific": "limited/*"}
+    server.ask("roles create -", json.dumps({"Name": "runner", "Claims": [claim]}))
+    server.ask("users create -", json.dumps({"Name": "runner", "Roles": ["runner"]}))
+    server.ask("users password runner -", "only-for-this-test\n")
+    server.define("limited", ["env", "RS_KEY=runner:only-for-this-test"], where="all", config="limited/", user="nobody",
+                  run=["/bin/sleep", "1000"])
+    wait_for(lambda: "kv push" in server.run("services").stdout, 10, "the daemon to see the service")
+    expect_exit(server.push("limited/", {"v": "1"}), 0)
+    wait_for(lambda: "service-storage" in server.run("ha doctor").stdout, 20, "the finding", step=0.3)
+    retire(server, "limited")
+
+
 def main():
     with service_site(*sys.argv[1:3], count=1) as site:
-        run_tests([stopping, surroundings, links, reloads, replaced_certificate], site, chosen=sys.argv[3:])
+        run_tests([stopping, surroundings, links, reloads, account_without_rights, replaced_certificate], site, chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

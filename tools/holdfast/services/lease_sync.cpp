@@ -110,8 +110,10 @@ void lease_sync::store_changes() {
     stored_text_ = std::move(content);
     if (service_.status.get().error.starts_with(lease_error))
       service_.report(&msg::service_status::error, "");
+    service_.report(&msg::service_status::storage_error, "");
   } catch (const std::exception& error) {
     service_.report(&msg::service_status::error, std::string(lease_error) + error.what());
+    service_.status.update([](auto& status) { status.storage_error = status.error; });
   }
 }
 

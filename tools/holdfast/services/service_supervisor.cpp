@@ -111,7 +111,8 @@ private:
     if (!definition_.active_only || lock_.try_acquire(5 * supervisor_tick))
       run_program(std::move(command));
     else
-      report_wait("the lock is held by " + lock_.holder());
+      report_wait("the lock is held by " + lock_.holder() +
+                  (lock_.held_on_this_host() ? ", and expires only while writes are possible" : ""));
   }
 
   bool may_start() {
@@ -129,6 +130,8 @@ private:
   void stay_passive() {
     config_.idle();
     end_wait();
+    if (definition_.dnsmasq) // it has no leases to store now
+      service_.report(&msg::service_status::storage_error, "");
     new_start_ = true;
     if (rules_.failing()) {
       const auto token = lock_.current_token();

@@ -20,7 +20,7 @@ export const services = {
         {title: 'State', cell: serviceState},
         {title: 'Configuration', number: true, cell: one => one.ConfigRevision || NONE},
         {title: 'Restarts', number: true, cell: one => count(one.Restarts)},
-        {title: 'Last error', long: true, cell: one => sentence(one.ConfigError || one.Error || NONE)},
+        {title: 'Last error', long: true, cell: one => sentence(one.ConfigError || one.StorageError || one.Error || NONE)},
       ], rows.sort((a, b) => a.Name.localeCompare(b.Name)), {none: 'No member has a file in /etc/holdfast/services.'})),
     ];
   },

@@ -106,6 +106,7 @@ inline constexpr rule rule_table[] = {
     {"service-missing"},
     {"service-down", a_while},
     {"service-nowhere", a_moment},
+    {"service-storage", a_while},
 };
 
 /// A row of the table, named by its id. An id that is not there does not compile.

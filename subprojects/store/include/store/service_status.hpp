@@ -19,6 +19,7 @@ struct service_status {
   std::uint64_t checked_revision = 0; ///< every change up to this one was applied or rejected
   std::string config_error;           ///< why the newest configuration, or a part of it, is not in use
   std::string where;                  ///< active or all; empty before 0.4.0
+  std::string storage_error;          ///< why the runner cannot store what a successor needs
 
   bool operator==(const service_status&) const = default;
   static void fields(auto& self, auto&& map) {
@@ -26,7 +27,7 @@ struct service_status {
     map("Fence", self.fence, "Restarts", self.restarts, "ConfigPrefix", self.config_prefix);
     map("ConfigRevision", self.config_revision, "CheckedRevision", self.checked_revision, "ConfigError",
         self.config_error);
-    map("Where", self.where);
+    map("Where", self.where, "StorageError", self.storage_error);
   }
 };
 

@@ -92,7 +92,7 @@ void config_delivery::follow_timeline(const std::string& timeline) {
 void config_delivery::exchange_with_cluster() {
   const auto before = history();
   const auto& news = before.news();
-  if (service_.definition.dnsmasq || (boot_now() < fetch_archive_at_ && (!news || !archive_error_.empty())))
+  if (service_.definition.dnsmasq || (boot_now() < fetch_archive_at_ && (!news || archive_failed_)))
     return;
   fetch_archive_at_ = boot_now() + archive_interval;
   try {
@@ -101,14 +101,15 @@ void config_delivery::exchange_with_cluster() {
           [this](shared_state& state) { state.history.learn(archive_.versions(), archive_.rejected_id()); });
     if (news && archive_.publish(*news))
       state_.update([&news](shared_state& state) { state.history.published(*news); });
-    archive_error_.clear();
+    archive_failed_ = false;
+    service_.report(&msg::service_status::storage_error, "");
   } catch (const cluster_unavailable&) {
     return;
   } catch (const std::exception& error) {
     fetch_archive_at_ = boot_now() + validation_retry;
-    if (std::exchange(archive_error_, error.what()) != error.what())
-      service_.report(&msg::service_status::error,
-                      "only this host keeps the last good configuration: " + archive_error_);
+    archive_failed_ = true;
+    service_.report(&msg::service_status::storage_error,
+                    fmt::format("only this host keeps the last good configuration: {}", error.what()));
   }
 }
 

@@ -62,7 +62,7 @@ private:
   config_archive archive_;
   boot_time reread_at_{0};
   boot_time fetch_archive_at_{0};
-  std::string archive_error_;
+  bool archive_failed_ = false;
   stored_history saved_;
   std::jthread thread_;
 };

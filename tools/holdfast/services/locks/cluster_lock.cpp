@@ -88,6 +88,10 @@ bool cluster_lock::try_acquire_in_turn(std::chrono::milliseconds wait) {
   return false;
 }
 
+bool cluster_lock::held_on_this_host() const {
+  return holder_.starts_with(identity_.substr(0, identity_.find(" pid ")) + " pid ");
+}
+
 void cluster_lock::leave_queue() {
   queue_.leave();
 }

@@ -35,6 +35,7 @@ public:
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
   /// As last seen while waiting.
   [[nodiscard]] const std::string& holder() const { return holder_; }
+  [[nodiscard]] bool held_on_this_host() const;
 
 private:
   [[nodiscard]] bool create_key();
