@@ -147,6 +147,8 @@ class Machines:
         for disk in self.disks.values():
             if disk.process and os.path.ismount(disk.root):
                 disk.end(signal.SIGINT)
+            elif disk.process:  # after a failed mount it would keep the test's output open
+                disk.process.terminate()
 
 
 def answers(node):
@@ -154,6 +156,21 @@ def answers(node):
         return node.client().request("GET", "/api/v3/profiles/global")[0] == 200
     except TRANSPORT:
         return False
+
+
+def check_superblock_stays_whole(program, folder):
+    """Otherwise a cut can leave a file system that the kernel refuses to mount."""
+    image, file = folder / "small.image", folder / "small.disk"
+    file.touch()
+    for seed in range(32):
+        image.write_bytes(bytes(4096))
+        with subprocess.Popen([program, "--seed", str(seed), image, file], stdout=subprocess.PIPE) as disk:
+            disk.stdout.readline()
+            with file.open("r+b", buffering=0) as device:
+                os.pwrite(device.fileno(), b"x" * 1024, 1024)
+            disk.terminate()
+            disk.communicate(timeout=DEADLINE)
+        assert image.read_bytes().count(b"x") in (0, 1024), f"seed {seed}: the superblock was torn"
 
 
 def main():
@@ -175,6 +192,7 @@ def main():
         if not pathlib.Path(device).exists():
             skip(f"there is no {device}")
     with Workplace(options.daemon) as place:
+        check_superblock_stays_whole(options.disk, place.path)
         machines = Machines(place, options)
         try:
             began, cuts = time.monotonic(), 0

@@ -44,6 +44,8 @@
 namespace {
 
 constexpr std::uint64_t sector_bytes = 512;
+/// ext4 verifies the checksum of its superblock before it replays its journal, and so cannot mount one that is torn here.
+constexpr std::uint64_t superblock_middle = 1536;
 
 int checked(int done, const std::string& what) {
   if (done < 0)
@@ -118,7 +120,8 @@ public:
       const auto first = each.offset / sector_bytes + 1;
       const auto last = (each.offset + part.size() - 1) / sector_bytes;
       if (first <= last && random() % 4 == 0) {
-        const auto at = (first + random() % (last - first + 1)) * sector_bytes - each.offset;
+        const auto tear = (first + random() % (last - first + 1)) * sector_bytes;
+        const auto at = tear == superblock_middle ? part.size() : tear - each.offset;
         part = random() % 2 == 0 ? part.first(at) : part.subspan(at);
         ++torn;
       } else {
