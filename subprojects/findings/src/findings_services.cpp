@@ -27,6 +27,10 @@ void examine_key_quota(const std::vector<examined_member>& members, std::vector<
   }
 }
 
+constexpr const char* service_down_remedy =
+    "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
+    "locks/NAME` shows the holder";
+
 /// Only a full report lists the services.
 bool lists_services(const examined_member& member) {
   return member.error.empty() && !member.health.kernel.empty() &&
@@ -76,7 +80,7 @@ void examine_active_services(const examined_member& active, const std::vector<ex
     out.push_back({"service-down", severity::error, active.id,
                    fmt::format("is active, but runs only {} of its {} `where: active` services", own->running,
                                own->single),
-                   "`holdfast services` shows why"});
+                   service_down_remedy});
 }
 
 } // namespace
@@ -124,9 +128,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         "correct the configuration; if it was rejected as a whole, the last good one stays in use");
     add("service-storage", severity::warning, "", unstored,
         "correct the cause before a failover, because the next member would lack these data");
-    add("service-down", severity::error, "", waiting,
-        "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
-        "locks/NAME` shows the holder");
+    add("service-down", severity::error, "", waiting, service_down_remedy);
     if (!member.observer && lists_services(member))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
           "copy the service file to its host and run `systemctl enable --now holdfast-run@NAME` there");

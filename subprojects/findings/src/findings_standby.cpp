@@ -72,7 +72,7 @@ private:
     if (!row.address.empty() && row.address == member_.address)
       add("standby-trouble", severity::warning,
           fmt::format("has the same API URL as {}, so neither can reach the other: {}", name, row.address),
-          "set RS_STATIC_IP in /etc/default/holdfast to each node's own address, and restart both daemons");
+          "set RS_STATIC_IP to each node's own address in /etc/default/holdfast, and restart both daemons");
     if (state == "Connecting")
       add("standby-away", severity::warning,
           row.silent_ms == 0 ? fmt::format("{} has not connected since this node became active", name)

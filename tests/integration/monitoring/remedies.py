@@ -344,6 +344,9 @@ def test_services(place, operator):
                                                     env={"RS_BASE_ROOT": active.root, "RS_SERVICES_ROOT": f"{active.root}-system"})
     expect(operator.run(other, *operator.sees(active, "service-down", name_of(active)), NAME="app") == "somebody", "the holder")
     wait_for(lambda: len(operator.doctor(other, "service-missing") or []) == 2, 10, "doctor to name both other members")
+    wait_for(lambda: operator.cli.run(active, "ha", "transfer", name_of(other))[0] == 0, 20, "a switchover", step=0.5)
+    operator.run(other, *operator.sees(other, "service-nowhere", name_of(other)))
+    operator.sees_end(other, "service-nowhere")
     file.unlink()
     operator.sees_end(other, "service-missing")
 

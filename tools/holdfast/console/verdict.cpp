@@ -32,7 +32,7 @@ bool is_superseded(const model& seen, const member& reporter, const line& findin
     return actor.text("") == "links" || actor.text("") == "consensus";
   };
   const auto& rule = finding.text("Rule");
-  return rule == "duties-lost" ||
+  return rule == "duties-lost" || rule == "service-down" ||
          (rule == "member-away" &&
           std::ranges::any_of(or_empty(subject->node).list("Unresponsive"), sends_digests));
 }
