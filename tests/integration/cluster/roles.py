@@ -319,12 +319,20 @@ def test_disk_stall(cluster):
     cluster.active(seconds=30)
 
 
+def has_stored_all_starts(cluster, node):
+    """A node writes its files one at a time, so a slow write of members.json would keep that of its role from beginning."""
+    stored = json.loads((node.root / "raft/members.json").read_text())
+    return all(any(one["ConsensusID"] == own_id(other) and one["Starts"] == int((other.root / "raft/starts").read_text())
+                   for one in stored) for other in cluster.nodes if other is not node)
+
+
 def test_stop_while_a_file_is_written(cluster):
     """TRB-04: the change of roles that a stop begins is still being written when all else has ended. A stop waits for
     that, but not for ever."""
     for delay, in_time in ((0.25, True), (3, False)):  # four of them a file
         active = cluster.active()
         wait_for(lambda: not active.state_file()["Passive"], 20, "the active's own file")
+        wait_for(lambda: has_stored_all_starts(cluster, active), 20, "the active's list of members")
         with slow_call(active, "fsync,fdatasync", delay) as slow:
             code = active.terminate()
         expect(code == 0, f"the stop ended with {code}: {active.log_tail()}")
