@@ -113,6 +113,7 @@ def lacking_member(site):
     transfer(first)
     expect(site.holder(other_than=first) is third, "the switchover chose the member without the service")
     transfer(third, lacking.name)
+    wait_for(lambda: site.rig.holders() == [lacking.k], 20, "the earlier leases to end")
     for server in (first, lacking):
         wait_for(lambda s=server: (done := s.run("status")).returncode != 0 and "service-nowhere" in done.stdout, 20, "the finding",
                  step=0.3)
