@@ -11,7 +11,7 @@ import tempfile
 
 # Each library, and those that it may include.
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
-               "nodefiles": "crypto store raft wal util", "findings": "store util"}
+               "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": ""}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
