@@ -29,6 +29,7 @@ fuzz_targets = {
   'sealed_secret': [replay_dep],
   'standby_records': [messages_dep],
   'stream_frame': [messages_dep],
+  'template': [gotemplate_dep, declare_dependency(include_directories: root_inc)],
   'transaction': [messages_dep],
   'trust_request': [cluster_dep],
   'trust_roots': [net_dep],
@@ -46,7 +47,7 @@ foreach name, needs : fuzz_targets
   target = executable('fuzz_' + name, 'fuzz_' + name + '.cpp', dependencies: needs, link_whole: fuzz_driver,
     cpp_args: fuzz_arguments, link_args: fuzz_arguments)
   if not get_option('fuzz')
-    test('fuzz ' + name, target, suite: name in ['transaction', 'snapshot'] ? ['pure', 'sanitize'] : ['pure'],
+    test('fuzz ' + name, target, suite: name in ['template', 'transaction', 'snapshot'] ? ['pure', 'sanitize'] : ['pure'],
       timeout: 60)
   endif
 endforeach
