@@ -12,8 +12,8 @@ sources = files('src/arena.cpp', 'src/context.cpp', 'src/error.cpp', 'src/evalua
   'src/parser.cpp', 'src/runtime.cpp', 'src/template.cpp', 'src/unicode.cpp', 'src/value.cpp',
   'src/functions/builtins.cpp', 'src/functions/dictionaries.cpp', 'src/functions/encodings.cpp',
   'src/functions/escaping.cpp', 'src/functions/letter_case.cpp', 'src/functions/lists.cpp', 'src/functions/numbers.cpp',
-  'src/functions/paths.cpp', 'src/functions/regex.cpp', 'src/functions/registry.cpp', 'src/functions/strings.cpp',
-  'src/functions/types.cpp')
+  'src/functions/paths.cpp', 'src/functions/regex.cpp', 'src/functions/regex_compiler.cpp',
+  'src/functions/registry.cpp', 'src/functions/strings.cpp', 'src/functions/types.cpp')
 needs = [dependency('libcrypto'), dependency('libutf8proc'), dependency('RapidJSON'), dependency('re2')]
 lib = static_library('holdfast_gotemplate', sources, include_directories: 'include', dependencies: needs)
 gotemplate_dep = declare_dependency(link_with: lib, include_directories: 'include')

@@ -67,7 +67,7 @@ class Generator:
             "s": lambda: "`a\\n\n`" if self.chance(0.05) else self.quoted(PARTS),
             "A": lambda: self.quoted(ASCII_PARTS, 12),
             "U": lambda: self.quoted([*ASCII_PARTS, "é", "世"], 8),
-            "W": lambda: '"' + self.pick(["a", "Foo", "_x", "HTTP"]) + self.quoted(["foo", "Bar", "HTTP", "_", "-", " ", "2", "x", "."])[1:],
+            "W": lambda: '"' + self.pick(["a", "Foo", "_x", "HTTP"]) + self.quoted(["foo", "Bar", "HTTP", *"_- 2x."])[1:],
             "P": lambda: self.quoted(["/", "/", "a", "b.c", ".", ".."], 7),
             "E": lambda: self.quoted(["YWJj", "YQ==", "YWI=", "Y", "=", "!", "\\n"], 3),
             "F": lambda: self.quoted(["MFRGGZDF"], 2)[:-1] + self.pick(["", "ME======", "MFRA====", "M!", "ME", "ME="]) + '"',

@@ -12,6 +12,7 @@ TEST_CASE("strings") {
        "Éß é A B-C aB cD Ab"},
       {R"({{snakecase "HTTPServer2xx"}} {{kebabcase "md5Sum._x"}} {{camelcase "_a__b_c"}})",
        "http_server_2xx md5-sum._x _A_BC"},
+      {R"({{snakecase "a-2_b"}} {{kebabcase "a2x_b"}})", "a_2__b a-2x-b"},
       {R"({{substr 1 3 "hello"}} {{trunc -2 "hello"}} {{abbrev 4 "hello"}} {{nospace "a b"}})",
        "el lo h... ab"},
       {R"({{abbrevboth 5 10 "1234 5678 9123"}} {{initials "a b"}} {{plural "a" "b" 2}})", "...5678... ab b"},

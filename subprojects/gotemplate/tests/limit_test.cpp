@@ -59,7 +59,14 @@ TEST_CASE("all kinds of work are charged") {
   check_limit("work", "{{$s := repeat 50000 `a`}}{{range 1000}}{{$x := contains `b` $s}}{{end}}");
   check_limit("work", "{{define `a`}}{{if .}}{{template `a` rest .}}{{template `a` rest "
                       ".}}{{end}}{{end}}{{template `a` until 40}}");
-  check_limit("regular expression", "{{regexMatch (repeat 5000 `a`) ``}}");
+}
+
+TEST_CASE("regular expressions that are slow to compile are refused") {
+  for (const std::string pattern :
+       {"(repeat 5000 `a`)", "(repeat 20 `a{0,1000}`)", "`(a?b?c?d?e?){1000}`", "`(abcde[[:alpha:])]){1000}`",
+        "`(abcde[^])]){1000}`", R"(`(abcde\Q)\E\)){1000}`)", "`(abcde)(?i){1000}`", R"(`(abcde)\Q\E{1000}`)"})
+    check_limit("regular expression", "{{regexMatch " + pattern + " ``}}");
+  CHECK(render(R"({{regexMatch `^([a-z0-9-]{1,63}\.){1,10}[\pL\d]{1,63}\x{21}$` "a.é!"}})") == "true");
 }
 
 TEST_CASE("nesting is bounded") {

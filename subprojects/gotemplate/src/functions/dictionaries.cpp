@@ -69,7 +69,9 @@ void merge_into(context& ctx, value target, value source, bool overwrite) {
     const value present = ctx.find(target, key).value_or(value());
     if (incoming.is_nil())
       continue;
-    if (incoming.is_dict() && present.kind() == incoming.kind() && !present.is_typed_nil())
+    if (present.kind() == type::string_dict && incoming.kind() == type::dict && is_true(ctx, incoming))
+      incoming.throw_wrong_type(present.type_name());
+    if (incoming.is_dict() && present.is_dict() && !present.is_typed_nil())
       merge_into(ctx, present, incoming, overwrite);
     if (!is_true(ctx, present) || (overwrite && !incoming.is_dict()))
       set_entry(ctx, target, key, incoming);

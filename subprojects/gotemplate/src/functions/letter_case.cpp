@@ -115,6 +115,7 @@ value separate_words(context& ctx, arguments a) {
   text_builder out(ctx);
   rune_class previous = none;
   bool in_numbered_word = false;
+  bool after_leading_number = false;
   for (std::string_view rest = a[0].as_string(); !rest.empty();) {
     const rune_class current = class_of_first(rest);
     const std::string_view word = take_case_word(ctx, rest);
@@ -127,6 +128,9 @@ value separate_words(context& ctx, arguments a) {
     } else {
       in_numbered_word = current == digit && class_of_first(rest) == letter;
       separate = separate && (current != digit || in_numbered_word);
+      // Sprig doubles the connector after a word that starts with a number: "a_2_b" becomes "a_2__b".
+      separate = separate || (after_leading_number && current == connector);
+      after_leading_number = current == digit && !is_word(previous);
     }
     out.fill(separate ? 1 : 0, Connector);
     for_each_rune(word, [&](decoded_rune next, std::string_view) {

@@ -89,7 +89,7 @@ value round_number(context& ctx, arguments a) {
   for (std::int64_t bits = std::abs(places); bits != 0; bits /= 2, square *= square)
     scale *= bits % 2 != 0 ? square : 1;
   if (places < 0)
-    scale = 1 / scale;
+    scale = std::isinf(scale) ? std::pow(10.0, static_cast<double>(places)) : 1 / scale;
   const double scaled = scale * coerce_to_float(ctx, a[0]);
   const double threshold = a.size() > 2 ? a[2].as_float() : 0.5;
   return value::of_float((scaled - std::trunc(scaled) >= threshold ? std::ceil(scaled) : std::floor(scaled)) /

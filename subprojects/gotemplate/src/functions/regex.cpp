@@ -1,6 +1,7 @@
 // Sprig's regular-expression functions. RE2 has the syntax and the matching rules of Go's regexp package.
 #include "../unicode.hpp"
 #include "function.hpp"
+#include "regex_compiler.hpp"
 
 #include <re2/re2.h>
 
@@ -9,42 +10,6 @@
 
 namespace holdfast::gotemplate {
 namespace {
-
-// RE2 cannot be interrupted, and its memory is outside the arena. These bound both.
-constexpr std::size_t max_pattern_bytes = 4096;
-constexpr std::int64_t max_program_bytes = 1 << 20;
-constexpr std::size_t max_cached_patterns = 8;
-
-/// The result may be invalid. It remains alive until the next call.
-const RE2& compile_pattern(context& ctx, std::string_view pattern) {
-  auto& cache = ctx.internal().patterns;
-  if (const auto known = cache.find(pattern); known != cache.end())
-    return *known->second;
-  if (pattern.size() > max_pattern_bytes)
-    throw error("regular expression exceeds the limit of " + std::to_string(max_pattern_bytes) + " bytes",
-                error_kind::limit);
-  // Unicode classes, case folding of ranges and counted repetitions cost far more than their length suggests.
-  std::uint64_t steps = 500 + 32 * pattern.size();
-  const bool has_flags = pattern.find("(?") != pattern.npos;
-  for (std::size_t at = 0; at < pattern.size(); ++at) {
-    const std::string_view rest = pattern.substr(at);
-    if (rest.starts_with("\\p") || rest.starts_with("\\P") || (has_flags && rest.starts_with('-')))
-      steps += 10'000;
-    else if (rest.starts_with('{'))
-      steps += 2'000;
-  }
-  ctx.charge(steps);
-  RE2::Options settings;
-  settings.set_log_errors(false); // the log would contain the pattern
-  settings.set_max_mem(max_program_bytes);
-  auto compiled = std::make_shared<const RE2>(re2::StringPiece(pattern.data(), pattern.size()), settings);
-  if (compiled->error_code() == RE2::ErrorPatternTooLarge)
-    throw error("regular expression is too complex", error_kind::limit);
-  ctx.charge(compiled->ok() ? 16 * static_cast<std::uint64_t>(compiled->ProgramSize()) : 0);
-  if (cache.size() == max_cached_patterns)
-    cache.clear();
-  return *cache.emplace(pattern, std::move(compiled)).first->second;
-}
 
 /// Finds successive matches that do not overlap.
 class match_scanner {
