@@ -4,9 +4,7 @@
 
 #include <gotemplate/context.hpp>
 
-using namespace holdfast::gotemplate;
-using holdfast::fuzz::require;
-
+namespace holdfast::gotemplate {
 namespace {
 
 constexpr std::string_view secret = "hunter2";
@@ -31,8 +29,11 @@ private:
 };
 
 } // namespace
+} // namespace holdfast::gotemplate
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace holdfast::gotemplate;
+  using holdfast::fuzz::require;
   const std::string_view source(reinterpret_cast<const char*>(data), size);
   options settings;
   settings.bounds.output_bytes = 1U << 16U;
@@ -57,6 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 }
 
 std::vector<std::vector<std::uint8_t>> holdfast::fuzz::seeds() {
+  using namespace holdfast::gotemplate;
   std::vector<std::vector<std::uint8_t>> all;
   const auto add = [&](std::string_view text) { all.emplace_back(text.begin(), text.end()); };
   add(R"(a {{- /* c */ -}} {{0x1p-2}} {{'\n'}} {{1+2i}} {{"\u00e9"}} {{`b`}})");

@@ -7,7 +7,8 @@
 namespace holdfast::gotemplate {
 
 evaluator::evaluator(const parsed_template& parsed, text_builder& out)
-    : ctx_(out.ctx()), out_(out), position_(parsed.text.data(), 0), variable_bytes_(ctx_) {}
+    : ctx_(out.ctx()), out_(out), position_(std::string_view(parsed.text).substr(0, 0)),
+      variable_bytes_(ctx_) {}
 
 void evaluator::run(template_body body, value data, text_builder& out) {
   evaluator self(*body.parsed, out);

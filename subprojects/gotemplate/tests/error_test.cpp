@@ -1,8 +1,7 @@
 // Errors give a position and a cause, and never data.
 #include "rendering.hpp"
 
-using namespace holdfast::gotemplate;
-using namespace holdfast::gotemplate::testing;
+namespace holdfast::gotemplate::testing {
 
 TEST_CASE("errors have a name, line, column and cause") {
   CHECK(std::string(failure_of("a\n  {{ nope 1 }}").what()) == "test:2:6: unknown function: nope");
@@ -77,3 +76,5 @@ TEST_CASE("invalid JSON is refused") {
     CHECK(thrown_by([&] { return arena().from_json(text); }).cause() == "invalid JSON");
   CHECK(thrown_by([] { return arena().from_json(std::string(100'000, '[')); }).kind() == error_kind::limit);
 }
+
+} // namespace holdfast::gotemplate::testing

@@ -1,8 +1,7 @@
 // Sprig's functions. The expected results were observed with Go and Sprig 3.1.0.
 #include "rendering.hpp"
 
-using namespace holdfast::gotemplate;
-using namespace holdfast::gotemplate::testing;
+namespace holdfast::gotemplate::testing {
 
 TEST_CASE("strings") {
   check_examples({
@@ -110,3 +109,5 @@ TEST_CASE("regular expressions") {
   });
   check_failures(error_kind::execution, {R"({{regexFind "(" "a"}})", R"({{mustRegexMatch "(" "a"}})"});
 }
+
+} // namespace holdfast::gotemplate::testing

@@ -3,8 +3,7 @@
 
 #include <thread>
 
-using namespace holdfast::gotemplate;
-using namespace holdfast::gotemplate::testing;
+namespace holdfast::gotemplate::testing {
 
 namespace {
 
@@ -133,3 +132,5 @@ TEST_CASE("threads share templates and data, and see only their own changes") {
     CHECK(output == "map[a:1 b:2]map[b:2 c:3]");
   CHECK(context().to_json(data).as_string() == R"({"m":{"a":1,"b":2}})");
 }
+
+} // namespace holdfast::gotemplate::testing

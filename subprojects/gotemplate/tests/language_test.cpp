@@ -1,8 +1,7 @@
 // The language and its built-in functions. The expected results were observed with Go and Sprig 3.1.0.
 #include "rendering.hpp"
 
-using namespace holdfast::gotemplate;
-using namespace holdfast::gotemplate::testing;
+namespace holdfast::gotemplate::testing {
 
 TEST_CASE("text, comments and trim markers") {
   check_examples({
@@ -116,3 +115,5 @@ TEST_CASE("the missingkey option") {
   CHECK(render(R"({{.n}} {{index . "x"}})", settings) == "<no value> <no value>");
   check_failures(error_kind::execution, {"{{.x}}", "{{(.n).x}}"}, settings);
 }
+
+} // namespace holdfast::gotemplate::testing

@@ -1,8 +1,7 @@
 // Expensive templates reach a limit, and reach it early.
 #include "rendering.hpp"
 
-using namespace holdfast::gotemplate;
-using namespace holdfast::gotemplate::testing;
+namespace holdfast::gotemplate::testing {
 
 namespace {
 
@@ -100,3 +99,5 @@ TEST_CASE("the work callback sees all steps and can abort") {
   settings.bounds.on_work = [](std::uint64_t) -> bool { throw std::range_error("host"); };
   CHECK_THROWS_AS((void)context(settings).render(endless, {}), std::range_error);
 }
+
+} // namespace holdfast::gotemplate::testing

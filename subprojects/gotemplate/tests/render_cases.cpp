@@ -7,8 +7,7 @@
 #include <chrono>
 #include <iostream>
 
-using namespace holdfast::gotemplate;
-
+namespace holdfast::gotemplate {
 namespace {
 
 std::string to_hex(std::string_view bytes) {
@@ -49,8 +48,9 @@ void run_case(const std::string& line) {
 }
 
 } // namespace
+} // namespace holdfast::gotemplate
 
 int main() {
   for (std::string line; std::getline(std::cin, line);)
-    run_case(line);
+    holdfast::gotemplate::run_case(line);
 }
