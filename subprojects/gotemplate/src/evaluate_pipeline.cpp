@@ -158,8 +158,10 @@ value evaluator::access(value receiver, std::string_view name, std::span<const o
   if (receiver.is_object()) {
     const std::string_view source = position_;
     const argument_buffer given(ctx_, args.size() + (piped != nullptr ? 1 : 0));
-    for (std::size_t at = 0; at < given.values.size(); ++at)
-      given.values[at] = plain(at < args.size() ? evaluate(args[at], dot) : *piped);
+    for (std::size_t at = 0; at < args.size(); ++at)
+      given.values[at] = plain(evaluate(args[at], dot));
+    if (piped != nullptr)
+      given.values.back() = *piped;
     position_ = source;
     found = receiver.as_object().member(ctx_, name, given.values);
   } else if (receiver.is_dict()) {
@@ -191,14 +193,16 @@ value evaluator::call(const function& callee, std::span<const operand> args, con
   if (callee.body == nullptr)
     return short_circuit(callee.name == "or", args, piped, dot);
   const argument_buffer given(ctx_, count);
-  for (std::size_t at = 0; at < count; ++at) {
+  for (std::size_t at = 0; at < args.size(); ++at) {
     const char parameter = callee.parameters[std::min(at, required)];
-    value next = at < args.size() ? evaluate(args[at], dot) : *piped;
-    if (at < args.size() && args[at].is == operand::form::constant)
+    value next = evaluate(args[at], dot);
+    if (args[at].is == operand::form::constant)
       next = convert_constant(next, parameter);
     position_ = source;
     given.values[at] = check_argument(ctx_, next, parameter);
   }
+  if (piped != nullptr)
+    given.values.back() = check_argument(ctx_, *piped, callee.parameters[std::min(args.size(), required)]);
   return callee.body(ctx_, given.values);
 }
 

@@ -53,10 +53,12 @@ void write_padded(text_builder& out, std::string_view text, const format_spec& s
 void write_quoted(text_builder& out, std::string_view text, char quote, bool ascii_only) {
   out.append(quote);
   for_each_rune(text, [&](decoded_rune next, std::string_view bytes) {
-    if (const auto at = std::string_view("\a\b\f\n\r\t\v\\").find(bytes[0]);
-        at != bytes.npos || bytes[0] == quote) {
+    if (const auto at = std::string_view("\a\b\f\n\r\t\v\\").find(bytes[0]); at != bytes.npos) {
       out.append('\\');
-      out.append(bytes[0] == quote ? quote : "abfnrtv\\"[at]);
+      out.append("abfnrtv\\"[at]);
+    } else if (bytes[0] == quote) {
+      out.append('\\');
+      out.append(quote);
     } else if (next.invalid() || next.rune < ' ' || next.rune == 0x7F) {
       out.append("\\x" + to_digits(static_cast<unsigned char>(bytes[0]), 16, 2));
     } else if (next.rune < 0x80 || (!ascii_only && is_printable(next.rune))) {
