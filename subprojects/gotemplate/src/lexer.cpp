@@ -54,8 +54,8 @@ bool opens_with_trim_marker(std::string_view text) {
 
 } // namespace
 
-void lexer::fail(std::string cause, std::string_view source) const {
-  error failure(std::move(cause), error_kind::syntax);
+void lexer::fail(std::string cause, std::string_view source, error_kind kind) const {
+  error failure(std::move(cause), kind);
   locate(failure, parsed_, source);
   throw error(std::move(failure));
 }

@@ -36,7 +36,8 @@ public:
   explicit lexer(const parsed_template& parsed) : parsed_(parsed), rest_(parsed.text) {}
 
   [[nodiscard]] token next();
-  [[noreturn]] void fail(std::string cause, std::string_view source) const;
+  [[noreturn]] void fail(std::string cause, std::string_view source,
+                         error_kind kind = error_kind::syntax) const;
 
 private:
   token next_outside_action();

@@ -150,10 +150,11 @@ void parser::parse_identifier(operand& into, std::string_view name) {
   } else {
     into.is = operand::form::function;
     into.callee = find_function(name);
-    if (into.callee == nullptr)
-      lexer_.fail(std::ranges::binary_search(keywords, name) ? "unexpected keyword"
-                                                             : reason_for_missing_function(name),
-                  name);
+    if (into.callee != nullptr)
+      return;
+    if (const char* reason = reason_for_unavailable_function(name))
+      lexer_.fail(reason, name, error_kind::unavailable);
+    lexer_.fail(std::ranges::binary_search(keywords, name) ? "unexpected keyword" : "unknown function", name);
   }
 }
 

@@ -20,17 +20,22 @@ std::string excerpt_of(std::string_view source) {
 }
 
 template_ptr parse_source(std::string_view name, std::string_view source, const limits& bounds,
-                          context* budget) {
+                          context* budget, bool confidential) {
   if (source.size() > bounds.source_bytes) {
     error failure("source exceeds the limit of " + std::to_string(bounds.source_bytes) + " bytes",
                   error_kind::limit);
     failure.set_location({std::string(name), 1, 1, {}});
     throw error(std::move(failure));
   }
+  if (budget != nullptr) {
+    budget->charge(source.size());
+    // The text is copied, and so are string constants with escape sequences.
+    budget->memory().reserve(sizeof(parsed_template) + name.size() + 2 * source.size());
+  }
   auto parsed = std::make_shared<parsed_template>();
   parsed->name = name;
   parsed->text = source;
-  parsed->confidential = budget != nullptr;
+  parsed->confidential = confidential;
   parser(*parsed, bounds.depth, budget).run();
   return parsed;
 }
@@ -49,14 +54,19 @@ void locate(error& failure, const parsed_template& parsed, std::string_view sour
 }
 
 template_ptr parse(std::string_view name, std::string_view source, const limits& bounds) {
-  return parse_source(name, source, bounds, nullptr);
+  return parse_source(name, source, bounds, nullptr, false);
+}
+
+template_ptr context::parse(std::string_view name, std::string_view source) {
+  return parse_source(name, source, state_->settings.bounds, this, false);
 }
 
 template_ptr parse_confidential(context& ctx, std::string_view name, std::string_view text) {
-  ctx.charge(text.size());
-  // The text is copied, and so are string constants with escape sequences.
-  ctx.memory().reserve(sizeof(parsed_template) + name.size() + 2 * text.size());
-  return parse_source(name, text, ctx.internal().settings.bounds, &ctx);
+  return parse_source(name, text, ctx.internal().settings.bounds, &ctx, true);
+}
+
+bool defines(const parsed_template& parsed, std::string_view name) {
+  return parsed.definitions.contains(name);
 }
 
 const std::vector<std::string>& included_names(const parsed_template& parsed) {

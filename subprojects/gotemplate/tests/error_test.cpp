@@ -26,7 +26,7 @@ TEST_CASE("functions with outside effects are refused when parsing") {
   for (const std::string name :
        {"env", "expandenv", "now", "getHostByName", "randAlpha", "uuidv4", "genCA"}) {
     const error failure = failure_of("{{if false}}{{" + name + "}}{{end}}");
-    CHECK(failure.kind() == error_kind::syntax);
+    CHECK(failure.kind() == error_kind::unavailable);
     CHECK(failure.cause().starts_with("function is not available"));
   }
 }

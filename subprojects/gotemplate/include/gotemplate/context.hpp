@@ -22,6 +22,9 @@ public:
   explicit context(options settings = {});
   ~context();
 
+  /// Like the free function, but its work and memory count against the limits of this context.
+  [[nodiscard]] template_ptr parse(std::string_view name, std::string_view source);
+
   /// Successive calls share all limits, and see each other's changes to dictionaries.
   [[nodiscard]] std::string render(const template_ptr& parsed, value data);
 

@@ -9,10 +9,11 @@
 namespace holdfast::gotemplate {
 
 enum class error_kind : std::uint8_t {
-  syntax,    ///< The source is invalid, or names a function that is unknown or not available.
-  execution, ///< An action failed with the given data.
-  limit,     ///< One of the `limits` was reached.
-  aborted,   ///< The work callback returned false.
+  syntax,      ///< The source is invalid, or names an unknown function.
+  unavailable, ///< The source names a function of Sprig that this library does not provide.
+  execution,   ///< An action failed with the given data.
+  limit,       ///< One of the `limits` was reached.
+  aborted,     ///< The work callback returned false.
 };
 
 struct location {

@@ -21,6 +21,9 @@ using template_ptr = std::shared_ptr<const parsed_template>;
 /// The names in `template` actions that the source does not define itself, sorted and without duplicates.
 [[nodiscard]] const std::vector<std::string>& included_names(const parsed_template& parsed);
 
+/// Whether the source has this name, or a `define` or `block` of this name.
+[[nodiscard]] bool defines(const parsed_template& parsed, std::string_view name);
+
 /// The names of all available functions, sorted.
 [[nodiscard]] std::vector<std::string_view> function_names();
 

@@ -33,7 +33,8 @@ using function_table = std::span<const function>;
 
 /// Returns null if there is none.
 [[nodiscard]] const function* find_function(std::string_view name);
-[[nodiscard]] const char* reason_for_missing_function(std::string_view name);
+/// Returns null unless Sprig has the function and this library does not.
+[[nodiscard]] const char* reason_for_unavailable_function(std::string_view name);
 
 /// Sprig's lenient conversion: anything that is not a number becomes zero.
 [[nodiscard]] std::int64_t coerce_to_int(context& ctx, value data);

@@ -75,12 +75,11 @@ const function* find_function(std::string_view name) {
   return found == all_functions().end() ? nullptr : found->second;
 }
 
-const char* reason_for_missing_function(std::string_view name) {
+const char* reason_for_unavailable_function(std::string_view name) {
   if (std::ranges::count(impure_functions, name) != 0)
     return "function is not available, because templates cannot use the environment, network, clock, random "
            "numbers or key generation";
-  return std::ranges::count(unimplemented_functions, name) != 0 ? "function is not available"
-                                                                : "unknown function";
+  return std::ranges::count(unimplemented_functions, name) != 0 ? "function is not available" : nullptr;
 }
 
 std::vector<std::string_view> function_names() {
