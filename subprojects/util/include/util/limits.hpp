@@ -69,6 +69,12 @@ inline constexpr limit_row limit_table[] = {
     {"pattern-length", 1024, "bytes", "compiling a regular expression cannot be interrupted"},
     {"pattern-size", 10000, "instructions", "a search takes so many steps for each byte of text"},
     {"pattern-size-unicode", 400000, "instructions", "a Unicode class takes over 1000 for each repetition"},
+    // Templates.
+    {"template-source", std::uint64_t{1} << 20, "bytes", "of one template; text without actions is exempt"},
+    {"template-output", std::uint64_t{4} << 20, "bytes a request", "the response is held in memory"},
+    {"template-memory", std::uint64_t{32} << 20, "bytes a request", "for parsed templates and their values"},
+    {"template-depth", 100, "levels", "parsing and rendering are recursive"},
+    {"template-steps", 10'000'000, "steps a request", "other costly requests wait for the worker"},
     // Members.
     {"half-open-peers", 64, "callers",
      "strangers must not keep a restarted member out; a handshake takes 10 ms"},
