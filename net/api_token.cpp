@@ -50,13 +50,17 @@ std::string encode(const token_claims& claims) {
   text("sc", claims.scope);
   text("ac", claims.action);
   text("sp", claims.specific);
-  if (!claims.roles.empty()) {
-    out.Key("ro");
+  const auto texts = [&](const char* name, const std::vector<std::string>& values) {
+    if (values.empty())
+      return;
+    out.Key(name);
     out.StartArray();
-    for (const auto& role : claims.roles)
-      out.String(role.data(), static_cast<rapidjson::SizeType>(role.size()));
+    for (const auto& value : values)
+      out.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
     out.EndArray();
-  }
+  };
+  texts("ro", claims.roles);
+  texts("gt", claims.grants);
   out.EndObject();
   return {buffer.GetString(), buffer.GetSize()};
 }
@@ -80,10 +84,13 @@ bool decode(std::string_view text, token_claims& out) {
   out.scope = msg::text_at(doc, "sc");
   out.action = msg::text_at(doc, "ac");
   out.specific = msg::text_at(doc, "sp");
-  if (const auto roles = doc.FindMember("ro"); roles != end && roles->value.IsArray()) {
-    for (const auto& role : roles->value.GetArray())
-      out.roles.emplace_back(role.IsString() ? role.GetString() : "");
-  }
+  const auto texts = [&](const char* name, std::vector<std::string>& values) {
+    if (const auto list = doc.FindMember(name); list != end && list->value.IsArray())
+      for (const auto& value : list->value.GetArray())
+        values.emplace_back(value.IsString() ? value.GetString() : "");
+  };
+  texts("ro", out.roles);
+  texts("gt", out.grants);
   return !out.user.empty() && !out.user_ref.empty() && !out.grantor_ref.empty();
 }
 

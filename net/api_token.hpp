@@ -2,7 +2,7 @@
 //   "hf1" . base64url(claims) . base64url(HMAC-SHA-256(key, "hf1." + base64url(claims)))
 // The claims are a JSON object: u user, g grantor, i issued, e expires (seconds since the epoch), ur and gr
 // references to the user's and the grantor's secret, and the optional restrictions sc scope, ac action, sp
-// specific and ro roles. The key comes from the replicated system secret, so every member accepts the token
+// specific, ro roles, and gt grants. The key comes from the replicated system secret, so every member accepts the token
 // and none that another system issued; a reference is an HMAC of a secret, so the token dies with it
 // (contract §1.2, §1.3). Tokens hold no secret, but are one: never log them. Pure; any thread. Bounded and
 // fuzzed.
@@ -33,6 +33,8 @@ struct token_claims {
   std::string action;
   std::string specific;
   std::vector<std::string> roles;
+  /// Only for agents; the data model gives them a meaning. Releases before 0.4.0 ignore them.
+  std::vector<std::string> grants;
 };
 
 [[nodiscard]] std::string issue_token(const msg::system_secrets& secrets, const token_claims& claims);

@@ -107,6 +107,10 @@ void note_change(rights_change& out, const msg::change& one, bool agents) {
     out.names.push_back(std::string(installed_model().agents.name_prefix) + one.key);
   else if (one.prefix == secrets_prefix && one.key == msg::token_key)
     out.names.emplace_back(net::cluster_holder);
+  if (const auto& model = installed_model().agents;
+      model.changed_grant && one.original && (agents || one.prefix != model.kind))
+    if (auto grant = model.changed_grant(one); !grant.empty())
+      out.grants.push_back(std::move(grant));
   out.by_roles = out.by_roles || one.prefix == "roles";
   out.everybody = out.everybody || signs_tokens(one) || one.prefix == "tenants";
 }
@@ -114,7 +118,9 @@ void note_change(rights_change& out, const msg::change& one, bool agents) {
 } // namespace
 
 bool rights_change::touches(const identity& who) const {
+  const auto* holder = grants.empty() ? nullptr : dynamic_cast<const user_identity*>(&who);
   return everybody || (by_roles && !who.superuser()) ||
+         (holder && std::ranges::find_first_of(grants, holder->grants()) != grants.end()) ||
          std::find(names.begin(), names.end(), who.name()) != names.end();
 }
 
@@ -127,7 +133,8 @@ rights_change rights_changed(const std::vector<msg::change>& batch, bool agents)
 
 bool changes_rights(const msg::mutation& put, const msg::object_view& before) {
   msg::change made{msg::change::action::update, put.prefix, put.key, {}, {}, nullptr, nullptr};
-  if (put.prefix == installed_model().agents.kind) { // nothing else is judged by its content
+  const auto& agents = installed_model().agents;
+  if (put.prefix == agents.kind || put.prefix == agents.owned_kind) { // nothing else is judged by its content
     made.object = msg::object_ref(put.json.value(), {});
     made.original = before.get(put.prefix, put.key);
   }

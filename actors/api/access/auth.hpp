@@ -27,7 +27,8 @@ struct rights_change {
   bool everybody = false;         ///< a tenant or a signing secret changed, or changes were missed
   bool by_roles = false;          ///< a role changed: concerns every user but superusers
   std::vector<std::string> names; ///< of users, and of machines as holders of tokens
-  [[nodiscard]] bool none() const { return !everybody && !by_roles && names.empty(); }
+  std::vector<std::string> grants{}; ///< of agents' tokens
+  [[nodiscard]] bool none() const { return !everybody && !by_roles && names.empty() && grants.empty(); }
   [[nodiscard]] bool touches(const identity& who) const;
 };
 /// `agents`: looks also at machines that were deleted or got a new secret. Their other changes are frequent

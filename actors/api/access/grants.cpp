@@ -70,7 +70,11 @@ public:
       return tenant_change(was, is, giver);
     if (prefix == users_prefix)
       return new_roles(was, is, "Roles", giver, tenant_of(before_, change.key));
-    if (auto lack = new_claims(was, is, prefix == "roles" ? "Claims" : "ExtraClaims", giver))
+    const std::string_view field = prefix == "roles" ? "Claims" : "ExtraClaims";
+    const auto& agents = installed_model().agents;
+    const bool inherits = !stored && prefix == agents.owned_kind && agents.inherited_claims;
+    const auto old = inherits ? agents.inherited_claims(before_, is) : claims_of(was, field);
+    if (auto lack = new_claims(old, is, field, giver))
       return lack;
     return new_roles(was, is, "ExtraRoles", giver, {});
   }
@@ -107,9 +111,8 @@ private:
     return std::nullopt;
   }
 
-  lack_or_none new_claims(json::value& was, json::value& is, std::string_view field,
+  lack_or_none new_claims(const std::vector<claim>& old, json::value& is, std::string_view field,
                           const std::string& giver) const {
-    const auto old = claims_of(was, field);
     std::vector<claim> fresh;
     for (auto& one : claims_of(is, field)) {
       if (!contains_all(old, {one}))

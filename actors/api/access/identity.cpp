@@ -135,8 +135,10 @@ user_identity::user_identity(const msg::object_view& view, const user_record& us
                (!limit_claim_ || contains(*limit_claim_, "*", "*", "*"));
 }
 
-user_identity::user_identity(std::string name, std::vector<claim> claims, restriction limits)
-    : name_(std::move(name)), claims_(std::move(claims)), limits_(std::move(limits)) {
+user_identity::user_identity(std::string name, std::vector<claim> claims, restriction limits,
+                             std::vector<std::string> grants)
+    : name_(std::move(name)), claims_(std::move(claims)), limits_(std::move(limits)),
+      grants_(std::move(grants)) {
   narrow();
   superuser_ = contains(claims_, "*", "*", "*") && (!limit_claim_ || contains(*limit_claim_, "*", "*", "*"));
 }
@@ -239,12 +241,15 @@ msg::result<identity_ptr> identity_of(const msg::object_view& view, const msg::s
   if (!good)
     return msg::failure(dead);
   restriction limits{claims.scope, claims.action, claims.specific, claims.roles};
-  if (claims.user.starts_with(installed_model().agents.name_prefix))
-    return identity_ptr(std::make_shared<const user_identity>(
-        user->name,
-        installed_model().agents.claims(
-            std::string_view(claims.user).substr(installed_model().agents.name_prefix.size())),
-        std::move(limits)));
+  if (const auto& agents = installed_model().agents; claims.user.starts_with(agents.name_prefix)) {
+    const auto key = std::string_view(claims.user).substr(agents.name_prefix.size());
+    auto held = agents.granted_claims ? agents.granted_claims(view, key, claims.grants)
+                                      : msg::result<std::vector<claim>>(agents.claims(key));
+    if (!held)
+      return msg::failure(held.error());
+    return identity_ptr(
+        std::make_shared<const user_identity>(user->name, std::move(*held), std::move(limits), claims.grants));
+  }
   if (claims.user == net::cluster_holder)
     return identity_ptr(std::make_shared<const user_identity>(user->name, all_claims(), std::move(limits)));
   return identity_ptr(std::make_shared<const user_identity>(view, *user, std::move(limits)));

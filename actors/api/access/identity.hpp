@@ -69,7 +69,8 @@ class user_identity final : public identity {
 public:
   user_identity(const msg::object_view& view, const user_record& user, restriction limits);
   /// A machine or the members of the cluster, with exactly these claims.
-  user_identity(std::string name, std::vector<claim> claims, restriction limits);
+  user_identity(std::string name, std::vector<claim> claims, restriction limits,
+                std::vector<std::string> grants = {});
 
   [[nodiscard]] const std::string& name() const override { return name_; }
   [[nodiscard]] bool superuser() const override { return superuser_; }
@@ -86,6 +87,7 @@ public:
 
   [[nodiscard]] const restriction& limits() const { return limits_; }
   [[nodiscard]] const std::vector<claim>& claims() const { return claims_; }
+  [[nodiscard]] const std::vector<std::string>& grants() const { return grants_; }
 
 private:
   struct members {
@@ -98,6 +100,7 @@ private:
   std::string name_;
   std::vector<claim> claims_;
   restriction limits_;
+  std::vector<std::string> grants_; ///< of an agent's token
   std::optional<claim> limit_claim_;
   std::vector<members> tenant_;
   bool superuser_ = false;

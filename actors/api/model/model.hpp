@@ -13,6 +13,7 @@
 namespace holdfast::api {
 
 class active_term;
+class identity;
 class router;
 class transaction_draft;
 struct claim;
@@ -32,6 +33,17 @@ struct agent_model {
   /// The terms by which the store indexes an agent (objects/query/index_range.hpp).
   std::vector<std::string> (*terms)(const msg::object_record& agent) = nullptr;
   std::span<const std::string_view> indexed_fields{}; ///< each has a term with its name and exact value
+
+  // A token may carry grants: names that change its claims. All four functions are set, or none.
+  /// The claims of a token with these grants, or why it is no longer valid.
+  msg::result<std::vector<claim>> (*granted_claims)(const msg::object_view& view, std::string_view key,
+                                                    std::span<const std::string> grants) = nullptr;
+  /// The grants of an ordinary token that `issuer` obtains.
+  std::vector<std::string> (*default_grants)(const identity& issuer) = nullptr;
+  /// The grant whose claims this update or removal changes. Empty: none.
+  std::string (*changed_grant)(const msg::change& change) = nullptr;
+  /// The ExtraClaims that a new owned object gets from the model instead of from its creator.
+  std::vector<claim> (*inherited_claims)(const msg::object_view& view, const json::value& owned) = nullptr;
 };
 
 /// The meaning of the `Params` field, for kinds that have one.

@@ -1,7 +1,7 @@
 #include "actors/api/access/grants.hpp"
-#include "actors/api/access/owner_token.hpp"
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/access/signed_link.hpp"
+#include "actors/api/access/token_issuer.hpp"
 #include "actors/api/files/file_lists.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/conditions/conditional_write.hpp"
@@ -118,42 +118,25 @@ awaitable<void> require_rights_of(request_context& ctx, const msg::object_view& 
 awaitable<net::http_response> issue(request_context& ctx, system_services& with, msg::view_ptr view,
                                     user_record holder, restriction limits) {
   co_await require_rights_of(ctx, *view, holder, limits);
-  const auto seconds = life_seconds(ctx, *view);
-  const auto secrets = msg::read_system_secrets(*view);
-  const auto& asker = ctx.who->name();
-  // A removed node may still have the secrets with which its former cluster signs tokens.
-  if (asker == owner_name || asker == net::cluster_holder)
+  token_terms terms{with.shared.now(), life_seconds(ctx, *view), std::move(limits)};
+  if (!can_obtain_tokens(*ctx.who))
     throw api_error({"users",
                      holder.name,
                      ctx.head().method_name,
                      {"Only a user can obtain tokens: log in with -U and -P. Root on a node can set a lost "
                       "password with: holdfast users password rocketskates"},
                      http_status::forbidden});
-  const auto grantor =
-      asker.starts_with(installed_model().agents.name_prefix)
-          ? read_agent(*view, std::string_view(asker).substr(installed_model().agents.name_prefix.size()))
-          : read_user(*view, asker);
-  if (secrets.base_token.empty() || !grantor)
-    throw api_error(unavailable(ctx.head().method_name, "Not serving: no token secret yet"));
-  net::token_claims claims;
-  claims.user = holder.name;
-  claims.grantor = grantor->name;
-  claims.issued_s = with.shared.now().ms / ms_per_s;
-  claims.expires_s = claims.issued_s + seconds;
-  claims.user_ref = net::secret_reference(secrets, holder.name, holder.secret);
-  claims.grantor_ref = net::grantor_reference(secrets, grantor->name, grantor->secret);
-  claims.scope = limits.scope;
-  claims.action = limits.action;
-  claims.specific = limits.specific;
-  claims.roles = limits.roles;
+  const auto& agents = installed_model().agents;
+  if (agents.default_grants && holder.name.starts_with(agents.name_prefix))
+    terms.grants = agents.default_grants(*ctx.who);
+  const auto token = sign_token(*view, *ctx.who, holder, std::move(terms));
   const auto status = co_await with.node.status();
   const auto vip = co_await with.node.vip();
   const auto pair = co_await pair_status(with);
   const auto license = co_await with.node.license(view);
   const auto info = info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
                               status.value_or(msg::consensus_status{}), vip, view.get(), license, pair.get());
-  co_return json_response(
-      msg::json_object().text("Token", net::issue_token(secrets, claims)).raw("Info", info).take());
+  co_return json_response(msg::json_object().text("Token", token).raw("Info", info).take());
 }
 
 awaitable<net::http_response> get_token(request_context& ctx, system_services& with) {
