@@ -9,6 +9,7 @@ rebar_sources = files('absent_routes.cpp', 'content/backing_store.cpp', 'content
   'machines/pool_moves.cpp', 'machines/pool_steps.cpp', 'network/network_rules.cpp',
   'newer_kinds.cpp', 'own_checks.cpp', 'params/param_checks.cpp', 'params/param_routes.cpp', 'params/param_schema.cpp',
   'params/param_values.cpp', 'params/schema_match.cpp', 'params/secure_values.cpp', 'params/string_formats.cpp',
-  'pref_routes.cpp', 'prefs.cpp', 'rebar.cpp', 'revalidation_task.cpp', 'rules_of_kinds.cpp', 'validation_routes.cpp')
+  'pref_routes.cpp', 'prefs.cpp', 'rebar.cpp', 'revalidation_task.cpp', 'rules_of_kinds.cpp', 'validation_routes.cpp',
+  'tokens/assignments.cpp', 'tokens/machine_tokens.cpp')
 rebar_dep = declare_dependency(link_with: static_library('holdfast_rebar', rebar_sources, dependencies: generic_api_dep),
   dependencies: generic_api_dep)

@@ -1,6 +1,5 @@
 #include "actors/api/rebar/rebar.hpp"
 
-#include "actors/api/access/claims.hpp"
 #include "actors/api/rebar/absent_routes.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/rebar/content/content_routes.hpp"
@@ -16,22 +15,13 @@
 #include "actors/api/rebar/params/param_routes.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/prefs.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/rebar/validation_routes.hpp"
 
 namespace holdfast::api {
 
 namespace {
-
-/// What the agent on a machine needs: itself, its jobs, and what they refer to.
-std::vector<claim> machine_claims(std::string_view uuid) {
-  return {
-      make_claim("machines", "get,update,actions,action,token,getSecure,updateSecure,updateTaskList", uuid),
-      make_claim("jobs", "get,create,update,actions,log", "*"),
-      make_claim("bootenvs,contexts,params,profiles,stages,tasks,templates,workflows", "list,get", "*"),
-      make_claim("files,isos", "list,get", "*"),
-      make_claim("info", "get", "*"),
-      make_claim("events", "post", "*")};
-}
 
 bool is_defined_param(const msg::object_view& view, std::string_view name) {
   return view.get("params", name) != nullptr;
@@ -72,7 +62,8 @@ const data_model& rebar_model() {
   static const data_model model{
       .kinds = rebar_kinds(),
       .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine",
-                 machine_terms, indexed_machine_fields},
+                 machine_terms, indexed_machine_fields, granted_machine_claims, default_machine_grants,
+                 changed_machine_grant, inherited_job_claims},
       .params = {is_defined_param, check_written_params, param_decryptor, "params"},
       .claim_kind = "tasks",
       .pack_scope = "contents",

@@ -13,6 +13,7 @@
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
 
 #include <map>
 
@@ -41,6 +42,7 @@ rules_table special_rules() {
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.defects = plugin_defects}},
+      {"profiles", {.written = check_included_profiles}},
       {"reservations",
        {.written = check_reservation,
         .complete = complete_reservation,

@@ -11,9 +11,11 @@
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/jobs/log_reader.hpp"
+#include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "net/http/http_status.hpp"
+#include "util/json_texts.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 
@@ -131,12 +133,33 @@ awaitable<http_response> put_log(request_context& ctx) {
   co_return answer;
 }
 
+/// Adds the token for a job's extra claims to the response. It is never stored, so no other client sees it.
+std::string with_job_token(const request_context& ctx, const msg::object_view& view, std::string body) {
+  auto job = json::parse(body);
+  if (!job || json::array_at(*job, "ExtraClaims").empty())
+    return body;
+  const auto machine = json::text_at(*job, "Machine");
+  if (!view.get("machines", machine) || !can_act_as_machine(view, *ctx.who, machine))
+    return body;
+  const machine_token_signer signer(view, *ctx.who, machine, ctx.shared->now());
+  json::set_text(*job, "Token", signer.for_job(json::text_at(*job, "Uuid")), job->GetAllocator());
+  return json::compact(*job);
+}
+
 awaitable<http_response> create_job(request_context& ctx) {
   auto body = co_await ctx.json_body();
   const auto request = write_request_of(ctx, kind_of(ctx), {}, std::move(body));
   const auto plan_with = sent_by_agent_proxy(ctx.head()) ? plan_job_for_agent : plan_create;
   planner plan = [&request, plan_with](const msg::view_ptr& view) { return plan_with(view, request); };
   auto answer = co_await run_write(ctx, std::move(plan));
+  if (answer.body.find("\"ExtraClaims\"") == std::string::npos)
+    co_return answer;
+  try {
+    const auto view = co_await ctx.view(msg::consistency::local);
+    answer.body = with_job_token(ctx, *view, std::move(answer.body));
+  } catch (const api_error&) { // the job exists, so the response must not say that nothing was done
+    throw api_error(outcome_unknown(request.method));
+  }
   co_return answer;
 }
 

@@ -8,12 +8,16 @@
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/prefs.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "net/http/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -134,6 +138,22 @@ void fill_job(json::document& job, const json::value& machine, const step& next,
   json::set_member(job, "Archived", json::value(false), memory);
   json::set_member(job, "CurrentIndex", json::value(next.index), memory);
   json::set_member(job, "NextIndex", json::value(next.index + 1), memory);
+}
+
+/// Appends to those that the client sent, for which it needs the permissions itself.
+void add_extra_claims(json::document& job, const std::vector<claim>& claims) {
+  auto& memory = job.GetAllocator();
+  for (const auto& one : claims) {
+    if (one.scopes.empty() || one.actions.empty())
+      continue;
+    if (!json::member(job, "ExtraClaims"))
+      json::set_member(job, "ExtraClaims", json::value(rapidjson::kArrayType), memory);
+    json::value entry(rapidjson::kObjectType);
+    json::set_text(entry, "scope", fmt::to_string(fmt::join(one.scopes, ",")), memory);
+    json::set_text(entry, "action", fmt::to_string(fmt::join(one.actions, ",")), memory);
+    json::set_text(entry, "specific", fmt::to_string(fmt::join(one.specifics, ",")), memory);
+    json::member(job, "ExtraClaims")->PushBack(entry, memory);
+  }
 }
 
 /// Changes stored objects that no index or reference row depends on.
@@ -258,6 +278,7 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   if (next.task.empty())
     return plan_no_job(draft, machine_key, *machine, next);
   fill_job(job, *machine, next, previous);
+  add_extra_claims(job, inherited_job_claims(draft.base(), job));
   put_object(draft, *request.desc, job_key, job, job.GetAllocator());
   if (last) {
     if (incomplete) { // it can never go on
@@ -299,6 +320,8 @@ void follow_job_state(transaction_draft& draft, const write_request& request, co
   const std::string is(json::text_at(after, "State"));
   if (was == is)
     return;
+  if (has_ended(was) && !has_ended(is)) // the job's token must not become valid again
+    after.EraseMember("ExtraClaims");
   const auto unset = [&](std::string_view name) {
     const auto time = json::text_at(after, name);
     return time.empty() || time == zero_time;

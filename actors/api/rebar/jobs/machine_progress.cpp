@@ -1,6 +1,7 @@
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 
 #include "actors/api/rebar/jobs/task_list.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 
@@ -86,6 +87,7 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
   put_task_list(verdict.list, after, memory);
+  follow_assignments(draft.base(), request.asker, before, after, memory);
   follow_pool_status(draft.base(), after, memory);
 }
 

@@ -5,9 +5,11 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "net/http/http_status.hpp"
@@ -357,6 +359,10 @@ write_plan plan_meta(const msg::view_ptr& view, const write_request& request) {
   for (auto m = meta.MemberBegin(); m != meta.MemberEnd(); ++m)
     if (!m->value.IsString())
       throw api_error(undecodable(request.method, "Meta values must be strings"));
+  if (request.desc->name == "machines") {
+    const auto before = projection::all_fields().parse(*view->get("machines", t.key));
+    follow_assignments(*view, request.asker, &before, t.object, t.object.GetAllocator());
+  }
   auto answer = part_after_change(request.asker, *request.desc, t.key, json::compact(meta));
   return store_back(draft, request, t, std::move(answer));
 }

@@ -1,0 +1,137 @@
+#include "actors/api/rebar/tokens/machine_tokens.hpp"
+
+#include "actors/api/access/grants.hpp"
+#include "actors/api/access/token_issuer.hpp"
+#include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/query/projection.hpp"
+#include "actors/api/text/stored_json.hpp"
+
+#include <algorithm>
+
+namespace holdfast::api {
+namespace {
+
+constexpr std::string_view reservations_grant = "reservations";
+constexpr std::string_view job_grant = "jobs/";
+constexpr std::string_view profile_grant = "profiles/";
+
+std::string address_of(const msg::object_record& machine) {
+  json::small_memory memory;
+  return json::string_at(projection({"Address"}).parse(machine, &memory.get()), "Address");
+}
+
+/// The JSON text of the job's ExtraClaims while they apply; otherwise empty.
+std::string effective_claims_text(const msg::object_ref& job) {
+  // Most jobs have none, and a search in the text avoids parsing them.
+  if (!job || job->json.find("\"ExtraClaims\"") == std::string_view::npos)
+    return {};
+  const auto doc = json::parse(job->json);
+  if (!doc || json::array_at(*doc, "ExtraClaims").empty())
+    return {};
+  const auto state = json::text_at(*doc, "State");
+  return state == "created" || state == "running" ? json::compact(*json::member(*doc, "ExtraClaims")) : "";
+}
+
+} // namespace
+
+std::vector<claim> machine_claims(std::string_view uuid) {
+  return {
+      make_claim("machines", "get,update,actions,action,token,getSecure,updateSecure,updateTaskList", uuid),
+      make_claim("jobs", "get,create,update,actions,log", "*"),
+      make_claim("bootenvs,contexts,params,profiles,stages,tasks,templates,workflows", "list,get", "*"),
+      make_claim("files,isos", "list,get", "*"),
+      make_claim("info", "get", "*"),
+      make_claim("events", "post", "*")};
+}
+
+std::vector<claim> profile_claims(std::string_view profile) {
+  return {{{"profiles"}, {"get", "update", "getSecure", "updateSecure"}, {std::string(profile)}},
+          make_claim("params", "get", "*")};
+}
+
+msg::result<std::vector<claim>> granted_machine_claims(const msg::object_view& view, std::string_view uuid,
+                                                       std::span<const std::string> grants) {
+  auto claims = machine_claims(uuid);
+  for (const std::string_view grant : grants) {
+    if (grant.starts_with(profile_grant))
+      return profile_claims(grant.substr(profile_grant.size()));
+    if (grant == reservations_grant) {
+      claims.push_back(make_claim("reservations", "create", "*"));
+      const auto machine = view.get("machines", uuid);
+      if (const auto address = machine ? address_of(*machine) : ""; !address.empty())
+        claims.push_back(
+            make_claim("reservations", "get,update", stored_key(*find_kind("reservations"), address)));
+    } else if (grant.starts_with(job_grant)) {
+      const auto stored = view.get("jobs", grant.substr(job_grant.size()));
+      auto job = json::parse_stored(stored);
+      if (!job || json::text_at(*job, "Machine") != uuid || effective_claims_text(stored).empty())
+        return msg::failure("The job of this token is not running");
+      std::ranges::move(claims_of(*job, "ExtraClaims"), std::back_inserter(claims));
+    }
+  }
+  return claims;
+}
+
+// Not part of machine_claims(), because an issuer needs all of those, and roles from earlier releases lack these.
+std::vector<std::string> default_machine_grants(const identity& issuer) {
+  const auto* machine = is_machine(issuer) ? dynamic_cast<const user_identity*>(&issuer) : nullptr;
+  const bool held = machine
+                        ? std::ranges::count(machine->grants(), reservations_grant) != 0
+                        : issuer.may("reservations", "create", "") && issuer.may("reservations", "get", "") &&
+                              issuer.may("reservations", "update", "");
+  return held ? std::vector{std::string(reservations_grant)} : std::vector<std::string>();
+}
+
+std::string changed_machine_grant(const msg::change& change) {
+  if (change.prefix == "jobs") {
+    const auto before = effective_claims_text(change.original);
+    const auto after = change.what == msg::change::action::remove ? "" : effective_claims_text(change.object);
+    return before.empty() || before == after ? "" : std::string(job_grant) + change.key;
+  }
+  // No token has this grant, so cached claims are dropped while the agents' event streams stay open.
+  const bool moved =
+      change.prefix == "machines" && address_of(*change.original) != address_of(*change.object);
+  return moved ? "address" : "";
+}
+
+bool is_machine(const identity& who) {
+  return who.name().starts_with(installed_model().agents.name_prefix);
+}
+
+bool holds_claims(const msg::object_view& view, const identity& who, const std::vector<claim>& claims) {
+  return claims.empty() || !overreach(view, who, "", claims);
+}
+
+bool can_act_as_machine(const msg::object_view& view, const identity& who, std::string_view uuid) {
+  return can_obtain_tokens(who) && holds_claims(view, who, machine_claims(uuid));
+}
+
+machine_token_signer::machine_token_signer(const msg::object_view& view, const identity& issuer,
+                                           std::string_view uuid, msg::log_time now)
+    : view_(view), issuer_(issuer), now_(now) {
+  auto holder = read_agent(view, uuid);
+  if (!holder)
+    throw api_error(not_found("GET", "machines", uuid));
+  holder_ = std::move(*holder);
+}
+
+std::string machine_token_signer::for_machine(std::chrono::seconds lifetime) const {
+  return sign_token(view_, issuer_, holder_, {now_, lifetime.count(), {}, default_machine_grants(issuer_)});
+}
+
+std::string machine_token_signer::for_job(std::string_view job) const {
+  auto grants = default_machine_grants(issuer_);
+  grants.push_back(std::string(job_grant).append(job));
+  return sign_token(view_, issuer_, holder_, {now_, long_token_lifetime.count(), {}, std::move(grants)});
+}
+
+std::string machine_token_signer::for_profile(std::string_view profile, std::chrono::seconds lifetime) const {
+  // A member of an earlier release ignores the grant. The scope keeps it from seeing a whole machine token.
+  return sign_token(view_, issuer_, holder_,
+                    {now_,
+                     lifetime.count(),
+                     {"profiles,params", "", "", {}},
+                     {std::string(profile_grant).append(profile)}});
+}
+
+} // namespace holdfast::api
