@@ -51,6 +51,7 @@ api_instance::api_instance(instance_parts parts)
     events_.publish(e);
   };
   shared_.workers = &workers_;
+  shared_.node = &*parts_.node;
   shared_.events_congested = [this] { return events_.congested(); };
   shared_.tasks = parts_.tasks;
   shared_.writes = parts_.forwarding.writes = &writes_;

@@ -36,6 +36,7 @@ namespace holdfast::api {
 
 class work_pool;
 class file_client;
+class node_client;
 class write_book;
 class proposed_writes;
 
@@ -177,6 +178,7 @@ struct services {
   std::shared_ptr<runtime::task_scope> tasks{}; ///< of the actor; null without one
   /// Whether an event stream of this member is falling behind. Empty except on the first loop.
   std::function<bool()> events_congested{};
+  const node_client* node = nullptr; ///< null except on the first loop
 
   /// The actor is suspended, or has yet to handle the changes that were applied meanwhile. Any thread.
   [[nodiscard]] bool held() const { return tasks && tasks->held(); }

@@ -52,7 +52,7 @@ owned_query spelled_out(const kind& desc, query_pairs query, const msg::object_v
     } else if (key != "raw") {
       out.emplace_back(key, text);
     } else if (text.find("{{") != std::string::npos) {
-      refuse_query(desc, "The filter `raw` must be rendered, and this server does not render templates",
+      refuse_query(desc, "The filter `raw` must be rendered, and this server does not render filters",
                    http_status::not_implemented);
     } else {
       for (const auto one : parts_of(text, ' '))

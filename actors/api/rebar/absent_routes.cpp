@@ -53,13 +53,11 @@ struct absent_route {
   const char* sentence;
 };
 
-constexpr const char* renders_nothing = "This server does not render templates";
+constexpr const char* renders_nothing = "This server renders templates only for machines";
 constexpr const char* leases_nothing = "This server stores subnets but does not allocate addresses from them";
 constexpr absent_route provisioning_routes[] = {
-    {http_method::post, "machines/{key}/render", "machines", "get", renders_nothing},
     {http_method::post, "clusters/{key}/render", "clusters", "get", renders_nothing},
     {http_method::post, "resource_brokers/{key}/render", "resource_brokers", "get", renders_nothing},
-    {http_method::get, "templates/{key}/render/{machine}", "templates", "get", renders_nothing},
     {http_method::post, "subnets/{key}/allocate", "subnets", "update", leases_nothing},
     {http_method::del, "subnets/{key}/release/{address}", "subnets", "update", leases_nothing},
     {http_method::del, "bootenvs/{key}/purgeLocal", "bootenvs", "update",

@@ -2,6 +2,7 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
+#include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "store/file_records.hpp"
@@ -188,7 +189,7 @@ texts tenant_defects(std::string_view key, const json::value& object, const tran
 
 std::vector<std::string> template_defects(const kind& desc, const json::value& object) {
   const auto templates = json::array_at(object, "Templates");
-  std::vector<std::string> out;
+  auto out = template_syntax_defects(desc, object);
   std::set<std::string_view> seen;
   std::size_t at = 0, with_os = 0;
   for (const auto& entry : templates) {

@@ -15,6 +15,7 @@
 #include "actors/api/rebar/params/param_routes.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/prefs.hpp"
+#include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/rebar/validation_routes.hpp"
@@ -46,6 +47,7 @@ void add_rebar_routes(router& routes) {
   add_validation_routes(routes);
   add_job_routes(routes);
   add_machine_routes(routes);
+  add_render_routes(routes);
   add_param_routes(routes);
 }
 

@@ -13,6 +13,7 @@
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/rebar/tokens/assignments.hpp"
 
 #include <map>
@@ -21,6 +22,12 @@ namespace holdfast::api {
 namespace {
 
 using rules_table = std::map<std::string_view, kind_rules>;
+
+std::vector<std::string> stored_template_warnings(const json::value& object, const transaction_draft& draft) {
+  // Stages and bootenvs are checked alike, and so are tasks but for their links, which they do not use.
+  return template_warnings(json::member(object, "ID") ? "templates" : "bootenvs", object,
+                           [&draft](std::string_view id) { return draft.exists("templates", id); });
+}
 
 rules_table special_rules() {
   return {
@@ -70,6 +77,10 @@ const kind_rules& rules_of(std::string_view kind) {
   static const kind_rules ordinary{.deleted = restore_lower_layer};
   static const rules_table special = [] {
     auto table = special_rules();
+    for (const std::string_view name : {"bootenvs", "stages", "tasks", "templates"}) {
+      table[name].written = refuse_unavailable_functions;
+      table[name].warnings = stored_template_warnings;
+    }
     for (auto& [name, rules] : table)
       rules.deleted = ordinary.deleted;
     return table;

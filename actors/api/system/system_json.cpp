@@ -16,13 +16,8 @@ namespace {
 using msg::object_writer;
 
 std::string server_hostname(const node_facts& facts, const msg::ha_state& state) {
-  // The state file is older than this key, so the key is kept among the unknown ones, as its JSON text.
-  for (const auto& [name, value] : state.unknown) {
-    if (name == "ServerHostname" && value.size() > 2 && value.front() == '"' &&
-        value.find('\\') == std::string::npos)
-      return value.substr(1, value.size() - 2);
-  }
-  return state.enabled ? facts.hostname : std::string();
+  const auto name = configured_hostname(state);
+  return name.empty() && state.enabled ? facts.hostname : name;
 }
 
 void write_global(object_writer& out, const node_facts& facts, const msg::ha_state& state, msg::secrets how) {
@@ -366,6 +361,16 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   out.raw().EndObject();
   out.raw().EndObject();
   return out.take();
+}
+
+std::string configured_hostname(const msg::ha_state& state) {
+  // The state file is older than this key, so the key is kept among the unknown ones, as its JSON text.
+  for (const auto& [name, value] : state.unknown) {
+    if (name == "ServerHostname" && value.size() > 2 && value.front() == '"' &&
+        value.find('\\') == std::string::npos)
+      return value.substr(1, value.size() - 2);
+  }
+  return {};
 }
 
 node_facts as_reached(node_facts facts, const net::http_head& head) {

@@ -10,6 +10,7 @@
 #include "actors/api/rebar/content/content_meta.hpp"
 #include "actors/api/rebar/content/pack_versions.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
+#include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "net/http/http_status.hpp"
@@ -143,6 +144,7 @@ void check_versions(pack& p, std::vector<std::string>& why) {
 class stored_versions {
 public:
   explicit stored_versions(const msg::object_view& view) : view_(view) {}
+  [[nodiscard]] const msg::object_view& view() const { return view_; }
 
   /// Nothing when there is no such pack.
   const std::optional<std::string>& of(const std::string& name) {
@@ -267,7 +269,8 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
 }
 
 /// What the pack asks for and this server does not provide.
-std::vector<std::string> unsupported_parts(pack& p, std::span<const std::string_view> features) {
+std::vector<std::string> unsupported_parts(pack& p, const msg::object_view& view,
+                                           std::span<const std::string_view> features) {
   std::vector<std::string> out;
   check_features(p, features, out);
   check_versions(p, out);
@@ -276,6 +279,14 @@ std::vector<std::string> unsupported_parts(pack& p, std::span<const std::string_
       if (const auto* schema = json::member_folded(param, "Schema"))
         for (const auto& text : schema_warnings(*schema))
           out.push_back("params:" + std::string(json::text(name)) + ": " + text);
+  const auto* own = json::member(p.sections(), "templates");
+  const auto has_template = [&](std::string_view id) {
+    return view.get("templates", id) || (own && json::member(*own, id));
+  };
+  visit_objects(p, [&](const kind& desc, std::string_view key, value& raw) {
+    for (const auto& text : template_warnings(desc.name, raw, has_template))
+      out.push_back(std::string(desc.name) + ":" + std::string(key) + ": " + text);
+  });
   return out;
 }
 
@@ -309,7 +320,7 @@ std::string summary(pack& p, stored_versions& versions, std::span<const std::str
           memory);
   }
   warn_of_prerequisites(p, versions, warnings, memory);
-  for (const auto& text : unsupported_parts(p, features))
+  for (const auto& text : unsupported_parts(p, versions.view(), features))
     warnings.PushBack(json::make_text(text, memory), memory);
   out.AddMember("meta", meta, memory);
   out.AddMember("Counts", counts, memory);

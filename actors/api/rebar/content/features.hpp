@@ -9,7 +9,7 @@
 namespace holdfast::api {
 
 [[nodiscard]] inline std::span<const std::string_view> claimed_features() {
-  static constexpr std::array<std::string_view, 16> flags = {"api-v3",
+  static constexpr std::array<std::string_view, 19> flags = {"api-v3",
                                                              "sane-exit-codes",
                                                              "roles",
                                                              "tenants",
@@ -24,7 +24,10 @@ namespace holdfast::api {
                                                              "default-workflow",
                                                              "secure-params",
                                                              "log-has-head-method",
-                                                             "http-range-header"};
+                                                             "http-range-header",
+                                                             "sprig",
+                                                             "elevated-tasks",
+                                                             "job-exit-states"};
   return flags;
 }
 

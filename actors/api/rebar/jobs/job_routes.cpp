@@ -6,11 +6,11 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "actors/api/rebar/jobs/job_actions.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/jobs/log_reader.hpp"
+#include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -19,12 +19,16 @@
 
 #include <boost/asio/use_awaitable.hpp>
 
+#include <charconv>
+
 namespace holdfast::api {
 namespace {
 
 using boost::asio::awaitable;
 using net::http_method;
 using net::http_response;
+
+constexpr std::string_view log_size_header = "X-Holdfast-Log-Size";
 
 /// Refuses a job that the asker may not see or touch.
 void check_job(const request_context& ctx, const msg::object_view& view, std::string_view action,
@@ -35,6 +39,17 @@ void check_job(const request_context& ctx, const msg::object_view& view, std::st
         {"", "", "ValidationError", {"Job " + key + " does not exist"}, http_status::unprocessable_content});
   ctx.require("jobs", action, key);
   refuse_foreign_object(ctx.who.get(), *view.get("jobs", key));
+}
+
+/// The bytes to skip for `?offset=N`. A negative N counts from the end.
+std::uint64_t log_offset(const request_context& ctx, std::uint64_t size) {
+  const auto text = ctx.head().query_value("offset").value_or("0");
+  std::int64_t offset = 0;
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), offset);
+  if (failure != std::errc() || end != text.data() + text.size())
+    throw api_error(undecodable(ctx.head().method_name, "offset must be a number of bytes"));
+  const auto last = static_cast<std::int64_t>(size);
+  return static_cast<std::uint64_t>(std::clamp<std::int64_t>(offset < 0 ? last + offset : offset, 0, last));
 }
 
 awaitable<void> get_log(request_context& ctx) {
@@ -48,6 +63,8 @@ awaitable<void> get_log(request_context& ctx) {
   answer.content_type = "application/octet-stream"; // the client streams it; the bytes need not be text
   if (parts.empty()) {
     answer.body = job_log_heading(key) + pieces;
+    answer.headers.emplace_back(log_size_header, std::to_string(answer.body.size()));
+    answer.body.erase(0, log_offset(ctx, answer.body.size()));
     co_await ctx.exchange->respond(std::move(answer));
     co_return;
   }
@@ -65,6 +82,8 @@ awaitable<void> get_log(request_context& ctx) {
                                        "close those connections, then try again"));
   const auto reader = std::make_shared<log_reader>(*ctx.shared->files, key, job_log_heading(key),
                                                    std::move(parts), std::move(pieces));
+  answer.headers.emplace_back(log_size_header, std::to_string(reader->size()));
+  reader->skip(log_offset(ctx, reader->size()));
   std::function<awaitable<std::string>()> next = [reader] { return reader->next(); };
   co_await ctx.exchange->respond_stream(std::move(answer), reader->size(), std::move(next));
 }
@@ -139,7 +158,7 @@ std::string with_job_token(const request_context& ctx, const msg::object_view& v
   if (!job || json::array_at(*job, "ExtraClaims").empty())
     return body;
   const auto machine = json::text_at(*job, "Machine");
-  if (!view.get("machines", machine) || !can_act_as_machine(view, *ctx.who, machine))
+  if (!read_agent(view, machine) || !can_act_as_machine(view, *ctx.who, machine))
     return body;
   const machine_token_signer signer(view, *ctx.who, machine, ctx.shared->now());
   json::set_text(*job, "Token", signer.for_job(json::text_at(*job, "Uuid")), job->GetAllocator());
@@ -167,9 +186,7 @@ awaitable<http_response> get_actions(request_context& ctx) {
   const std::string key(ctx.param("key"));
   const auto view = co_await ctx.view();
   check_job(ctx, *view, "get", key);
-  const auto os = ctx.head().query_value("os").value_or("");
-  auto read = [&] { return job_actions_json(*view, key, os); };
-  co_return json_response(co_await ctx.made(std::move(read)));
+  co_return co_await respond_with_actions(ctx, view, key);
 }
 
 awaitable<http_response> purge(request_context& ctx) {

@@ -5,6 +5,7 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/scopes.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/prefs.hpp"
@@ -144,13 +145,15 @@ void fill_job(json::document& job, const json::value& machine, const step& next,
 void add_extra_claims(json::document& job, const std::vector<claim>& claims) {
   auto& memory = job.GetAllocator();
   for (const auto& one : claims) {
-    if (one.scopes.empty() || one.actions.empty())
+    const auto scope = fmt::to_string(fmt::join(one.scopes, ","));
+    const auto action = fmt::to_string(fmt::join(one.actions, ","));
+    if (!claim_defects(scope, action).empty()) // stored by an earlier release; it would make the job invalid
       continue;
     if (!json::member(job, "ExtraClaims"))
       json::set_member(job, "ExtraClaims", json::value(rapidjson::kArrayType), memory);
     json::value entry(rapidjson::kObjectType);
-    json::set_text(entry, "scope", fmt::to_string(fmt::join(one.scopes, ",")), memory);
-    json::set_text(entry, "action", fmt::to_string(fmt::join(one.actions, ",")), memory);
+    json::set_text(entry, "scope", scope, memory);
+    json::set_text(entry, "action", action, memory);
     json::set_text(entry, "specific", fmt::to_string(fmt::join(one.specifics, ",")), memory);
     json::member(job, "ExtraClaims")->PushBack(entry, memory);
   }

@@ -29,9 +29,24 @@ log_reader::log_reader(file_client& files, std::string job, std::string heading,
 
 std::uint64_t log_reader::size() const {
   std::uint64_t all = heading_.size() + rest_.size();
-  for (const auto& part : parts_)
-    all += part.size;
-  return all;
+  for (auto part = part_; part < parts_.size(); ++part)
+    all += parts_[part].size;
+  return all - at_;
+}
+
+void log_reader::skip(std::uint64_t bytes) {
+  const auto take = [&bytes](std::uint64_t available) {
+    const auto taken = std::min(bytes, available);
+    bytes -= taken;
+    return taken;
+  };
+  heading_.erase(0, take(heading_.size()));
+  for (; part_ < parts_.size() && bytes >= parts_[part_].size; ++part_)
+    bytes -= parts_[part_].size;
+  if (part_ < parts_.size())
+    at_ = bytes;
+  else
+    rest_.erase(0, take(rest_.size()));
 }
 
 boost::asio::awaitable<std::string> log_reader::next() {
@@ -39,12 +54,13 @@ boost::asio::awaitable<std::string> log_reader::next() {
   try {
     bytes = co_await next_of_parts();
   } catch (const api_error& failed) {
-    if (heading_.empty()) { // some of it was sent: the client must see that this is not the whole
+    if (started_) { // some of it was sent: the client must see that this is not the whole
       msg::log_line("job_log_cut").with("job", job_).with("reason", failed.what()).warn();
       co_return std::string();
     }
     throw;
   }
+  started_ = true;
   if (bytes.empty())
     bytes = std::exchange(rest_, {});
   if (!heading_.empty())

@@ -17,7 +17,9 @@ public:
   log_reader(file_client& files, std::string job, std::string heading, std::vector<msg::blob> parts,
              std::string rest);
 
+  /// Of what is not skipped. Call both before next().
   [[nodiscard]] std::uint64_t size() const;
+  void skip(std::uint64_t bytes);
   /// The next bytes; empty: the end, or a part that cannot be read: then less than size() came. The first call throws
   /// api_error for such a part, since the client can still be told.
   boost::asio::awaitable<std::string> next();
@@ -33,6 +35,7 @@ private:
   msg::source_ptr open_; ///< of parts_[part_]
   std::size_t part_ = 0;
   std::uint64_t at_ = 0; ///< within that part
+  bool started_ = false;
 };
 
 } // namespace holdfast::api

@@ -13,11 +13,9 @@
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "net/http/http_status.hpp"
-#include "util/limits.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace holdfast::api {
 namespace {
@@ -46,6 +44,26 @@ struct member_index {
   }
 };
 
+bool can_merge(const value& upper, const value& lower) {
+  return (upper.IsArray() && lower.IsArray()) || (upper.IsObject() && lower.IsObject() && !is_sealed(upper));
+}
+
+void merge(value& upper, member_index& index, value& lower, json::allocator& memory) {
+  if (!can_merge(upper, lower))
+    return;
+  if (upper.IsArray()) {
+    for (auto& item : lower.GetArray())
+      upper.PushBack(item, memory);
+  } else {
+    for (auto m = lower.MemberBegin(); m != lower.MemberEnd(); ++m) {
+      if (auto* known = index.find(upper, json::text(m->name)))
+        merge(upper.MemberBegin()[known->position].value, *known, m->value, memory);
+      else
+        upper.AddMember(m->name, m->value, memory);
+    }
+  }
+}
+
 /// Merges params layer by layer. A value that the asker may not see is withheld with its name. Otherwise the
 /// value of the layer beneath would look as if it were in force.
 class aggregation {
@@ -55,20 +73,15 @@ public:
       : view_(view), out_(out.values), withheld_(out.withheld), sealed_(out.left_sealed), compose_(compose),
         asker_(asker), opener_(opener) {}
 
-  /// Its params, then those of its profiles in order, each followed by what it refers to itself.
   void add_object(const value& object, const layer& from) {
-    add_params_of(object, from);
-    while (!waiting_.empty()) { // no recursion: profiles may form a chain of any length
-      const auto name = std::move(waiting_.back());
-      waiting_.pop_back();
-      if (const auto doc = load("profiles", name))
-        add_params_of(*doc, layer_of("profiles", name));
-    }
+    if (const auto* params = json::object_at(object, "Params"))
+      for (const auto& [name, v] : params->GetObject())
+        add_one(json::text(name), v, from);
   }
 
-  void add_stored(std::string_view prefix, std::string_view key) {
-    if (const auto doc = load(prefix, key))
-      add_object(*doc, layer_of(prefix, key));
+  void add_source(const param_source& source) {
+    if (const auto doc = json::parse_stored(source.object))
+      add_object(*doc, layer_of(source.name.prefix, source.name.key));
   }
 
   void add_defaults() {
@@ -93,42 +106,9 @@ public:
   }
 
 private:
-  /// Nothing when there is no such object, or when it was merged before.
-  msg::result<json::document> load(std::string_view prefix, std::string_view key) {
-    if (key.empty() || !seen_.emplace(prefix, key).second)
-      return msg::failure("merged before");
-    return json::parse_stored(view_.get(prefix, key));
-  }
-
   [[nodiscard]] layer layer_of(std::string_view prefix, std::string_view key) const {
     return {prefix, key,
             asker_ != nullptr && asker_->may(prefix, "get", key) && !asker_->hidden(prefix, key)};
-  }
-
-  void add_params_of(const value& object, const layer& from) {
-    if (const auto* params = json::member(object, "Params"))
-      add(*params, from);
-    const auto* profiles = json::member(object, "Profiles");
-    if (!profiles || !profiles->IsArray())
-      return;
-    constexpr auto most = msg::limit("merged-profiles");
-    references_ += profiles->Size();
-    if (references_ > most)
-      throw api_error({"profiles",
-                       "",
-                       "GET",
-                       {"More than " + std::to_string(most) +
-                        " references to profiles, those of profiles included: too many to merge"},
-                       http_status::unprocessable_content});
-    // The last name that waits is taken first, so the names go in from the end.
-    for (auto name = profiles->End(); name != profiles->Begin();)
-      waiting_.emplace_back(json::text(*--name));
-  }
-
-  void add(const value& params, const layer& from) {
-    if (params.IsObject())
-      for (auto m = params.MemberBegin(); m != params.MemberEnd(); ++m)
-        add_one(json::text(m->name), m->value, from);
   }
 
   void add_one(std::string_view name, const value& v, const layer& from) {
@@ -153,29 +133,7 @@ private:
     if (!known)
       out_.AddMember(json::make_text(name, memory), copy, memory);
     else if (!is_sealed(copy))
-      merge(*known, *index, copy);
-  }
-
-  static bool can_merge(const value& upper, const value& lower) {
-    return (upper.IsArray() && lower.IsArray()) ||
-           (upper.IsObject() && lower.IsObject() && !is_sealed(upper));
-  }
-
-  void merge(value& upper, member_index& index, value& lower) {
-    auto& memory = out_.GetAllocator();
-    if (!can_merge(upper, lower))
-      return;
-    if (upper.IsArray()) {
-      for (auto& item : lower.GetArray())
-        upper.PushBack(item, memory);
-    } else {
-      for (auto m = lower.MemberBegin(); m != lower.MemberEnd(); ++m) {
-        if (auto* known = index.find(upper, json::text(m->name)))
-          merge(upper.MemberBegin()[known->position].value, *known, m->value);
-        else
-          upper.AddMember(m->name, m->value, memory);
-      }
-    }
+      merge(*known, *index, copy, memory);
   }
 
   const msg::object_view& view_;
@@ -186,9 +144,6 @@ private:
   bool compose_;
   const identity* asker_;
   const value_opener* opener_; ///< null: sealed values stay sealed
-  std::set<std::pair<std::string, std::string>> seen_;
-  std::vector<std::string> waiting_; ///< names of profiles, the next one last
-  std::uint64_t references_ = 0;
 };
 
 struct target {
@@ -274,6 +229,11 @@ void check_values(const write_request& request, const target& t, const value& be
 
 } // namespace
 
+void compose_param(value& upper, value& lower, json::allocator& memory) {
+  member_index index;
+  merge(upper, index, lower, memory);
+}
+
 merged_params params_of(const msg::object_view& view, const kind& desc, const value& object,
                         const param_query& query, const identity* asker) {
   merged_params out;
@@ -283,9 +243,8 @@ merged_params params_of(const msg::object_view& view, const kind& desc, const va
   if (query.aggregate) {
     aggregation sum(view, out, query.compose, asker, opener ? &*opener : nullptr);
     sum.add_object(object, {desc.name, key}); // the asker may get the object itself
-    if (desc.name == "machines")              // only machines take the params of their stage
-      sum.add_stored("stages", json::text_at(object, "Stage"));
-    sum.add_stored("profiles", "global");
+    for (const auto& source : inherited_param_sources(view, desc.name, object))
+      sum.add_source(source);
     sum.add_defaults();
     sum.remove_withheld();
   } else if (const auto* params = json::member(object, "Params"); params && params->IsObject()) {

@@ -3,6 +3,7 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/write_plans.hpp"
+#include "actors/api/rebar/params/param_sources.hpp"
 #include "util/json_value.hpp"
 
 #include <functional>
@@ -22,10 +23,6 @@ struct param_query {
   std::vector<std::string> names;
 };
 
-struct object_name {
-  std::string prefix;
-  std::string key;
-};
 /// Withheld params by name, each with the object that holds the value and that the asker may not get.
 using withheld_params = std::map<std::string, object_name, std::less<>>;
 
@@ -41,6 +38,9 @@ struct merged_params {
 [[nodiscard]] merged_params params_of(const msg::object_view& view, const kind& desc,
                                       const json::value& object, const param_query& query,
                                       const identity* asker);
+
+/// Appends lists and merges maps; otherwise `upper` wins. Both live in `memory`, and `lower` is consumed.
+void compose_param(json::value& upper, json::value& lower, json::allocator& memory);
 
 enum class param_change { replace_all, patch_all, set_one, remove_one };
 

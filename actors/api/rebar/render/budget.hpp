@@ -1,0 +1,32 @@
+// Connects the template library to the limits of a request. Pure; any thread.
+#pragma once
+
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
+
+#include <gotemplate/context.hpp>
+
+namespace holdfast::api::render {
+
+namespace gt = holdfast::gotemplate;
+
+[[nodiscard]] inline gt::options metered_options() {
+  gt::options out;
+  out.bounds.source_bytes = msg::limit("template-source");
+  out.bounds.output_bytes = msg::limit("template-output");
+  out.bounds.value_bytes = msg::limit("template-memory");
+  out.bounds.depth = msg::limit("template-depth");
+  out.bounds.steps = msg::limit("template-steps");
+  out.bounds.on_work = [](std::uint64_t steps) {
+    msg::work_meter::spend(steps);
+    return true;
+  };
+  return out;
+}
+
+/// Text without actions is passed on as it is, and no limit on templates applies to it.
+[[nodiscard]] inline bool has_actions(std::string_view text) {
+  return text.find("{{") != std::string_view::npos;
+}
+
+} // namespace holdfast::api::render

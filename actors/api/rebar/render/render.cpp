@@ -1,0 +1,212 @@
+#include "actors/api/rebar/render/render.hpp"
+
+#include "actors/api/http/request_context.hpp"
+#include "actors/api/objects/kinds.hpp"
+#include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/render/session.hpp"
+#include "actors/api/rebar/render/text_forms.hpp"
+#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/text/stored_json.hpp"
+#include "actors/api/text/text_trim.hpp"
+#include "util/json_text.hpp"
+
+#include <algorithm>
+
+namespace holdfast::api::render {
+namespace {
+
+constexpr std::string_view placeholder_note =
+    "Tokens and secure values are placeholders; decode=true (--decode) shows them";
+
+[[noreturn]] void refuse_rendering(const request& asked, std::vector<std::string> messages,
+                                   bool forbidden = false) {
+  throw api_error({asked.subject.prefix, asked.subject.key, forbidden ? "AUTH" : "ValidationError",
+                   std::move(messages),
+                   forbidden ? http_status::forbidden : http_status::unprocessable_content});
+}
+
+/// Turns a failure of `work` into the response. `what` names the part that was being rendered.
+template <class Work>
+auto reporting(session& scope, const std::string& what, const Work& work) {
+  try {
+    return work();
+  } catch (const gt::error& failure) {
+    std::vector<std::string> messages{"Cannot render " + what, failure.what()};
+    if (scope.used_placeholders())
+      messages.emplace_back(placeholder_note);
+    refuse_rendering(scope.asked(), std::move(messages), scope.forbidden());
+  }
+}
+
+result finish(const session& scope, std::string body) {
+  result out{std::move(body), {}};
+  if (scope.used_placeholders())
+    out.warnings.emplace_back(placeholder_note);
+  return out;
+}
+
+std::string render_source(session& scope, std::string_view name, std::string_view source) {
+  return has_actions(source) ? scope.context().render(scope.parse(name, source), scope.root)
+                             : std::string(source);
+}
+
+/// An entry of Templates, with the contents of the template that it refers to.
+struct template_entry {
+  const json::value& fields;
+  std::string source;
+
+  [[nodiscard]] std::string_view text_at(std::string_view name) const { return json::text_at(fields, name); }
+  [[nodiscard]] bool is_plain() const { return !has_actions(source) && !has_actions(text_at("Path")); }
+};
+
+bool is_for_os(const json::value& entry, std::string_view os) {
+  const auto* meta = json::member(entry, "Meta");
+  const auto list = meta ? json::text_at(*meta, "OS") : std::string_view();
+  return os.empty() || list.empty() ||
+         std::ranges::any_of(parts_of(list, ','), [&](auto name) { return name == os || name == "any"; });
+}
+
+std::vector<template_entry> entries_of(const request& asked, const json::value& owner) {
+  std::vector<template_entry> out;
+  std::size_t bytes = 0;
+  for (const auto& entry : json::array_at(owner, "Templates")) {
+    if (!is_for_os(entry, asked.os))
+      continue;
+    const auto id = json::string_at(entry, "ID");
+    const auto stored = json::parse_stored(id.empty() ? nullptr : asked.view.get("templates", id));
+    if (!id.empty() && !stored)
+      refuse_rendering(asked, {"Template " + id + " does not exist"});
+    out.push_back({entry, json::string_at(stored ? *stored : entry, "Contents")});
+    // Many entries can refer to one large template.
+    if ((bytes += out.back().source.size()) > msg::limit("unread-answers-user"))
+      refuse_rendering(asked, {"The templates are larger than " +
+                               std::to_string(msg::limit("unread-answers-user")) + " bytes in all"});
+  }
+  return out;
+}
+
+std::string entry_json(session& scope, const template_entry& entry, bool is_task) {
+  const std::string name(entry.text_at("Name"));
+  const auto id = entry.text_at("ID");
+  const auto* meta = json::member(entry.fields, "Meta");
+  msg::json_object out;
+  out.text("Name", name)
+      .text("Path", scope.path)
+      .text("Content", render_source(scope, id.empty() ? name : id, entry.source));
+  if (const auto link = entry.text_at("Link"); !is_task && !link.empty())
+    out.text("Link", render_source(scope, name + " (Link)", link));
+  return out.raw("Meta", meta ? json::compact(*meta) : "{}").take();
+}
+
+void add_entry(session& scope, const template_entry& entry, std::vector<std::string>& out) {
+  const bool is_task = scope.owner().prefix == "tasks";
+  const auto path = entry.text_at("Path");
+  scope.mac_index = 0;
+  for (bool more = true; more; ++scope.mac_index) {
+    scope.used_mac = false;
+    scope.path = render_source(scope, std::string(entry.text_at("Name")) + " (Path)", path);
+    // Without a path, the agent would run the contents instead of writing them.
+    if (scope.path.empty() && !path.empty())
+      throw gt::error("its Path renders to an empty text");
+    if (!is_task || has_actions(path))
+      scope.path = clean_path(is_task ? scope.path : "/" + scope.path);
+    // A boot file is served for each of the machine's hardware addresses.
+    more = !is_task && scope.used_mac;
+    if (more && scope.mac_index >= json::array_at(scope.machine(), "HardwareAddrs").size())
+      return;
+    if (more)
+      scope.context().charge(entry.source.size());
+    out.push_back(entry_json(scope, entry, is_task));
+  }
+}
+
+std::string label_of(const object_name& owner) {
+  return std::string(find_kind(owner.prefix)->singular) + " " + owner.key;
+}
+
+std::vector<std::string> missing_params(session& scope, const json::value& owner) {
+  std::vector<std::string> out;
+  for (const auto& name : json::array_at(owner, "RequiredParams"))
+    if (!scope.has_param(json::text(name)))
+      out.push_back(label_of(scope.owner()) + " requires the param " + std::string(json::text(name)) +
+                    ": set it on the machine or in one of its profiles");
+  return out;
+}
+
+void require_params(session& scope, const json::value& owner) {
+  auto missing = reporting(scope, label_of(scope.owner()), [&] { return missing_params(scope, owner); });
+  if (!missing.empty())
+    refuse_rendering(scope.asked(), std::move(missing));
+}
+
+result render_entries(session& scope, const std::vector<template_entry>& entries) {
+  std::vector<std::string> out;
+  for (const auto& entry : entries)
+    reporting(scope, "template " + std::string(entry.text_at("Name")) + " of " + label_of(scope.owner()),
+              [&] { add_entry(scope, entry, out); });
+  return finish(scope, msg::json_list(out));
+}
+
+/// Fails the job before its script runs without the permissions that it expects.
+void require_extra_claims(const request& asked, const json::value& job, const json::value& task,
+                          const json::value& machine) {
+  const auto name = json::text_at(task, "Name");
+  for (const auto& role : json::array_at(task, "ExtraRoles"))
+    if (json::text(role) != "superuser" && !asked.view.get("roles", json::text(role)))
+      refuse_rendering(asked, {"Task " + std::string(name) + " has the extra role " +
+                               std::string(json::text(role)) + ", which does not exist"});
+  if (json::array_at(job, "ExtraClaims").empty() && !task_claims(asked.view, name).empty() &&
+      !is_approved(asked.view, machine, "tasks", name))
+    refuse_rendering(
+        asked, {"The job lacks its task's extra claims, because " + unapproved_text(machine, "tasks", name)},
+        true);
+}
+
+} // namespace
+
+result job_actions(const request& asked, const json::value& job) {
+  const auto name = json::string_at(job, "Task");
+  if (name.empty())
+    return {"[]", {}};
+  const auto task = json::parse_stored(asked.view.get("tasks", name));
+  if (!task)
+    refuse_rendering(asked, {"Task " + name + " does not exist"});
+  const auto entries = entries_of(asked, *task);
+  const auto stored = asked.view.get("machines", asked.machine);
+  const auto machine =
+      stored ? projection({"Uuid", "CurrentJob", "Tasks", "Meta"}).parse(*stored) : json::document();
+  const auto state = json::text_at(job, "State");
+  const bool running = (state == "created" || state == "running") &&
+                       json::text_at(machine, "CurrentJob") == json::text_at(job, "Uuid");
+  session scope(asked, {"tasks", name}, running);
+  // Releases without rendering ran plain tasks without these checks, and they must keep running.
+  if (!std::ranges::all_of(entries, &template_entry::is_plain)) {
+    require_params(scope, *task);
+    if (running)
+      require_extra_claims(asked, job, *task, machine);
+  }
+  return render_entries(scope, entries);
+}
+
+result object_templates(const request& asked) {
+  session scope(asked, asked.subject, false);
+  const auto label = label_of(asked.subject);
+  const auto& owner =
+      *reporting(scope, label, [&] { return &scope.load(asked.subject.prefix, asked.subject.key); });
+  reporting(scope, label, [&] {
+    for (const auto& entry : json::array_at(owner, "Templates"))
+      if (const auto id = json::text_at(entry, "ID"); !id.empty())
+        scope.require_get("templates", id);
+  });
+  require_params(scope, owner);
+  return render_entries(scope, entries_of(asked, owner));
+}
+
+result single_template(const request& asked, std::string_view name, std::string_view source) {
+  session scope(asked, {}, false);
+  const auto text =
+      reporting(scope, "template " + std::string(name), [&] { return render_source(scope, name, source); });
+  return finish(scope, msg::json_string(text));
+}
+
+} // namespace holdfast::api::render
