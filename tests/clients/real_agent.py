@@ -44,24 +44,16 @@ exit
 """
 
 
-class Agent:
-    """A new machine and its agent. `user` runs the quiet task with a password, and `idle` gets its tasks only after the fault."""
+class AgentProcess:
+    """The agent of one machine, as a command in its own mount, PID, IPC and UTS namespaces."""
 
-    def __init__(self, site, kind, name, control):
-        self.kind = kind
-        self.tasks = [kind if kind in SCRIPTS else "quiet", "next"]
-        self.uuid = site.api().make("machines", name, Tasks=[] if kind == "idle" else self.tasks)["Uuid"]
+    def __init__(self, site, uuid, name, command, environment):
+        self.uuid = uuid
         self.output = site.place.path / f"{name}.out"
-        environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/run/agent", "TMPDIR": "/run/agent",
-                       "RS_ENDPOINT": f"https://{site.rig.vip}:8092", "RS_CATALOG": "/run/agent/no-catalog"}
-        if kind == "user":
-            environment["RS_KEY"] = f"{USER}:{PASSWORD}"
-        else:
-            environment["RS_TOKEN"] = site.api().get(f"machines/{self.uuid}/token")["Token"]
+        unshare = ["unshare", "--mount", "--pid", "--ipc", "--uts", "--fork", "--kill-child", "--mount-proc"]
         with open(self.output, "wb") as output:
-            self.process = subprocess.Popen(["unshare", "--mount", "--pid", "--ipc", "--uts", "--fork", "--kill-child", "--mount-proc",
-                                             "sh", "-c", SANDBOX, "sh", site.drpcli, control, self.uuid],
-                                            env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            self.process = subprocess.Popen([*unshare, *command], env={**site.environment, **environment},
+                                            stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
     def text(self):
         return self.output.read_text(errors="replace")
@@ -71,6 +63,25 @@ class Agent:
 
     def log(self, api, job):
         return api.client.request("GET", f"/api/v3/jobs/{job['Uuid']}/log")[2].decode()
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+
+class Agent(AgentProcess):
+    """A new machine and its agent. `user` runs the quiet task with a password, and `idle` gets its tasks only after the fault."""
+
+    def __init__(self, site, kind, name, control):
+        self.kind = kind
+        self.tasks = [kind if kind in SCRIPTS else "quiet", "next"]
+        uuid = site.api().make("machines", name, Tasks=[] if kind == "idle" else self.tasks)["Uuid"]
+        environment = {"HOME": "/run/agent", "TMPDIR": "/run/agent"}
+        if kind == "user":
+            environment["RS_KEY"] = f"{USER}:{PASSWORD}"
+        else:
+            environment["RS_TOKEN"] = site.api().get(f"machines/{uuid}/token")["Token"]
+        super().__init__(site, uuid, name, ["sh", "-c", SANDBOX, "sh", site.drpcli, control, uuid], environment)
 
     def started(self, api):
         assert self.process.poll() is None, self.text()
@@ -90,18 +101,14 @@ class Agent:
         assert lines == list(range(1, len(lines) + 1)), f"the log of job {jobs[0]['Uuid']} has gaps or duplicates"
         return "survived" if f"total-{len(lines)}\n" in log else "lost the end of its log"
 
-    def stop(self):
-        self.process.kill()
-        self.process.wait()
-
 
 class Site:
     def __init__(self, rig, place, drpcli):
         self.rig, self.place, self.drpcli = rig, place, drpcli
         self.cluster = VipCluster(rig, place, ["--election-timeout", "1s"]).prioritise().form()
         self.active = self.cluster.settle()
-        for name, script in SCRIPTS.items():
-            self.api().make("tasks", name, Templates=[{"Name": "script", "Contents": f"#!/bin/bash\n{script}\necho total-$n\n"}])
+        # drpcli's default endpoint and catalog are outside the rig.
+        self.environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "RS_ENDPOINT": f"https://{rig.vip}:8092", "RS_CATALOG": "/nonexistent"}
 
     def api(self):
         return Asker(self.active)
@@ -120,7 +127,7 @@ class Site:
             old.client().call("POST", "system/passive")
         holders = wait_for(lambda: [k for k in self.rig.holders() if k != old.k], 20, "another holder")
         self.active = self.cluster.node(holders[0])
-        wait_for(lambda: quietly(lambda: self.api().get("tasks/next")), 20, "the new holder to serve")
+        wait_for(lambda: quietly(lambda: self.api().get("profiles/global")), 20, "the new holder to serve")
         yield
         self.rig.cut(old.k, on=False)
         self.rig.port(old.k, "r0", "up")
@@ -153,6 +160,13 @@ class Site:
         return zip(kinds, outcomes, strict=True)
 
 
+def need_drpcli():
+    drpcli = os.environ.get("HOLDFAST_DRPCLI") or skip("needs the path of drpcli in HOLDFAST_DRPCLI")
+    need_program("unshare")
+    need_program("setpriv")
+    return os.path.abspath(drpcli)
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("daemon")
@@ -160,12 +174,12 @@ def main():
     parser.add_argument("--trials", type=int, default=5)
     parser.add_argument("--tasks", default="quiet,user,chatty,idle")
     options = parser.parse_args()
-    drpcli = os.environ.get("HOLDFAST_DRPCLI") or skip("needs the path of drpcli in HOLDFAST_DRPCLI")
-    need_program("unshare")
-    need_program("setpriv")
+    drpcli = need_drpcli()
     results = collections.defaultdict(list)
     with Rig() as rig, Workplace(options.daemon) as place:
-        site = Site(rig, place, os.path.abspath(drpcli))
+        site = Site(rig, place, drpcli)
+        for name, script in SCRIPTS.items():
+            site.api().make("tasks", name, Templates=[{"Name": "script", "Contents": f"#!/bin/bash\n{script}\necho total-$n\n"}])
         for fault in options.faults.split(","):
             for number in range(options.trials):
                 for kind, outcome in site.trial(fault, number, options.trials, options.tasks.split(",")):
