@@ -96,7 +96,8 @@ def main():
     options = parse()
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if "vip" in chosen else []
-    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", *GENERATED} else []  # the rows of these say what is missing
+    # The rows of the excepted sections need no peer, or say what is missing.
+    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", "rendering", *GENERATED} else []
     for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")

@@ -14,6 +14,7 @@ from sections.harm import harm, harm_light
 from sections.peers import grpc, grpc_three, nats, redis
 from sections.presets import lan_load, presets
 from sections.recovery import recovery
+from sections.rendering import rendering
 from sections.scale import hot_key, links, members, objects, objects_etcd
 from sections.services import kv, services
 from sections.setup import setup
@@ -35,5 +36,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
-            "fleet": fleet, "presets": presets, "lan-load": lan_load,
+            "fleet": fleet, "rendering": rendering, "presets": presets, "lan-load": lan_load,
             "large-entries": large_entries, **GENERATED, "targets": targets}
