@@ -122,6 +122,16 @@ write_plan plan_log_append(const msg::view_ptr& view, const std::string& job, co
   return plan;
 }
 
+void begin_job_log(transaction_draft& draft, std::string_view job, std::string_view text) {
+  if (job_log_room(draft.base()) + text.size() > most_logged_by_all)
+    return;
+  auto head = read_log_head(draft.base(), job);
+  const auto before = room_of(head);
+  append(draft, job, head, text);
+  change_log_room(draft, job, room_of(head) - before, 0);
+  draft.put(job_logs_prefix, job, to_json(head));
+}
+
 void require_log_room(const msg::object_view& view, const std::string& job, const std::string& method,
                       std::size_t bytes) {
   check_room(view, read_log_head(view, job), job, method, bytes);

@@ -68,6 +68,9 @@ void require_log_room(const msg::object_view& view, const std::string& job, cons
 /// What was appended and is in the store, in order. Throws the 422 of an unknown job.
 [[nodiscard]] std::string job_log_pieces(const msg::object_view& view, const std::string& job);
 
+/// Writes the server's own text into the log of a job that this draft creates, unless the logs of all jobs are full.
+void begin_job_log(transaction_draft& draft, std::string_view job, std::string_view text);
+
 enum class log_removal : std::uint8_t {
   done,      ///< or there was none
   no_room,   ///< nothing was removed: this write removes too much already

@@ -282,6 +282,8 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
     return plan_no_job(draft, machine_key, *machine, next);
   fill_job(job, *machine, next, previous);
   add_extra_claims(job, inherited_job_claims(draft.base(), job));
+  if (const auto notes = missing_claims_notes(draft.base(), *machine, next.task); !notes.empty())
+    begin_job_log(draft, job_key, notes);
   put_object(draft, *request.desc, job_key, job, job.GetAllocator());
   if (last) {
     if (incomplete) { // it can never go on

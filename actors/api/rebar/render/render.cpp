@@ -5,7 +5,6 @@
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/render/session.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "util/json_text.hpp"
@@ -147,21 +146,6 @@ result render_entries(session& scope, const std::vector<template_entry>& entries
   return finish(scope, msg::json_list(out));
 }
 
-/// Fails the job before its script runs without the permissions that it expects.
-void require_extra_claims(const request& asked, const json::value& job, const json::value& task,
-                          const json::value& machine) {
-  const auto name = json::text_at(task, "Name");
-  for (const auto& role : json::array_at(task, "ExtraRoles"))
-    if (json::text(role) != "superuser" && !asked.view.get("roles", json::text(role)))
-      refuse_rendering(asked, {"Task " + std::string(name) + " has the extra role " +
-                               std::string(json::text(role)) + ", which does not exist"});
-  if (json::array_at(job, "ExtraClaims").empty() && !task_claims(asked.view, name).empty() &&
-      !is_approved(asked.view, machine, "tasks", name))
-    refuse_rendering(
-        asked, {"The job lacks its task's extra claims, because " + unapproved_text(machine, "tasks", name)},
-        true);
-}
-
 } // namespace
 
 result job_actions(const request& asked, const json::value& job) {
@@ -173,18 +157,14 @@ result job_actions(const request& asked, const json::value& job) {
     refuse_rendering(asked, {"Task " + name + " does not exist"});
   const auto entries = entries_of(asked, *task);
   const auto stored = asked.view.get("machines", asked.machine);
-  const auto machine =
-      stored ? projection({"Uuid", "CurrentJob", "Tasks", "Meta"}).parse(*stored) : json::document();
+  const auto machine = stored ? projection({"CurrentJob"}).parse(*stored) : json::document();
   const auto state = json::text_at(job, "State");
   const bool running = (state == "created" || state == "running") &&
                        json::text_at(machine, "CurrentJob") == json::text_at(job, "Uuid");
   session scope(asked, {"tasks", name}, running);
-  // Releases without rendering ran plain tasks without these checks, and they must keep running.
-  if (!std::ranges::all_of(entries, &template_entry::is_plain)) {
+  // Releases without rendering ran plain tasks without this check, and they must keep running.
+  if (!std::ranges::all_of(entries, &template_entry::is_plain))
     require_params(scope, *task);
-    if (running)
-      require_extra_claims(asked, job, *task, machine);
-  }
   return render_entries(scope, entries);
 }
 

@@ -61,6 +61,11 @@ gt::value param_as_is(session& scope, gt::arguments args) {
   return scope.param(args[0].as_string(), false).value;
 }
 
+/// With a final newline, as from the json.Encoder that Digital Rebar uses.
+gt::value param_as_json(session& scope, gt::arguments args) {
+  return scope.text(std::string(scope.context().to_json(param_as_is(scope, args)).as_string()) + '\n');
+}
+
 gt::value param_composed(session& scope, gt::arguments args) {
   return scope.param(args[0].as_string(), true).value;
 }
@@ -114,7 +119,7 @@ constexpr method<session> root_methods[] = {
      [](session& s, gt::arguments a) { return param_expanded(s, a[0].as_string(), true); }},
     {"ParamCompose", 1, param_composed},
     {"ComposeParam", 1, param_composed},
-    {"ParamAsJSON", 1, [](session& s, gt::arguments a) { return s.context().to_json(param_as_is(s, a)); }},
+    {"ParamAsJSON", 1, param_as_json},
     {"ParamAsYAML", 1, [](session& s, gt::arguments a) { return to_yaml(s.context(), param_as_is(s, a)); }},
     {"StringExpand", 1,
      [](session& s, gt::arguments a) {

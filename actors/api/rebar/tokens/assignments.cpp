@@ -2,6 +2,7 @@
 
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
@@ -70,6 +71,23 @@ bool supplies_params(const msg::object_view& view, std::string_view stage) {
   return !params || params->MemberCount() != 0 || !json::array_at(*doc, "Profiles").empty();
 }
 
+json::document claim_fields_of(const msg::object_view& view, std::string_view task) {
+  const auto stored = view.get("tasks", task);
+  // Most tasks have neither field, and a search in the text avoids parsing them.
+  if (!stored || stored->json.find("\"Extra") == std::string_view::npos)
+    return json::document(rapidjson::kObjectType);
+  return projection({"ExtraRoles", "ExtraClaims"}).parse(*stored);
+}
+
+/// Whether the profile includes no other and has no secure value. Tasks create such profiles to form clusters.
+bool is_plain_profile(const msg::object_view& view, std::string_view name) {
+  const auto profile = json::parse_stored(view.get("profiles", name));
+  const auto* params = profile ? json::object_at(*profile, "Params") : nullptr;
+  return params && json::array_at(*profile, "Profiles").empty() &&
+         std::none_of(params->MemberBegin(), params->MemberEnd(),
+                      [](const auto& one) { return is_sealed(one.value); });
+}
+
 /// Decides which assignments one client can approve for one machine.
 class approver {
 public:
@@ -83,7 +101,10 @@ public:
     const auto name = entry.substr(entry.find('/') + 1);
     if (entry.starts_with("tasks/"))
       return !gains_secrets_ && holds_claims(view_, *asker_, task_claims(view_, name));
-    return !gains_secrets_ || (entry.starts_with("stages/") && !supplies_params(view_, name));
+    if (entry.starts_with("stages/"))
+      return !gains_secrets_ || !supplies_params(view_, name);
+    return !gains_secrets_ || (holds_claims(view_, *asker_, {make_claim("profiles", "get,update", "*")}) &&
+                               is_plain_profile(view_, name));
   }
 
 private:
@@ -158,12 +179,20 @@ void check_included_profiles(transaction_draft& draft, const write_request& requ
     throw api_error(claim_missing("the Profiles of a profile", "profiles", "getSecure", "*"));
 }
 
+std::string missing_claims_notes(const msg::object_view& view, const json::value& machine,
+                                 std::string_view task) {
+  if (!task_claims(view, task).empty() && !is_approved(view, machine, "tasks", task))
+    return "Warning: this job lacks its task's extra claims, because " +
+           unapproved_text(machine, "tasks", task) + "\n";
+  const auto doc = claim_fields_of(view, task);
+  for (const auto& role : json::array_at(doc, "ExtraRoles"))
+    if (json::text(role) != superuser_role && !view.get("roles", json::text(role)))
+      return fmt::format("Warning: the task's extra role {:.256} does not exist\n", json::text(role));
+  return {};
+}
+
 std::vector<claim> task_claims(const msg::object_view& view, std::string_view task) {
-  const auto stored = view.get("tasks", task);
-  // Most tasks have neither field, and a search in the text avoids parsing them.
-  if (!stored || stored->json.find("\"Extra") == std::string_view::npos)
-    return {};
-  auto doc = projection({"ExtraRoles", "ExtraClaims"}).parse(*stored);
+  auto doc = claim_fields_of(view, task);
   std::vector<claim> out;
   for (const auto& role : json::array_at(doc, "ExtraRoles"))
     std::ranges::move(role_claims(view, json::text(role)), std::back_inserter(out));

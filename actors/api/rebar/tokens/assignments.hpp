@@ -34,5 +34,8 @@ void check_included_profiles(transaction_draft& draft, const write_request& requ
 [[nodiscard]] std::vector<claim> task_claims(const msg::object_view& view, std::string_view task);
 /// agent_model::inherited_claims: those of the job's task, if that is approved for the job's machine.
 [[nodiscard]] std::vector<claim> inherited_job_claims(const msg::object_view& view, const json::value& job);
+/// Lines for the job's log about the extra claims of its task that it does not get. Empty: it gets all.
+[[nodiscard]] std::string missing_claims_notes(const msg::object_view& view, const json::value& machine,
+                                               std::string_view task);
 
 } // namespace holdfast::api
