@@ -414,9 +414,12 @@ paths:
   /api/v3/machines/{key}/render:
     parameters: [{$ref: "#/components/parameters/key"}]
     post:
-      summary: "Provisioning: not in this server."
+      summary: "Render the body as a template for this machine."
+      parameters: [{name: decode, in: query, description: "Real tokens and secure values instead of placeholders.", schema: {type: boolean}}]
+      requestBody: {content: {application/octet-stream: {schema: {type: string}}}}
       responses:
-        "501": {$ref: "#/components/responses/Error"}
+        "200": {description: Done., content: {application/json: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/clusters/{key}/render:
     parameters: [{$ref: "#/components/parameters/key"}]
     post:
@@ -432,9 +435,35 @@ paths:
   /api/v3/templates/{key}/render/{machine}:
     parameters: [{$ref: "#/components/parameters/key"}, {name: machine, in: path, required: true, schema: {type: string}}]
     get:
-      summary: "Provisioning: not in this server."
+      summary: "Render a template for a machine."
+      parameters: [{name: decode, in: query, description: "Real tokens and secure values instead of placeholders.", schema: {type: boolean}}]
       responses:
-        "501": {$ref: "#/components/responses/Error"}
+        "200": {description: Done., content: {application/json: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/tasks/{key}/render/{machine}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: machine, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: "Render a task's templates for a machine."
+      parameters: [{name: decode, in: query, description: "Real tokens and secure values instead of placeholders.", schema: {type: boolean}}, {name: os, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/stages/{key}/render/{machine}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: machine, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: "Render a stage's templates for a machine."
+      parameters: [{name: decode, in: query, description: "Real tokens and secure values instead of placeholders.", schema: {type: boolean}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/bootenvs/{key}/render/{machine}:
+    parameters: [{$ref: "#/components/parameters/key"}, {name: machine, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: "Render a bootenv's templates for a machine."
+      parameters: [{name: decode, in: query, description: "Real tokens and secure values instead of placeholders.", schema: {type: boolean}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/subnets/{key}/allocate:
     parameters: [{$ref: "#/components/parameters/key"}]
     post:
@@ -484,6 +513,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/key"}]
     get:
       summary: "The log of a job."
+      parameters: [{name: offset, in: query, description: "Bytes to skip; a negative number counts from the end.", schema: {type: integer}}]
       responses:
         "200": {description: Done., content: {application/octet-stream: {schema: {type: string}}}}
         default: {$ref: "#/components/responses/Error"}
