@@ -97,13 +97,6 @@ def test_19_pending_and_begun_tasks(api):
     same(progress(api.change(path + "?force=true", Stage="look")), ["look", "inst", ["t1"], -1, False])
 
 
-def test_20_templates_are_not_rendered(api):
-    """API-20."""
-    api.make("tasks", "rendered", Templates=[{"Name": "greeting", "Contents": "{{.Machine.Name}}"}])
-    job = api.run_job(api.make("machines", "rendered", Tasks=["rendered"])["Uuid"], "running")
-    api.refused(501, "Template greeting must be rendered", "GET", f"jobs/{job['Uuid']}/actions")
-
-
 def test_21_circles_and_systems(api):
     """API-21."""
     api.make("tasks", "aa", Prerequisites=["t1", "bb"])

@@ -3,6 +3,8 @@ if is_variable('holdfastd_exe')
 foreach t : [
   ['clients: objects, lists and packs', 'one_node.py', [holdfast_exe]],
   ['clients: task lists, pools, whoami', 'machines.py', []],
+  ['clients: templates', 'rendering.py', [holdfast_exe]],
+  ['clients: tokens and secrets in templates', 'render_tokens.py', [holdfast_exe]],
   ['clients: members, links, watches', 'members.py', [holdfast_exe]],
   ['clients: responses to the proxy of an agent', 'agent_proxy.py', []],
 ]
@@ -12,6 +14,8 @@ test('clients: a day with the Python client', python, suite: ['integration', 'so
   args: [files('python_client.py'), holdfastd_exe, meson.current_build_dir() / 'venv'], env: {'HOLDFAST_TEST_NETWORK': 'host'})
 test('clients: jobs of the real agent survive failovers', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_agent.py'), holdfastd_exe], is_parallel: false)
+test('clients: a workflow of community tasks survives a power loss', python, suite: ['integration', 'soak'], timeout: 900,
+  args: [files('real_workflow.py'), holdfastd_exe], is_parallel: false)
 test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_client_faults.py'), holdfastd_exe, holdfast_exe, sync_delay], is_parallel: false)
 endif

@@ -279,7 +279,7 @@ def test_35_newer_queries_and_kinds(api, cli):
 
 def test_36_provisioning_is_not_here(api, cli):
     """API-36."""
-    for method, path in (("POST", "machines/x/render"), ("GET", "templates/x/render/y"), ("DELETE", "bootenvs/x/purgeLocal"),
+    for method, path in (("POST", "clusters/x/render"), ("DELETE", "bootenvs/x/purgeLocal"),
                          ("POST", "subnets/x/allocate"), ("DELETE", "subnets/x/release/10.0.0.1"), ("POST", "machines/x/pick/y"),
                          ("GET", "machines?raw=%7B%7B.X%7D%7D")):
         same(len(api.refused(501, "his server", method, path)["Messages"]), 1)

@@ -165,7 +165,7 @@ def day_work_goes_on(me):
     same((released[0].status, len(me.list_jobs(machine=machine))), ("Free", 2))
     same(me.put_job(job.uuid, me.get_job(job.uuid)), job)
     me.delete_job(job.uuid)
-    me.refused(501, me.get_machine_render, machine, "text")
+    same(me.get_machine_render(machine, body="{{.Machine.UUID}}"), machine)
     me.create_user(drp.User(name="evening"))
     same(me.at_path("PUT", "/users/evening/password", "User", drp.UserPassword(password="good night")).name, "evening")
     me.delete_file("motd")

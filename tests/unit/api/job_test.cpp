@@ -347,8 +347,7 @@ TEST_CASE("contract 1.4: a job's log is read with get and written with log") {
               422);
 }
 
-TEST_CASE(
-    "contract 5.1: the task list holds what needs no rendering, by operating system, and says so otherwise") {
+TEST_CASE("contract 5.1: the task list holds the rendered templates, by operating system") {
   job_world w;
   w.post("templates", R"({"ID":"shared.sh","Contents":"echo shared"})");
   w.put("tasks/one", R"({"Name":"one","Templates":[
@@ -362,9 +361,7 @@ TEST_CASE(
   const auto all = parsed(w.get("jobs/" + job + "/actions").body);
   CHECK(all.Size() == 3);
   w.put("templates/shared.sh", R"({"ID":"shared.sh","Contents":"echo {{.Machine.Name}}"})");
-  check_error(w.get("jobs/" + job + "/actions?os=linux"), "jobs", job, "GET",
-              {"Template b must be rendered, and this server does not render templates"}, 501);
-  CHECK(w.get("jobs/" + job + "/actions?os=darwin").status == 501); // `any` is darwin too
+  CHECK(json::text_at(parsed(w.get("jobs/" + job + "/actions?os=darwin").body)[0], "Content") == "echo m1");
 }
 
 TEST_CASE("contract 5.1: the purge keeps what the prefs say, and never a current or unfinished job") {
