@@ -4,6 +4,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
+#include "tools/holdfast/templates/render_command.hpp"
 #include "tools/version/version.hpp"
 
 #include <algorithm>
@@ -43,6 +44,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   if (first_word == "run")
     return add_service_commands(app, c);
   add_object_commands(app, c);
+  add_render_command(*app.get_subcommand("machines"), c);
   add_content_commands(app, c);
   add_file_commands(app, c);
   add_key_commands(app, c);

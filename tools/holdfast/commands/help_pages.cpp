@@ -93,6 +93,7 @@ constexpr const char* help_examples[] = {
     "machines create m1",
     "machines show Name:m1",
     "machines count",
+    "machines render m1 bootenv local",
     "users token rocketskates ttl 1h",
 };
 
