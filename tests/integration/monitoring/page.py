@@ -31,6 +31,7 @@ from cluster_harness import serve
 from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
 from harness import PASSWORD, USER, Workplace, wait_for
 from input_tools import equal
+from page_machines import follows_a_log_through_a_failover, shows_machines_as_far_as_permitted, shows_the_progress_of_machines
 from steady import STEADY_ACTIVE
 from timing import SOAK, figure
 from vip_rig import Rig, VipCluster, enter
@@ -534,6 +535,7 @@ def main():
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
                        edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
+                       shows_the_progress_of_machines, follows_a_log_through_a_failover, shows_machines_as_far_as_permitted,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, reads_without_a_quorum,
                        keeps_the_last_picture_of_a_member_that_went,
                        foreign_pages_get_nothing, removes_a_member_and_changes_the_password, shows_a_failing_service,

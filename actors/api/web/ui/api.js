@@ -22,8 +22,13 @@ export class Refusal extends Error {
 export const segment = encodeURIComponent;
 export const segments = path => path.split('/').map(segment).join('/');
 
-// Answers {value, headers}, or throws a Refusal.
-export async function request(method, path, {body, query, conditions, authorization = `Bearer ${session.token}`} = {}) {
+async function readJson(response) {
+  const text = await response.text();
+  return text ? JSON.parse(text) : null;
+}
+
+// Answers {value, headers}, or throws a Refusal. `readBody` makes the value of a successful response.
+export async function request(method, path, {body, query, conditions, readBody = readJson, authorization = `Bearer ${session.token}`} = {}) {
   const headers = {Authorization: authorization, ...conditions};
   if (method !== 'GET') headers['Content-Type'] = 'application/json';
   const words = Object.entries(query ?? {}).filter(([, value]) => value).map(([name, value]) => `${name}=${segment(value)}`);
@@ -31,8 +36,7 @@ export async function request(method, path, {body, query, conditions, authorizat
   try {
     answer = await fetch(`../api/v3/${path}${words.length ? '?' : ''}${words.join('&')}`,
       {method, headers, body: body && JSON.stringify(body), credentials: 'omit', cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS)});
-    const text = await answer.text();
-    value = text ? JSON.parse(text) : null;
+    value = await (answer.ok ? readBody : readJson)(answer);
   } catch {
     throw new Refusal(0, `${location.host} does not respond.`);
   }

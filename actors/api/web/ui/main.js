@@ -5,6 +5,7 @@ import {address, members, overview} from './cluster_views.js';
 import {announce, h, paintWith, redraw, show} from './dom.js';
 import {keys} from './key_views.js';
 import {journal, logs} from './line_views.js';
+import {machines} from './machine_views.js';
 import {activeMember, clearModel, findings, hasActive, isUp, model, reportedActive, spare} from './model.js';
 import {files, objects} from './object_views.js';
 import {badge, empty, place, problem, staleNotice} from './parts.js';
@@ -16,7 +17,7 @@ import {changePassword} from './tasks.js';
 import {plural, span} from './words.js';
 import {writes} from './write_views.js';
 
-const VIEWS = {overview, members, writes, actors, supervision, address, services, files, objects, keys, journal, logs};
+const VIEWS = {overview, members, writes, actors, supervision, address, services, machines, files, objects, keys, journal, logs};
 const STALE_MS = 2500; // a connection that is back sooner is not worth a word
 const DEFAULT_USER = 'rocketskates';
 

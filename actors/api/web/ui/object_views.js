@@ -2,7 +2,7 @@
 import {segment, segments} from './api.js';
 import {h, redraw} from './dom.js';
 import {answers, findings, model} from './model.js';
-import {badge, empty, findingList, link, load, memberLink, place, problem, read, readValue, section, table} from './parts.js';
+import {badge, containing, empty, findingList, link, load, memberLink, pager, place, problem, read, readValue, section, table} from './parts.js';
 import {NONE, bytes, clock, count, plural} from './words.js';
 
 const PAGE = 50;
@@ -75,7 +75,7 @@ const keyOf = object => object.Uuid ?? object.Name ?? object.ID ?? object.Id ?? 
 
 function loadList(state, kind, offset, filter = state.filter) {
   Object.assign(state, {offset, filter});
-  const query = {limit: PAGE, offset, Key: filter && `Re((?i)${filter.replace(/[^\w\s-]/g, sign => `\\x{${sign.codePointAt(0).toString(16)}}`)})`};
+  const query = {limit: PAGE, offset, Key: containing(filter)};
   load(state, 'list', read(state, segment(kind), query));
 }
 
@@ -89,8 +89,6 @@ async function loadCounts(state, kinds) {
 
 function objectList(state, kind) {
   const rows = state.list?.value ?? [];
-  const total = Number(state.list?.headers.get('X-DRP-LIST-FILTER-COUNT') ?? 0);
-  const turn = (text, offset) => h('button', {disabled: offset < 0 || offset >= total, onclick: () => loadList(state, kind, offset)}, text);
   return section(kind, h('input', {type: 'search', placeholder: 'Filter by key', 'aria-label': 'Filter by key', oninput: event => loadList(state, kind, 0, event.target.value)}),
     problem(state.error), !!state.list && table(kind, [
       {title: 'Key', long: true, cell: one => link(keyOf(one), 'objects', kind, keyOf(one))},
@@ -98,8 +96,7 @@ function objectList(state, kind) {
       {title: 'Description', long: true, cell: one => one.Description || NONE},
       {title: 'Content pack', cell: one => one.Bundle || NONE},
     ], rows, {none: `No ${kind}.`}),
-    total > PAGE && h('footer.tools', turn('Previous', state.offset - PAGE), turn('Next', state.offset + PAGE),
-      h('span.quiet', `${state.offset + 1} to ${state.offset + rows.length} of ${count(total)}`)));
+    pager(state.list, state.offset, PAGE, offset => loadList(state, kind, offset)));
 }
 
 export const objects = {

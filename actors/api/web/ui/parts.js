@@ -2,7 +2,7 @@
 import {request} from './api.js';
 import {h, redraw} from './dom.js';
 import {answers, hasActive, model, nameOf, now, reportedRole} from './model.js';
-import {clock, span} from './words.js';
+import {clock, count, span} from './words.js';
 
 const SIGNS = {good: '✓', warning: '!', error: '✕', note: 'i'};
 
@@ -56,6 +56,17 @@ export function passes(state, ...texts) {
   return (state.filter ?? '').toLowerCase().split(/\s+/).every(word => all.includes(word));
 }
 
+// A list filter that matches values which contain `text`, in any case. An empty text gives no filter.
+export const containing = text => text && `Re((?i)${text.replace(/[^\w\s-]/gu, sign => `\\x{${sign.codePointAt(0).toString(16)}}`)})`;
+
+// The buttons below one page of a list. `list` is the response, and `turnTo(offset)` loads another page.
+export function pager(list, offset, size, turnTo) {
+  const total = Number(list?.headers.get('X-DRP-LIST-FILTER-COUNT') ?? 0);
+  const turn = (text, to) => h('button', {disabled: to < 0 || to >= total, onclick: () => turnTo(to)}, text);
+  return total > size && h('footer.tools', turn('Previous', offset - size), turn('Next', offset + size),
+    h('span.quiet', `${offset + 1} to ${offset + list.value.length} of ${count(total)}`));
+}
+
 export function roleBadge(member) {
   if (reportedRole(member)) return badge(reportedRole(member) === 'active' ? 'accent' : '', reportedRole(member));
   if (member.away) return badge('error', 'unreachable');
@@ -87,17 +98,17 @@ export async function load(state, name, promise) {
 }
 
 // Reads current data, or else the connected member's own copy, which sets `state.stale`. Returns {value, headers}.
-export async function read(state, path, query, method = 'GET') {
+export async function read(state, path, query, method = 'GET', readBody = undefined) {
   try {
     if (hasActive()) {
-      const response = await request(method, path, {query});
+      const response = await request(method, path, {query, readBody});
       state.stale = false;
       return response;
     }
   } catch (refusal) {
     if (refusal.status !== 503 && !refusal.outcomeUnknown) throw refusal;
   }
-  const response = await request(method, path, {query: {...query, consistency: 'local'}});
+  const response = await request(method, path, {query: {...query, consistency: 'local'}, readBody});
   state.stale = true;
   return response;
 }
