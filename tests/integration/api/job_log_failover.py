@@ -7,6 +7,7 @@ when it lost its answer (contract §0.10, §5.1). Job log, content bundle and ob
     job_log_failover.py DAEMON
 """
 import sys
+import time
 
 import _paths  # noqa: F401
 from cluster_harness import STEADY, TRANSPORT, Cluster
@@ -102,8 +103,14 @@ def main():
             assert text_on(node, job) == expected, f"{node.address} gives out another log"
         same_on_every_member(cluster, job)
         second = cluster.active()
+        # A task that polls: every one of its equal lines is new output.
+        for _ in range(2):
+            append_somewhere(cluster, job, b"waiting\n")
+            time.sleep(0.6)  # the task's own pause
         second.kill()
         third = cluster.active(seconds=30, without=(second,))
+        append_somewhere(cluster, job, b"waiting\n")
+        expected += b"waiting\n" * 3
         append_somewhere(cluster, job, b"end\n")
         assert text_on(third, job) == expected + b"end\n"
         print("job logs: whole and in order through two fail-overs, a repeat appended once; the same bytes on every member")

@@ -15,10 +15,11 @@
 namespace holdfast::api {
 namespace {
 
-/// True for the repeat of a PUT whose answer was lost with the API that took it.
+/// True for the repeat of a PUT whose answer was lost with the API that took it. A task that polls prints the same bytes
+/// again and again; its next PUT is far more likely to be new output, and a duplicate does less harm than a gap.
 bool is_repeat(const last_put& last, const last_put& now) {
   const auto age = now.at_ms - last.at_ms;
-  return now.bytes > 0 && last.by != now.by && last.bytes == now.bytes && last.sha256 == now.sha256 &&
+  return !last.recurring && last.by != now.by && last.bytes == now.bytes && last.sha256 == now.sha256 &&
          age >= 0 && age <= repeat_window.count();
 }
 
@@ -105,12 +106,15 @@ write_plan plan_log_append(const msg::view_ptr& view, const std::string& job, co
   if (bytes.empty())
     return plan;
   msg::work_meter::spend(bytes.size()); // hashed and encoded in one go
-  const last_put now{bytes.size(), net::sha256_hex(bytes), by.instance, by.now.ms};
+  last_put now{bytes.size(), net::sha256_hex(bytes), by.instance, by.now.ms};
   transaction_draft draft(view);
   // A job that is deleted meanwhile must not leave a log behind.
   draft.expect_unchanged("jobs", job);
   if (!is_repeat(head.last, now)) {
     check_room(*view, head, job, method, bytes.size());
+    constexpr std::int64_t poll_pause_ms = 500; // the agent sends what a task has printed once a second
+    now.recurring = head.last.sha256 == now.sha256 &&
+                    (head.last.recurring || now.at_ms - head.last.at_ms >= poll_pause_ms);
     const auto before = room_of(head);
     append(draft, job, head, bytes);
     change_log_room(draft, job, room_of(head) - before, 0);

@@ -7,7 +7,8 @@
 //   _job_logs/<job uuid>/<8 digits>  JSON string: base64 of 3 to 64 KiB, the last of less; from 00000000 on
 //   _job_logs/<job uuid>/parts       {"Parts": what left the store}
 //   _job_log_room/<2 hex digits>     JSON number: the room that the logs of the jobs of this shard take
-// "Last" is {"Bytes": n, "Sha256": hex, "By": which API took it, "At": milliseconds of log time}. Once something left the
+// "Last" is {"Bytes": n, "Sha256": hex, "By": which API took it, "At": milliseconds of log time}, and has
+// "Recurring":true if that PUT equals the one before it. Once something left the
 // store, the head also has "First", the number of the first piece, and "Moved", the bytes that left. Until then
 // "Movable":true marks a log that release 0.1.0 did not write.
 #pragma once
@@ -50,8 +51,8 @@ struct log_writer {
 /// Appends `bytes` (at most most_appended) to the log of a job. Answers 204. Throws 422 for an unknown job,
 /// 413 when the log would become longer than longest_log, or has more than most_logged in the store, and 507 when all logs would take more than
 /// most_logged_by_all; then nothing is appended. A client that saw the active node die repeats its last PUT
-/// through another API (contract §5.1): the same bytes within repeat_window are then appended once. The same
-/// bytes twice from one API are two lines.
+/// through another API (contract §5.1): the same bytes within repeat_window are then appended once, unless
+/// they recur anyway. The same bytes twice from one API are two lines.
 [[nodiscard]] write_plan plan_log_append(const msg::view_ptr& view, const std::string& job,
                                          const std::string& method, std::string_view bytes,
                                          const log_writer& by);

@@ -42,7 +42,7 @@ log_head parse_log_head(const msg::object_ref& stored) {
   if (const auto* last = json::member(head, "Last"))
     out.last = {json::number_at(*last, "Bytes"), std::string(json::text_at(*last, "Sha256")),
                 std::string(json::text_at(*last, "By")),
-                static_cast<std::int64_t>(json::number_at(*last, "At"))};
+                static_cast<std::int64_t>(json::number_at(*last, "At")), json::flag_at(*last, "Recurring")};
   return out;
 }
 
@@ -53,9 +53,9 @@ log_head read_log_head(const msg::object_view& view, std::string_view job) {
 std::string to_json(const log_head& head) {
   const auto moved = head.moved == 0 ? std::string(head.movable ? R"("Movable":true,)" : "")
                                      : fmt::format(R"("First":{},"Moved":{},)", head.first, head.moved);
-  return fmt::format(R"({{"Size":{},"Chunks":{},{}"Last":{{"Bytes":{},"Sha256":"{}","By":"{}","At":{}}}}})",
+  return fmt::format(R"({{"Size":{},"Chunks":{},{}"Last":{{"Bytes":{},"Sha256":"{}","By":"{}","At":{}{}}}}})",
                      head.size, head.chunks, moved, head.last.bytes, head.last.sha256, head.last.by,
-                     head.last.at_ms);
+                     head.last.at_ms, head.last.recurring ? R"(,"Recurring":true)" : "");
 }
 
 std::string log_piece_key(std::string_view job, std::size_t number) {

@@ -19,6 +19,7 @@ struct last_put {
   std::string sha256;
   std::string by;
   std::int64_t at_ms = 0;
+  bool recurring = false; ///< the task prints these bytes periodically; earlier releases drop this hint
 };
 
 struct log_head {
