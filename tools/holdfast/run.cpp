@@ -44,6 +44,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   if (first_word == "run")
     return add_service_commands(app, c);
   add_object_commands(app, c);
+  add_token_command(*app.get_subcommand("machines"), c);
   add_render_command(*app.get_subcommand("machines"), c);
   add_content_commands(app, c);
   add_file_commands(app, c);

@@ -33,7 +33,6 @@ void add_user_commands(CLI::App& group, context& c) {
   struct user_words {
     std::string id;
     std::string password;
-    std::vector<std::string> rest;
   };
   auto p = std::make_shared<user_words>();
   auto* password = group.add_subcommand("password", "set a user's password and revoke the user's tokens");
@@ -53,12 +52,22 @@ void add_user_commands(CLI::App& group, context& c) {
   hash->callback([h, &c] {
     *c.out << password_hash(password_from(h->password, c.config.person, "Password: ", true)) << "\n";
   });
+  add_token_command(group, c);
+}
 
-  auto t = std::make_shared<user_words>();
-  auto* token = group.add_subcommand("token", "get a token: USER [ttl T] [scope S] [action A] [specific X]");
-  token->add_option("id", t->id, "the user's name")->required();
+void add_token_command(CLI::App& group, context& c) {
+  struct token_words {
+    std::string id;
+    std::vector<std::string> rest;
+  };
+  const std::string prefix = group.get_name();
+  const bool of_user = prefix == "users";
+  auto t = std::make_shared<token_words>();
+  auto* token = group.add_subcommand("token", std::string("get a token: ") + (of_user ? "USER" : "ID") +
+                                                  " [ttl T] [scope S] [action A] [specific X]");
+  token->add_option("id", t->id, of_user ? "the user's name" : "the machine's UUID, or Name:NAME")->required();
   token->add_option("words", t->rest, "pairs of ttl, scope, action, specific, roles and a value");
-  token->callback([t, &c] {
+  token->callback([t, prefix, &c] {
     query q;
     if (t->rest.size() % 2 != 0)
       throw CLI::ValidationError("words", "expected pairs such as: ttl 1h");
@@ -69,7 +78,7 @@ void add_user_commands(CLI::App& group, context& c) {
       q.emplace_back(name, t->rest[i + 1]);
     }
     c.config.base_root.clear(); // a token that the cluster's token grants would end with the next removal
-    c.print(c.server().get(join("users", join(t->id, "token")), std::move(q)));
+    c.print(c.server().get(join(prefix, join(t->id, "token")), std::move(q)));
   });
 }
 
