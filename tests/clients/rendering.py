@@ -87,6 +87,7 @@ def test_machine_and_boot_env(api, cli):
     files = f"http://{api.node.address}:8091"
     for text, wanted in {
             "{{.Machine.Address}} {{.Machine.HexAddress}} {{.Machine.Path}}": f"10.1.2.255 0A0102FF {machine.path}",
+            '{{.Machine.Address.String | replace "." "-"}} {{quote .Machine.Uuid}}': f'10-1-2-255 "{machine.uuid}"',
             "{{eq .Machine.CurrentTask 0}} {{.Machine.Params.p}} {{.Stage.Name}} [{{.Machine.Secret}}]": "true 1 none []",
             '{{.Env.Kernel}} {{.Env.PathFor "http" "a/../k"}}': f"http://h/arm {files}/debian-12.04/arm64/install/k",
             '{{.Env.PathForArch "tftp" "" "x86_64"}} {{.Env.OS.SupportedArchitectures.aarch64.IsoFile}}': "debian-12.04/install a.iso",
@@ -156,6 +157,7 @@ def test_errors_hold_no_values(api, cli):
                  '{{mustRegexMatch (print (.Param "word") "(") ""}}', '{{.Env.PathFor (.Param "word") ""}}'):
         assert "hush" not in json.dumps(machine.refuses(text, ":1:", query="?decode=true")), text
     assert "hush" not in api.node.log_text()
+    machine.refuses('{{b64dec "/w=="}}', "not UTF-8")
     empty = Machine(api, Tasks=[api.make("tasks", "nowhere", Templates=[{"Name": "s", "Path": '{{""}}', "Contents": "x"}])["Name"]])
     empty.start()
     empty.agent.refused(422, "Path renders to an empty text", "GET", empty.job + "/actions")
@@ -204,6 +206,7 @@ def test_the_manual(api, cli):
         same((line, code, err), (line, 0, ""))
         output += out
     assert "echo web1 is in north" in output, output
+    with_token(api.node, re.search(r'"Token": "([^"]+)"', output)[1]).get("machines/Name:web1")
 
 
 def cluster_failover(cluster, cli):

@@ -8,6 +8,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "util/json_text.hpp"
+#include "util/utf8.hpp"
 
 #include <algorithm>
 
@@ -45,8 +46,12 @@ result finish(const session& scope, std::string body) {
 }
 
 std::string render_source(session& scope, std::string_view name, std::string_view source) {
-  return has_actions(source) ? scope.context().render(scope.parse(name, source), scope.root)
-                             : std::string(source);
+  auto out = has_actions(source) ? scope.context().render(scope.parse(name, source), scope.root)
+                                 : std::string(source);
+  // JSON would replace the invalid bytes, and the machine would get a damaged file.
+  if (!msg::valid_utf8(out))
+    throw gt::error(std::string(name) + ": the output is not UTF-8; pass binary data as base64");
+  return out;
 }
 
 /// An entry of Templates, with the contents of the template that it refers to.

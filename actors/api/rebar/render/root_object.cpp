@@ -75,7 +75,8 @@ gt::value param_expanded(session& scope, std::string_view name, bool compose) {
   return scope.expand("param " + std::string(name), found.value, !found.set_on_machine);
 }
 
-gt::value parse_url(session&, gt::arguments args) {
+gt::value parse_url(session& scope, gt::arguments args) {
+  scope.context().charge_bytes(args[1].as_string().size());
   const auto part = args[0].as_string();
   const auto url = split_url(args[1].as_string());
   if (part != "scheme" && part != "host" && part != "path")

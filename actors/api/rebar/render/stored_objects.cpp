@@ -1,6 +1,5 @@
 // Machines, bootenvs, stages and tasks as templates see them: their fields with Go's types, and their methods.
 #include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/text/ipv4_range.hpp"
@@ -26,21 +25,26 @@ constexpr field common_fields[] = {{"Meta", field_kind::text_map},
                                    {"Endpoint"},
                                    {"Bundle"}};
 
-/// Go's nil net.IP. Public tasks compare its text with "<nil>".
-class missing_address final : public gt::object {
+/// Go's net.IP or uuid.UUID. Templates call their String method, and compare an unset address with "<nil>".
+class identifier final : public gt::object {
 public:
-  [[nodiscard]] std::string_view type_name() const override { return "net.IP"; }
-  [[nodiscard]] std::optional<gt::value> member(gt::context&, std::string_view,
-                                                gt::arguments) const override {
-    return std::nullopt;
+  identifier(bool is_address, std::string_view content) : is_address_(is_address), content_(content) {}
+  [[nodiscard]] std::string_view type_name() const override { return is_address_ ? "net.IP" : "uuid.UUID"; }
+  [[nodiscard]] std::optional<gt::value> member(gt::context& context, std::string_view name,
+                                                gt::arguments args) const override {
+    return name == "String" && args.empty() ? text(context) : std::nullopt;
   }
   [[nodiscard]] std::optional<gt::value> text(gt::context&) const override {
-    return gt::value::of_string("<nil>");
+    return gt::value::of_string(content_.empty() && is_address_ ? "<nil>" : content_);
   }
-  [[nodiscard]] std::optional<gt::value> json(gt::context&) const override {
-    return gt::value::of_string(R"("")");
+  [[nodiscard]] std::optional<gt::value> json(gt::context& context) const override {
+    return context.to_json(gt::value::of_string(content_));
   }
-  [[nodiscard]] bool truth(gt::context&) const override { return false; }
+  [[nodiscard]] bool truth(gt::context&) const override { return !content_.empty(); }
+
+private:
+  bool is_address_;
+  std::string_view content_;
 };
 
 /// A stored object, or a structure within one.
@@ -135,7 +139,8 @@ gt::value convert_field(session& scope, const field& desc, const json::value& it
   case field_kind::integer:
     return gt::value::of_int(item.IsInt64() ? item.GetInt64() : 0);
   case field_kind::address:
-    return json::text(item).empty() ? memory.make<missing_address>() : element(item);
+  case field_kind::uuid:
+    return memory.make<identifier>(desc.kind == field_kind::address, json::text(item));
   case field_kind::record:
     return memory.make<record>(scope, desc.name, desc.nested, item,
                                desc.name == "OS" ? from_table<os_methods> : nullptr);
@@ -185,10 +190,31 @@ std::optional<gt::value> record::member(gt::context& context, std::string_view n
   return converted.emplace(desc->name, result).first->second;
 }
 
+// As Go encodes its structures: fields in their order, with Meta after ReadOnly, and maps sorted by key.
 std::optional<gt::value> record::json(gt::context& context) const {
-  if (stored)
-    context.charge(stored->json.size());
-  return scope.text(stored ? without_secret(stored->json) : holdfast::json::compact(data));
+  if (!stored)
+    return scope.text(holdfast::json::compact(data));
+  context.charge(stored->json.size());
+  std::vector<holdfast::json::raw_member> members;
+  msg::each_field(*stored, [&members](const holdfast::json::raw_member& one) {
+    members.push_back(one);
+    return true;
+  });
+  const auto position = [&members](std::string_view name) {
+    return std::ranges::find(members, name, &holdfast::json::raw_member::name);
+  };
+  if (const auto meta = position("Meta"); meta != members.end() && position("ReadOnly") < meta)
+    std::rotate(position("ReadOnly") + 1, meta, meta + 1);
+  std::string out;
+  for (const auto& [name, raw] : members) {
+    const auto desc = std::ranges::find(fields, name, &field::name);
+    const bool is_structure = desc != fields.end() && !desc->nested.empty();
+    const auto encoded = name == "Secret" ? R"("")"
+                         : is_structure   ? raw
+                                          : context.to_json(context.from_json(raw)).as_string();
+    out.append(out.empty() ? "{\"" : ",\"").append(name).append("\":").append(encoded);
+  }
+  return scope.text(out + "}");
 }
 
 std::string machine_path(const record& machine) {
