@@ -5,6 +5,7 @@
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
 #include "tools/holdfast/templates/render_command.hpp"
+#include "tools/holdfast/templates/upload_command.hpp"
 #include "tools/version/version.hpp"
 
 #include <algorithm>
@@ -45,6 +46,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
     return add_service_commands(app, c);
   add_object_commands(app, c);
   add_token_command(*app.get_subcommand("machines"), c);
+  add_template_upload_command(*app.get_subcommand("templates"), c);
   add_render_command(*app.get_subcommand("machines"), c);
   add_content_commands(app, c);
   add_file_commands(app, c);

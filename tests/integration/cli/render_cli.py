@@ -96,6 +96,21 @@ def test_failures(author):
     author.fails("web-1", "profile", "global", saying="task,template,bootenv,stage,file")
 
 
+def test_upload(author):
+    def upload(text):
+        command = [*author.command[:2], "templates", "upload", "-", "as", "uploaded.tmpl"]
+        return subprocess.run(command, input=text, capture_output=True, timeout=DEADLINE,
+                              env={"HOME": str(author.place.path), "RS_ENDPOINT": url_of(author.node), "RS_TOKEN": author.token})
+
+    for text in (b"first", b"{{.Machine.Name}}\r\n"):
+        equal(upload(text).returncode, 0)
+    for text, cause in ((b"\n{{end}}", "uploaded.tmpl:2:3"), (b"\xff", "not UTF-8")):
+        refused = upload(text)
+        equal(refused.returncode, 1)
+        contains(refused.stderr.decode(), cause)
+    equal(author.prints("web-1", "template", "uploaded.tmpl"), "web-1\r\n")
+
+
 class ServerWithoutRendering(http.server.BaseHTTPRequestHandler):
     """Responds as 0.3.0 does."""
 
@@ -125,4 +140,5 @@ def test_older_server(author):
 
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as workplace:
-        run_tests((test_older_server, test_one_template, test_lists, test_tokens, test_failures), Author(workplace, sys.argv[2]))
+        run_tests((test_older_server, test_one_template, test_lists, test_tokens, test_failures, test_upload),
+                  Author(workplace, sys.argv[2]))
