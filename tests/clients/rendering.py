@@ -172,6 +172,8 @@ def test_limits(api, cli):
                           ('{{.ParamExpand "self"}}', "limit"), ("{{range 1000000}}{{$_ := $.GenerateToken}}{{end}}", "work exceeds"),
                           ('{{$d := dict}}{{$_ := set $d "a" $d}}{{.ObjectExpand $d}}', "nested too deeply")):
         machine.refuses(text, message, query="?decode=true")
+    api.post("templates", {"ID": "payload", "Contents": "x" * (2 << 20)})
+    same(len(machine.render('{{template "payload"}}')), 2 << 20)
     same(running(api, "x" * (5 << 20)).script(), "x" * (5 << 20))
 
 

@@ -21,7 +21,7 @@ std::string excerpt_of(std::string_view source) {
 
 template_ptr parse_source(std::string_view name, std::string_view source, const limits& bounds,
                           context* budget, bool confidential) {
-  if (source.size() > bounds.source_bytes) {
+  if (source.size() > bounds.source_bytes && source.find("{{") != source.npos) {
     error failure("source exceeds the limit of " + std::to_string(bounds.source_bytes) + " bytes",
                   error_kind::limit);
     failure.set_location({std::string(name), 1, 1, {}});

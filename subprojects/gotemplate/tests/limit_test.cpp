@@ -31,7 +31,8 @@ TEST_CASE("source and output limits are exact") {
   settings.bounds.output_bytes = 4;
   CHECK(render("abcd", settings) == "abcd");
   CHECK(failure_of("abcde", settings).cause().starts_with("output"));
-  CHECK(failure_of("abcdef", settings).cause().starts_with("source"));
+  CHECK(failure_of("{{12}}", settings).cause().starts_with("source"));
+  CHECK(failure_of("abcdef", settings).cause().starts_with("output"));
   context ctx(settings);
   const auto parsed = parse("t", "abc");
   CHECK(ctx.render(parsed, {}) == "abc");

@@ -8,6 +8,7 @@
 namespace holdfast::gotemplate {
 
 struct limits {
+  /// Text without any action is exempt.
   std::size_t source_bytes = std::size_t{1} << 20U;
   std::size_t output_bytes = std::size_t{4} << 20U;
   /// All values created so far, including unreachable ones: they are freed only with the context.
