@@ -95,6 +95,7 @@ def test_machine_token(api, cli):
         address = "10.0.0." + str(len(method))
         holder.refused(403, "reservations", "GET", "reservations/" + address)
         holder.change(machine.path, Address=address)
+        holder.refused(403, "reservations create", "POST", "reservations", {"Addr": "10.0.0.99", "Token": method})
         holder.post("reservations", {"Addr": address, "Token": method})
         holder.change("reservations/" + address, Description="its own")
         same([status(holder, "GET", path) for path in (other.path, "users/rocketskates", "reservations/10.0.0.99")], [403] * 3)
@@ -102,6 +103,7 @@ def test_machine_token(api, cli):
         api.change(machine.path, Secret="rotated")
         holder.refused(403, "Invalid token", "GET", "info")
     operator = api.user("operator", *AS_MACHINE)
+    api.change(other.path, Address="10.0.0.98")
     issued = with_token(api.node, operator.get(other.path + "/token")["Token"])
     for holder in (issued, with_token(api.node, issued.get(other.path + "/token")["Token"])):
         holder.refused(403, "reservations create", "POST", "reservations", {"Addr": "10.0.0.98", "Token": "x"})
@@ -124,7 +126,7 @@ def test_profile_token(api, cli):
     holder.refused(403, "getSecure", "PATCH", "profiles/group", patch_of({"Profiles": ["foreign"]}))
     machine.refuses('{{.GenerateProfileToken "group" 0}}', "profiles/group", 403, machine.agent, "?decode=true")
     machine.agent.change(machine.job, State="finished")
-    machine.agent.refused(403, "while the job is running", "GET", machine.job + "/actions")
+    machine.agent.refused(403, "its running job", "GET", machine.job + "/actions")
 
 
 def test_readers(api, cli):
@@ -203,6 +205,31 @@ def test_a_task_forms_a_cluster(api, cli):
     job.make("profiles", "including", Profiles=["with-secret"])
     job.change(machine.path, Profiles=["formed", "including", "with-secret"])
     same(machine.unapproved(), "profiles/including,profiles/with-secret")
+
+
+def test_authors_gain_no_secrets_through_logs(api, cli):
+    api.make("profiles", "theirs", "ours")
+    api.make("profiles", "around-theirs", Profiles=["theirs"])
+    api.make("stages", "ours")
+    set_secret(api, cli, "profiles/theirs", "word", "hush")
+    set_secret(api, cli, "profiles/ours", "word", "known")
+    lodger = api.user("lodger", ("*", "*", "*"))
+    api.make("tenants", "lodgers", Users=["lodger"], Members={"profiles": ["ours", "around-theirs"]})
+    for user, wanted in ((lodger, "profiles/around-theirs,profiles/theirs"),
+                         (api.user("author", ("machines,tasks", "*", "*"), ("profiles", "getSecure", "ours")),
+                          "profiles/around-theirs,profiles/theirs"),
+                         (api.user("no-author", ("machines", "*", "*")), None)):
+        machine = Machine(api)
+        _, headers, _ = user.client.request("PATCH", "/api/v3/" + machine.path, patch_of({"Profiles": ["ours", "theirs", "around-theirs"]}))
+        same((machine.unapproved(), "profiles/theirs" in headers.get("warning", "")), (wanted, wanted is not None))
+    for path in ("profiles/ours", "stages/ours"):
+        lodger.refused(403, "outside the tenant", "PATCH", path, patch_of({"Profiles": ["around-theirs"]}))
+    lodger.change("stages/ours", Profiles=["ours"])
+    api.make("profiles", "spaced ")
+    machine = Machine(api, Tasks=[make_task(api, '{{.GenerateProfileToken "spaced " 1}}')])
+    machine.agent.change(machine.path, Profiles=["spaced "])
+    machine.start()
+    machine.agent.refused(403, "was assigned by the machine", "GET", machine.job + "/actions")
 
 
 def test_users_grant_only_what_they_have(api, cli):

@@ -29,6 +29,12 @@ std::vector<std::string> stored_template_warnings(const json::value& object, con
                            [&draft](std::string_view id) { return draft.exists("templates", id); });
 }
 
+void check_template_inputs(transaction_draft& draft, const write_request& request, const json::value* before,
+                           json::value& after, json::allocator&) {
+  check_included_profiles(draft.base(), request.asker, before, after);
+  refuse_unavailable_functions(*request.desc, before, after);
+}
+
 rules_table special_rules() {
   return {
       {"bootenvs",
@@ -45,11 +51,12 @@ rules_table special_rules() {
         .written = follow_machine,
         .complete = add_feature_flags,
         .defects = machine_defects,
+        .warnings = assignment_warnings,
         .deleting = end_current_job,
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.defects = plugin_defects}},
-      {"profiles", {.written = check_included_profiles}},
+      {"profiles", {.written = check_template_inputs}},
       {"reservations",
        {.written = check_reservation,
         .complete = complete_reservation,
@@ -78,7 +85,7 @@ const kind_rules& rules_of(std::string_view kind) {
   static const rules_table special = [] {
     auto table = special_rules();
     for (const std::string_view name : {"bootenvs", "stages", "tasks", "templates"}) {
-      table[name].written = refuse_unavailable_functions;
+      table[name].written = check_template_inputs;
       table[name].warnings = stored_template_warnings;
     }
     for (auto& [name, rules] : table)

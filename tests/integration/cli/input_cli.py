@@ -136,14 +136,14 @@ def test_settings(place, holdfast):
 
 def test_packs(place, holdfast):
     node, operator = place.node().start(), Operator(place, holdfast)
-    for name, text in {"._Name.meta": "site\r\n", "._Version.meta": "tip\n", "._RequiredFeatures.meta": "sprig, roles\n",
+    for name, text in {"._Name.meta": "site\r\n", "._Version.meta": "tip\n", "._RequiredFeatures.meta": "virtual-media-boot, roles\n",
                        "params/a.yaml": "Name: same", "params/b.yaml": "Name: same\nDescription: a\nDescription: last",
                        "tasks/t.yaml": "Name: t1\nTemplates: [{Name: 1, Contents: true, Meta: {OS: esxi}}]"}.items():
         write_file(place.path / "source" / name, text)
     warnings = operator.ok(None, "contents", "bundle", place.path / "site.yaml", "--src", place.path / "source")
     contains(warnings, "params/b.yaml, line 3")
     contains(warnings, "params/b.yaml: another file")
-    contains(json.loads(operator.ok(node, "contents", "upload", place.path / "site.yaml"))["Warnings"][0], "sprig")
+    contains(json.loads(operator.ok(node, "contents", "upload", place.path / "site.yaml"))["Warnings"][0], "virtual-media-boot")
     equal(node.client().call("GET", "params/same")["Description"], "last")
     equal(node.client().call("GET", "tasks/t1")["Templates"][0]["Contents"], "true")
 

@@ -323,7 +323,10 @@ write_plan plan_meta(const msg::view_ptr& view, const write_request& request) {
     follow_assignments(*view, request.asker, &before, t.object, t.object.GetAllocator());
   }
   auto answer = part_after_change(request.asker, *request.desc, t.key, json::compact(meta));
-  return store_back(draft, request, t, std::move(answer));
+  auto warnings = request.desc->name == "machines" ? assignment_warnings(t.object, draft) : std::vector<std::string>();
+  auto plan = store_back(draft, request, t, std::move(answer));
+  plan.warnings = std::move(warnings);
+  return plan;
 }
 
 } // namespace holdfast::api

@@ -27,8 +27,11 @@ void session::forbid(std::string cause) {
 }
 
 void session::require_get(std::string_view prefix, std::string_view key) {
-  if (!asked_.caller.may(prefix, "get", key) || asked_.caller.hidden(prefix, key))
+  if (!asked_.caller.may(prefix, "get", key))
     forbid("requires the permission " + std::string(prefix) + " get " + std::string(key));
+  if (asked_.caller.hidden(prefix, key))
+    forbid("requires " + std::string(prefix) + "/" + std::string(key) +
+           ", which is outside the caller's tenant");
 }
 
 const json::value& session::machine_unchecked() {

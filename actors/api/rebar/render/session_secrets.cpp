@@ -22,7 +22,7 @@ gt::value session::placeholder(std::string_view label) {
 std::string session::why_not_delegated(const object_name& assignment) {
   const auto& view = asked_.view;
   if (!for_running_job_ || !can_act_as_machine(view, asked_.caller, asked_.machine))
-    return "or the machine's token while the job is running";
+    return "unless the machine's token reads the actions of its running job";
   if (!trusted_text_ && !machines_are_trusted(view))
     return "because the machine may have written the text that asks for it. Move that text into a profile";
   for (const auto& one : {owner_, assignment})

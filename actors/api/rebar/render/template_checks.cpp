@@ -66,9 +66,7 @@ std::vector<std::string> template_syntax_defects(const kind& desc, const json::v
   return failure_texts(parse_templates(desc.name, object), false);
 }
 
-void refuse_unavailable_functions(transaction_draft&, const write_request& request, const json::value* before,
-                                  json::value& after, json::allocator&) {
-  const auto& desc = *request.desc;
+void refuse_unavailable_functions(const kind& desc, const json::value* before, const json::value& after) {
   auto found = failure_texts(parse_templates(desc.name, after), true);
   if (before && !found.empty())
     subtract_texts(found, failure_texts(parse_templates(desc.name, *before), true));

@@ -9,9 +9,8 @@ namespace holdfast::api {
 /// that Holdfast lacks is no such defect, so that a vendor's pack still loads.
 [[nodiscard]] std::vector<std::string> template_syntax_defects(const kind& desc, const json::value& object);
 
-/// kind_rules::written: refuses a function that Holdfast lacks, unless the stored object has used it before.
-void refuse_unavailable_functions(transaction_draft& draft, const write_request& request,
-                                  const json::value* before, json::value& after, json::allocator& memory);
+/// Throws api_error 422 for a function that Holdfast lacks, unless the stored object `before` has used it too.
+void refuse_unavailable_functions(const kind& desc, const json::value* before, const json::value& after);
 
 /// Why rendering will fail although the object is valid: it uses such a function, or includes an unknown template.
 [[nodiscard]] std::vector<std::string>

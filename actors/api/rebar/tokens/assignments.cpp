@@ -2,10 +2,9 @@
 
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/query/projection.hpp"
-#include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/params/param_sources.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "actors/api/text/text_trim.hpp"
 #include "util/json_texts.hpp"
 
 #include <fmt/format.h>
@@ -44,8 +43,14 @@ std::string_view unapproved_list(const json::value& machine) {
 }
 
 assignment_set unapproved_of(const json::value& machine) {
-  const auto parts = parts_of(unapproved_list(machine), ',');
-  return {parts.begin(), parts.end()};
+  assignment_set out;
+  for (auto rest = unapproved_list(machine); !rest.empty();) { // not trimmed: a name may end with a space
+    const auto entry = rest.substr(0, rest.find(','));
+    msg::work_meter::spend(16);
+    out.emplace(entry);
+    rest.remove_prefix(std::min(entry.size() + 1, rest.size()));
+  }
+  return out;
 }
 
 bool same_field(const json::value& left, const json::value& right, std::string_view name) {
@@ -79,13 +84,33 @@ json::document claim_fields_of(const msg::object_view& view, std::string_view ta
   return projection({"ExtraRoles", "ExtraClaims"}).parse(*stored);
 }
 
-/// Whether the profile includes no other and has no secure value. Tasks create such profiles to form clusters.
-bool is_plain_profile(const msg::object_view& view, std::string_view name) {
-  const auto profile = json::parse_stored(view.get("profiles", name));
-  const auto* params = profile ? json::object_at(*profile, "Params") : nullptr;
-  return params && json::array_at(*profile, "Profiles").empty() &&
-         std::none_of(params->MemberBegin(), params->MemberEnd(),
-                      [](const auto& one) { return is_sealed(one.value); });
+/// A profile or stage, and the profiles that it includes.
+std::vector<param_source> sources_through(const msg::object_view& view, std::string_view kind,
+                                          std::string_view name) {
+  json::document holder(rapidjson::kObjectType);
+  auto& memory = holder.GetAllocator();
+  if (kind == "stages")
+    json::set_text(holder, "Stage", name, memory);
+  else
+    json::set_member(holder, "Profiles", json::make_texts({std::string(name)}, memory), memory);
+  auto sources = inherited_param_sources(view, "machines", holder);
+  // Every machine inherits from `global` anyway.
+  std::erase_if(sources, [](const param_source& one) {
+    return one.reached_by.prefix == "profiles" && one.reached_by.key == "global";
+  });
+  return sources;
+}
+
+/// Also true for some plain values that look like secure ones.
+bool has_secure_value(const param_source& source) {
+  return msg::params_text(*source.object).find("\"Nonce\"") != std::string_view::npos;
+}
+
+bool writes_templates(const identity& who) {
+  for (const auto* scope : {"tasks", "templates"})
+    if (who.may_in_part(scope, "create", "") || who.may_in_part(scope, "update", ""))
+      return true;
+  return false;
 }
 
 /// Decides which assignments one client can approve for one machine.
@@ -98,13 +123,23 @@ public:
   [[nodiscard]] bool approves(std::string_view entry) const {
     if (asker_ == nullptr)
       return true;
-    const auto name = entry.substr(entry.find('/') + 1);
-    if (entry.starts_with("tasks/"))
+    const auto kind = entry.substr(0, entry.find('/'));
+    const auto name = entry.substr(kind.size() + 1);
+    if (kind == "tasks")
       return !gains_secrets_ && holds_claims(view_, *asker_, task_claims(view_, name));
-    if (entry.starts_with("stages/"))
-      return !gains_secrets_ || !supplies_params(view_, name);
-    return !gains_secrets_ || (holds_claims(view_, *asker_, {make_claim("profiles", "get,update", "*")}) &&
-                               is_plain_profile(view_, name));
+    if (kind == "stages" && !supplies_params(view_, name))
+      return true;
+    const auto sources = sources_through(view_, kind, name);
+    if (gains_secrets_) // tasks create and assign a profile to form a cluster
+      return kind == "profiles" && std::ranges::none_of(sources, has_secure_value) &&
+             holds_claims(view_, *asker_, {make_claim("profiles", "get,update", "*")});
+    // The author of a task can print secure values into the job's log.
+    const auto unreadable = [this](const param_source& one) {
+      const auto& [prefix, key] = one.name;
+      return has_secure_value(one) && (asker_->hidden(prefix, key) || !asker_->may(prefix, "getSecure", key));
+    };
+    return !asker_->hidden(kind, name) &&
+           !(writes_templates(*asker_) && std::ranges::any_of(sources, unreadable));
   }
 
 private:
@@ -170,13 +205,34 @@ void follow_assignments(const msg::object_view& view, const identity* asker, con
     json::set_text(meta, unapproved_key, list, memory);
 }
 
-void check_included_profiles(transaction_draft& draft, const write_request& request,
-                             const json::value* before, json::value& after, json::allocator&) {
-  if (!before || !request.asker || !is_machine(*request.asker) || same_field(*before, after, "Profiles") ||
-      machines_are_trusted(draft.base()))
+std::vector<std::string> assignment_warnings(const json::value& machine, const transaction_draft& draft) {
+  const auto list = unapproved_list(machine);
+  if (list.empty() || machines_are_trusted(draft.base()))
+    return {};
+  return {fmt::format("These assignments give the machine no extra claims or secure values until a superuser "
+                      "removes its Meta key {}: {}",
+                      unapproved_key, list)};
+}
+
+void check_included_profiles(const msg::object_view& view, const identity* asker, const json::value* before,
+                             const json::value& after) {
+  if (!before || !asker || !json::member(after, "Profiles") || same_field(*before, after, "Profiles") ||
+      machines_are_trusted(view))
     return;
-  if (!request.asker->may("profiles", "getSecure", ""))
-    throw api_error(claim_missing("the Profiles of a profile", "profiles", "getSecure", "*"));
+  if (is_machine(*asker) && !asker->may("profiles", "getSecure", ""))
+    throw api_error(claim_missing("the included profiles", "profiles", "getSecure", "*"));
+  if (!asker->hides_some("profiles"))
+    return;
+  const auto old = json::texts_at(*before, "Profiles");
+  const auto is_foreign_secret = [asker](const param_source& one) {
+    return asker->hidden("profiles", one.name.key) && has_secure_value(one);
+  };
+  for (const auto& name : json::texts_at(after, "Profiles")) {
+    msg::work_meter::spend(old.size());
+    if (std::ranges::count(old, name) == 0 &&
+        std::ranges::any_of(sources_through(view, "profiles", name), is_foreign_secret))
+      throw api_error(claim_missing("secure values outside the tenant", "profiles", "getSecure", name));
+  }
 }
 
 std::string missing_claims_notes(const msg::object_view& view, const json::value& machine,

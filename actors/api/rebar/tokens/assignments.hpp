@@ -26,9 +26,14 @@ inline constexpr std::string_view trust_param = "security/trust-machines";
 void follow_assignments(const msg::object_view& view, const identity* asker, const json::value* before,
                         json::value& after, json::allocator& memory);
 
-/// kind_rules::written of profiles. A profile token could otherwise reach other profiles by including them.
-void check_included_profiles(transaction_draft& draft, const write_request& request,
-                             const json::value* before, json::value& after, json::allocator& memory);
+/// kind_rules::warnings of machines.
+[[nodiscard]] std::vector<std::string> assignment_warnings(const json::value& machine,
+                                                           const transaction_draft& draft);
+
+/// Judges a change of the Profiles of a profile or stage; throws api_error 403. A profile token or a tenant could
+/// otherwise reach foreign secure values by including their profile in one that is approved.
+void check_included_profiles(const msg::object_view& view, const identity* asker, const json::value* before,
+                             const json::value& after);
 
 /// The claims of a task's ExtraRoles, then its ExtraClaims.
 [[nodiscard]] std::vector<claim> task_claims(const msg::object_view& view, std::string_view task);

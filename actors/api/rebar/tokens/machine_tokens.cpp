@@ -56,11 +56,10 @@ msg::result<std::vector<claim>> granted_machine_claims(const msg::object_view& v
     if (grant.starts_with(profile_grant))
       return profile_claims(grant.substr(profile_grant.size()));
     if (grant == reservations_grant) {
-      claims.push_back(make_claim("reservations", "create", "*"));
       const auto machine = view.get("machines", uuid);
       if (const auto address = machine ? address_of(*machine) : ""; !address.empty())
         claims.push_back(
-            make_claim("reservations", "get,update", stored_key(*find_kind("reservations"), address)));
+            make_claim("reservations", "create,get,update", stored_key(*find_kind("reservations"), address)));
     } else if (grant.starts_with(job_grant)) {
       const auto stored = view.get("jobs", grant.substr(job_grant.size()));
       auto job = json::parse_stored(stored);

@@ -1,7 +1,7 @@
 // The tokens of machines, of their jobs and for their profiles. A machine is the holder of all three, so they are
 // revoked with its secret. They differ in their grants:
 //
-//   reservations     adds the permissions to create reservations and to update that of the machine's address
+//   reservations     adds the permissions to create and update the reservation of the machine's address
 //   jobs/UUID        adds the job's ExtraClaims; the token is valid only while the job is created or running
 //   profiles/NAME    replaces the machine's permissions by those to read and update the profile
 //
