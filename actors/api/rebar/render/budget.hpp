@@ -6,7 +6,7 @@
 
 #include <gotemplate/context.hpp>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 namespace gt = holdfast::gotemplate;
 
@@ -29,4 +29,4 @@ namespace gt = holdfast::gotemplate;
   return text.find("{{") != std::string_view::npos;
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

@@ -3,7 +3,7 @@
 
 #include "actors/api/rebar/render/session.hpp"
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 /// A row in the method table of a host object.
 template <class Self>
@@ -46,4 +46,4 @@ template <class Self, std::size_t Size>
 [[nodiscard]] gt::value machine_repositories(session& scope);
 [[nodiscard]] gt::value install_repositories(session& scope);
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

@@ -12,7 +12,7 @@
 
 #include <algorithm>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 constexpr std::string_view placeholder_note =
@@ -194,4 +194,4 @@ result single_template(const request& asked, std::string_view name, std::string_
   return finish(scope, msg::json_string(text));
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

@@ -11,7 +11,7 @@ namespace holdfast::api {
 
 class identity;
 
-namespace render {
+namespace rendering {
 
 struct server_facts {
   std::string id;
@@ -49,5 +49,5 @@ struct result {
 /// A JSON string.
 [[nodiscard]] result single_template(const request& asked, std::string_view name, std::string_view source);
 
-} // namespace render
+} // namespace rendering
 } // namespace holdfast::api

@@ -13,8 +13,8 @@ namespace {
 using boost::asio::awaitable;
 using net::http_response;
 
-render::server_facts server_facts_of(const request_context& ctx) {
-  render::server_facts out;
+rendering::server_facts server_facts_of(const request_context& ctx) {
+  rendering::server_facts out;
   const auto* node = ctx.shared->node;
   if (node == nullptr)
     return out;
@@ -32,7 +32,7 @@ render::server_facts server_facts_of(const request_context& ctx) {
   return out;
 }
 
-render::request request_of(const request_context& ctx, const msg::object_view& view, object_name subject) {
+rendering::request request_of(const request_context& ctx, const msg::object_view& view, object_name subject) {
   return {.view = view,
           .caller = *ctx.who,
           .server = server_facts_of(ctx),
@@ -42,7 +42,7 @@ render::request request_of(const request_context& ctx, const msg::object_view& v
           .subject = std::move(subject)};
 }
 
-awaitable<http_response> respond_rendered(request_context& ctx, std::function<render::result()> work) {
+awaitable<http_response> respond_rendered(request_context& ctx, std::function<rendering::result()> work) {
   auto result = co_await ctx.made(std::move(work));
   auto response = json_response(std::move(result.json));
   response.headers.emplace_back("Cache-Control", "no-store");
@@ -61,8 +61,8 @@ std::string visible_key(const request_context& ctx, const msg::object_view& view
   return *key;
 }
 
-render::request preview_of(const request_context& ctx, const msg::object_view& view,
-                           std::string_view prefix) {
+rendering::request preview_of(const request_context& ctx, const msg::object_view& view,
+                              std::string_view prefix) {
   auto out = request_of(ctx, view, {std::string(prefix), visible_key(ctx, view, prefix, ctx.param("key"))});
   out.machine =
       prefix == "machines" ? out.subject.key : visible_key(ctx, view, "machines", ctx.param("machine"));
@@ -73,12 +73,12 @@ render::request preview_of(const request_context& ctx, const msg::object_view& v
 awaitable<http_response> preview_stored(request_context& ctx, std::string_view prefix) {
   const auto view = co_await ctx.view();
   const auto asked = preview_of(ctx, *view, prefix);
-  std::function<render::result()> work = [&asked] {
+  std::function<rendering::result()> work = [&asked] {
     const auto& [kind, key] = asked.subject;
     if (kind != "templates")
-      return render::object_templates(asked);
+      return rendering::object_templates(asked);
     const auto stored = json::parse_stored(asked.view.get(kind, key));
-    return render::single_template(asked, key, stored ? json::text_at(*stored, "Contents") : "");
+    return rendering::single_template(asked, key, stored ? json::text_at(*stored, "Contents") : "");
   };
   co_return co_await respond_rendered(ctx, std::move(work));
 }
@@ -87,7 +87,9 @@ awaitable<http_response> preview_body(request_context& ctx) {
   const auto body = co_await ctx.body(msg::limit("template-source"));
   const auto view = co_await ctx.view();
   const auto asked = preview_of(ctx, *view, "machines");
-  std::function<render::result()> work = [&] { return render::single_template(asked, "request", body); };
+  std::function<rendering::result()> work = [&] {
+    return rendering::single_template(asked, "request", body);
+  };
   co_return co_await respond_rendered(ctx, std::move(work));
 }
 
@@ -96,12 +98,12 @@ awaitable<http_response> preview_body(request_context& ctx) {
 awaitable<http_response> respond_with_actions(request_context& ctx, msg::view_ptr view, std::string job) {
   auto asked = request_of(ctx, *view, {"jobs", std::move(job)});
   asked.reveal = true;
-  std::function<render::result()> work = [&asked] {
+  std::function<rendering::result()> work = [&asked] {
     const auto stored = json::parse_stored(asked.view.get("jobs", asked.subject.key));
     if (!stored)
       throw api_error(not_found("GET", "jobs", asked.subject.key));
     asked.machine = json::text_at(*stored, "Machine");
-    return render::job_actions(asked, *stored);
+    return rendering::job_actions(asked, *stored);
   };
   co_return co_await respond_rendered(ctx, std::move(work));
 }

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 constexpr std::string_view repositories_param = "package-repositories";
@@ -252,4 +252,4 @@ gt::value install_repositories(session& scope) {
   return scope.context().memory().list(out);
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

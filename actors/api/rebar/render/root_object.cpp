@@ -10,7 +10,7 @@
 #include <bit>
 #include <charconv>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 /// Where the shipped HTTP service listens, as dr-provision does.
@@ -226,4 +226,4 @@ std::string provisioner_url(session& scope) {
   return server_url(scope, provisioner_url_param, false);
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

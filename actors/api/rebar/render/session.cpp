@@ -5,7 +5,7 @@
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/text/stored_json.hpp"
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 session::session(const request& asked, object_name owner, bool for_running_job)
     : asked_(asked), owner_(std::move(owner)), for_running_job_(for_running_job), context_([this] {
@@ -101,4 +101,4 @@ gt::template_ptr session::find_template(std::string_view name) {
   return nullptr;
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

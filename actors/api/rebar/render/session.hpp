@@ -8,7 +8,7 @@
 #include <chrono>
 #include <map>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 /// Changes a variable for the lifetime of this object.
 template <class T>
@@ -98,4 +98,4 @@ private:
   gt::context context_;                  ///< last, because its values refer to the members above
 };
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

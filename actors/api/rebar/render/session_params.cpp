@@ -4,7 +4,7 @@
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/session.hpp"
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 void session::each_value(std::string_view name,
                          const std::function<bool(const param_source&, std::string_view)>& visit) {
@@ -114,4 +114,4 @@ gt::value session::expand(std::string_view name, gt::value data, bool trusted) {
   return out;
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

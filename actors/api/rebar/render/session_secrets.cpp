@@ -6,7 +6,7 @@
 #include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 // Signing and decrypting cost far more than other calls.
@@ -84,4 +84,4 @@ gt::value session::profile_token(std::string_view profile, std::chrono::seconds 
       machine_token_signer(asked_.view, caller, asked_.machine, asked_.now).for_profile(profile, lifetime));
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 struct record;
@@ -394,4 +394,4 @@ const json::value& current_boot_env(session& scope) {
   return scope.load("bootenvs", current_key(scope, "bootenvs", "BootEnv"));
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

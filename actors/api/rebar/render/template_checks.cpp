@@ -18,10 +18,10 @@ struct parse_report {
   bool has_definitions = false;
 
   void add(const std::string& name, std::string_view source) {
-    if (!render::has_actions(source))
+    if (!rendering::has_actions(source))
       return;
     try {
-      const auto parsed = gt::context(render::metered_options()).parse(name, source);
+      const auto parsed = gt::context(rendering::metered_options()).parse(name, source);
       included.insert(gt::included_names(*parsed).begin(), gt::included_names(*parsed).end());
       has_definitions = has_definitions || source.find("define \"") != std::string_view::npos;
     } catch (const gt::error& failure) {

@@ -9,7 +9,7 @@
 #include <climits>
 #include <filesystem>
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 namespace {
 
 /// Whether a YAML 1.1 parser would read the unquoted text as a null, boolean, number or time.
@@ -141,4 +141,4 @@ gt::value to_yaml(gt::context& context, gt::value data) {
   return context.memory().string(builder.emit());
 }
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering

@@ -3,7 +3,7 @@
 
 #include "actors/api/rebar/render/budget.hpp"
 
-namespace holdfast::api::render {
+namespace holdfast::api::rendering {
 
 struct url_parts {
   std::string_view scheme;
@@ -21,4 +21,4 @@ struct url_parts {
 /// A YAML document in block style with sorted keys.
 [[nodiscard]] gt::value to_yaml(gt::context& context, gt::value data);
 
-} // namespace holdfast::api::render
+} // namespace holdfast::api::rendering
