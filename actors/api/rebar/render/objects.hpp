@@ -13,6 +13,8 @@ struct method {
   gt::value (*call)(Self& self, gt::arguments args);
 };
 inline constexpr std::size_t any_arity = SIZE_MAX;
+/// The cost of searching an object's methods and fields.
+inline constexpr std::uint64_t steps_per_lookup = 16;
 
 /// Nothing if the table has no such method.
 template <class Self, std::size_t Size>

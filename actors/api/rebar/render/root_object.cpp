@@ -198,8 +198,9 @@ public:
   explicit root_object(session& scope) : scope_(scope) {}
   [[nodiscard]] std::string_view type_name() const override { return "RenderData"; }
 
-  [[nodiscard]] std::optional<gt::value> member(gt::context&, std::string_view name,
+  [[nodiscard]] std::optional<gt::value> member(gt::context& context, std::string_view name,
                                                 gt::arguments args) const override {
+    context.charge(steps_per_lookup);
     for (std::size_t at = 0; at < fields_.size(); ++at) {
       if (root_fields[at].first != name)
         continue;

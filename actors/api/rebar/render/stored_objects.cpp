@@ -167,6 +167,7 @@ gt::value convert_field(session& scope, const field& desc, const json::value& it
 
 std::optional<gt::value> record::member(gt::context& context, std::string_view name,
                                         gt::arguments args) const {
+  context.charge(steps_per_lookup);
   if (auto result = methods ? methods(*this, name, args) : std::nullopt)
     return result;
   const auto find_in = [name](std::span<const field> table) {
