@@ -21,6 +21,8 @@ void upload_template(const template_upload& given, context& c) {
   const auto contents = read_source_file(given.file, largest_write, c.warnings());
   if (!msg::valid_utf8(contents))
     throw failure{printable(given.file) + " is not UTF-8 text; save it as UTF-8"};
+  if (contents.empty())
+    c.warnings()(printable(given.file) + " is empty, so the template will render nothing");
   request create;
   create.method = "POST";
   create.path = "templates";
