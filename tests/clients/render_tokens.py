@@ -102,6 +102,8 @@ def test_machine_token(api, cli):
         same(status(holder, "DELETE", machine.path), 403)
         api.change(machine.path, Secret="rotated")
         holder.refused(403, "Invalid token", "GET", "info")
+    code, out, err = cli.run(api.node, "machines", "token", other.uuid, "roles", "lister")
+    same((code != 0, "hf1." in out, "has no roles" in err), (True, False, True))
     operator = api.user("operator", *AS_MACHINE)
     api.change(other.path, Address="10.0.0.98")
     issued = with_token(api.node, operator.get(other.path + "/token")["Token"])

@@ -66,8 +66,10 @@ void add_token_command(CLI::App& group, context& c) {
   auto* token = group.add_subcommand("token", std::string("get a token: ") + (of_user ? "USER" : "ID") +
                                                   " [ttl T] [scope S] [action A] [specific X]");
   token->add_option("id", t->id, of_user ? "the user's name" : "the machine's UUID, or Name:NAME")->required();
-  token->add_option("words", t->rest, "pairs of ttl, scope, action, specific, roles and a value");
-  token->callback([t, prefix, &c] {
+  token->add_option("words", t->rest,
+                    std::string("pairs of ttl, scope, action, specific") + (of_user ? ", roles" : "") +
+                        " and a value");
+  token->callback([t, prefix, of_user, &c] {
     query q;
     if (t->rest.size() % 2 != 0)
       throw CLI::ValidationError("words", "expected pairs such as: ttl 1h");
@@ -75,6 +77,8 @@ void add_token_command(CLI::App& group, context& c) {
       const std::string& name = t->rest[i];
       if (name != "ttl" && name != "scope" && name != "action" && name != "specific" && name != "roles")
         throw CLI::ValidationError("words", "unknown word " + name);
+      if (name == "roles" && !of_user) // the server would return an unrestricted token
+        throw CLI::ValidationError("words", "a machine has no roles; use scope, action and specific");
       q.emplace_back(name, t->rest[i + 1]);
     }
     c.config.base_root.clear(); // a token that the cluster's token grants would end with the next removal
