@@ -42,6 +42,11 @@ public:
     if (connection != nullptr)
       co_await connection->respond_stream(head_, std::move(response), length, std::move(next));
   }
+  asio::awaitable<void> respond_parts(http_response response, std::uint64_t length,
+                                      std::function<asio::awaitable<body_part>()> next) override {
+    if (connection != nullptr)
+      co_await connection->respond_parts(std::move(response), length, std::move(next));
+  }
   asio::awaitable<std::shared_ptr<websocket>> upgrade() override {
     if (connection == nullptr)
       co_return nullptr;

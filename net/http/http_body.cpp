@@ -8,6 +8,7 @@
 #include <boost/beast/http/error.hpp>
 
 #include <algorithm>
+#include <cassert>
 
 namespace holdfast::net {
 
@@ -329,6 +330,41 @@ asio::awaitable<void> http_connection::respond_stream(const http_head& head, htt
         .with("announced", *length)
         .error();
     abort();
+  }
+}
+
+asio::awaitable<bool> http_connection::write_file(const body_part& part) {
+  const auto& limits = shared_->limits();
+  const auto end = std::chrono::steady_clock::now() + limits.write_time;
+  for (std::size_t sent = 0; sent < part.size && !gone_;) {
+    deadline_ = end + std::chrono::milliseconds(sent * 1'000 / limits.answer_rate);
+    error_code ec;
+    sent += co_await stream_->send_file(*part.file, part.offset + sent, part.size - sent, ec);
+    no_deadline();
+    if (ec)
+      abort();
+  }
+  co_return !gone_;
+}
+
+asio::awaitable<void> http_connection::respond_parts(http_response response, std::uint64_t length,
+                                                     std::function<asio::awaitable<body_part>()> next) {
+  assert(!answered_ && stream_->is_cleartext() && length > 0);
+  answers_in_pieces_ = true;
+  for (auto left = length; left > 0 && !gone_;) {
+    const auto part = co_await next(); // if the first call throws, an error can still be sent
+    const auto size = part.file ? part.size : part.bytes.size();
+    if (size == 0 || size > left)
+      throw std::logic_error("the parts of a response do not have its length");
+    if (!answered_) {
+      start_answer(out_, response, length, body_framing::sized);
+      co_await write_out();
+    }
+    if (part.file)
+      co_await write_file(part);
+    else
+      co_await write_all(part.bytes);
+    left -= size;
   }
 }
 

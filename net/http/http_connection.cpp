@@ -59,12 +59,16 @@ http_connection::http_connection(std::shared_ptr<http_shared> shared, tcp::socke
   socket.set_option(tcp::no_delay(true), ec);
   if (const auto local = socket.local_endpoint(ec); !ec)
     local_ip_ = local.address().to_string();
-  context_ = shared_->tls->get_at(local_ip_);
   if (const auto remote = socket.remote_endpoint(ec); !ec) {
     peer_ = from_endpoint(remote).text();
     peer_ip_ = remote.address().to_string();
   }
-  stream_.emplace(std::move(socket), *context_);
+  if (shared_->tls) {
+    context_ = shared_->tls->get_at(local_ip_);
+    stream_.emplace(std::move(socket), *context_);
+  } else {
+    stream_.emplace(std::move(socket));
+  }
   in_.reserve(4096);
   close_after_ = shared_->turns.has_value(); // who comes while others are sent away does not stay
   shared_->places.enter(*this, address_owner(peer_ip_));
@@ -135,6 +139,8 @@ asio::awaitable<void> http_connection::run() {
 }
 
 asio::awaitable<bool> http_connection::handshake() {
+  if (stream_->is_cleartext())
+    co_return true;
   expire_in(shared_->limits().handshake_time);
   ++shared_->handshaking;
   error_code ec;
@@ -400,9 +406,11 @@ void http_connection::watch() {
   stream_->async_read_some(asio::buffer(ahead_), [self = shared_from_this()](error_code ec, std::size_t n) {
     self->watching_ = false;
     self->in_.commit(asio::buffer_copy(self->in_.prepare(n), asio::buffer(self->ahead_, n)));
-    if (ec)
+    // Without TLS, a client may close its sending side and still read the response.
+    const bool half_closed = ec == asio::error::eof && !self->context_;
+    if (ec && !half_closed)
       self->mark_gone();
-    else if (!self->gone_callbacks_.empty())
+    else if (!ec && !self->gone_callbacks_.empty())
       self->watch();
     self->watch_done_.cancel();
   });

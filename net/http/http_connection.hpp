@@ -107,6 +107,8 @@ public:
   asio::awaitable<void> respond_stream(const http_head& head, http_response response,
                                        std::optional<std::uint64_t> length,
                                        std::function<asio::awaitable<std::string>()> next);
+  asio::awaitable<void> respond_parts(http_response response, std::uint64_t length,
+                                      std::function<asio::awaitable<body_part>()> next);
   asio::awaitable<std::shared_ptr<websocket>> upgrade(const http_head& head);
   [[nodiscard]] bool belongs_to(const std::string& user);
   [[nodiscard]] bool gone() const { return gone_; }
@@ -140,6 +142,7 @@ private:
   std::size_t take_buffered(std::span<std::byte> into);
   void fail_body(unsigned status, std::string_view message);
   asio::awaitable<bool> write_all(std::string_view bytes);
+  asio::awaitable<bool> write_file(const body_part& part);
   [[nodiscard]] http_response unread_refusal(const http_head& head) const;
   void start_answer(std::string& out, const http_response& response, std::uint64_t length,
                     body_framing framing);

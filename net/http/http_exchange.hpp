@@ -65,6 +65,14 @@ struct http_response {
   [[nodiscard]] std::string_view text() const { return shared ? shared.text : body; }
 };
 
+/// A part of a response's body: `bytes`, or else a range of a file that is in memory.
+struct body_part {
+  std::string bytes{};
+  std::shared_ptr<const int> file{}; ///< its descriptor, which stays open while this is held
+  std::uint64_t offset = 0;
+  std::size_t size = 0;
+};
+
 /// What comes of a message at once.
 struct websocket_part {
   std::string_view text; ///< until the next part is asked for
@@ -134,6 +142,12 @@ public:
   virtual boost::asio::awaitable<void>
   respond_stream(http_response head, std::optional<std::uint64_t> length,
                  std::function<boost::asio::awaitable<std::string>()> next) = 0;
+  /// As respond_stream(), for a GET on a cleartext connection. `next` yields `length` bytes in all, which is not zero.
+  virtual boost::asio::awaitable<void>
+  respond_parts(http_response /*head*/, std::uint64_t /*length*/,
+                std::function<boost::asio::awaitable<body_part>()> /*next*/) {
+    co_return;
+  }
   virtual boost::asio::awaitable<std::shared_ptr<websocket>> upgrade() = 0;
 
   /// Says that the client has proven to be this user. The connection counts as this user's from now on.

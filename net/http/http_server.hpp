@@ -80,6 +80,7 @@ struct http_server_stats {
 
 class http_server {
 public:
+  /// Without `tls` it serves plain HTTP.
   http_server(boost::asio::any_io_executor executor, std::shared_ptr<tls_slot> tls, http_handler handler,
               http_server_options options = {});
   /// Closes every connection at once.

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,6 +23,20 @@ namespace {
 
 tcp::socket::wait_type wait_type_of(tls_progress::need what) {
   return what == tls_progress::need::readable ? tcp::socket::wait_read : tcp::socket::wait_write;
+}
+
+/// As with TLS, one call takes a bounded share of the loop.
+constexpr std::size_t most_cleartext_a_call = std::size_t{256} << 10U;
+
+/// `result` and errno are those of a read or write that would have blocked for `lack`.
+tls_progress cleartext_progress(ssize_t result, tls_progress::need lack) {
+  if (result > 0)
+    return {.bytes = static_cast<std::size_t>(result)};
+  if (result == 0)
+    return {.error = asio::error::eof};
+  if (errno == EAGAIN || errno == EINTR)
+    return {.needs = lack};
+  return {.error = {errno, asio::error::get_system_category()}};
 }
 
 } // namespace
@@ -67,7 +82,7 @@ asio::awaitable<void> tls_stream::handshake(handshake_type role, error_code& ec,
 }
 
 asio::awaitable<void> tls_stream::shutdown(error_code& ec) {
-  for (ec = {}; !ec;) {
+  for (ec = {}; !ec && engine_;) {
     const auto step = engine_->shutdown(socket_.native_handle());
     ec = step.error;
     if (step.needs == tls_progress::need::nothing)
@@ -77,7 +92,7 @@ asio::awaitable<void> tls_stream::shutdown(error_code& ec) {
 }
 
 tls_progress tls_stream::begin(asio::mutable_buffer into) {
-  if (into.size() > 0 && !engine_->worth_reading())
+  if (into.size() > 0 && engine_ && !engine_->worth_reading())
     return {.needs = tls_progress::need::readable};
   return attempt(into);
 }
@@ -85,12 +100,22 @@ tls_progress tls_stream::begin(asio::mutable_buffer into) {
 tls_progress tls_stream::attempt(asio::mutable_buffer into) {
   if (!socket_.is_open()) // what had come before it was closed is not given out
     return {.error = asio::error::bad_descriptor};
+  if (!engine_)
+    return into.size() == 0 ? tls_progress{}
+                            : cleartext_progress(::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT),
+                                                 tls_progress::need::readable);
   const auto out = engine_->read(socket_.native_handle(), {static_cast<char*>(into.data()), into.size()});
   limit_unread(out.bytes);
   return out;
 }
 
 tls_progress tls_stream::attempt(asio::const_buffer bytes) {
+  if (!engine_) {
+    const auto size = std::min(bytes.size(), most_cleartext_a_call);
+    return size == 0 ? tls_progress{}
+                     : cleartext_progress(::send(socket_.native_handle(), bytes.data(), size, MSG_DONTWAIT | MSG_NOSIGNAL),
+                                          tls_progress::need::writable);
+  }
   return engine_->write(socket_.native_handle(), {static_cast<const char*>(bytes.data()), bytes.size()});
 }
 
@@ -130,6 +155,25 @@ asio::awaitable<std::size_t> tls_stream::write_some(asio::const_buffer bytes, er
   auto token = redirect_error(use_awaitable, ec);
   return asio::async_initiate<decltype(token), void(error_code, std::size_t)>(
       [this, bytes](auto handler) { go_on(bytes, attempt(bytes), std::move(handler)); }, token);
+}
+
+asio::awaitable<std::size_t> tls_stream::send_file(int file, std::uint64_t offset, std::size_t size,
+                                                   error_code& ec) {
+  constexpr std::size_t most_a_call = std::size_t{1} << 20U;
+  socket_.native_non_blocking(true, ec); // sendfile(2) takes no flags
+  for (bool waited = false; !ec; waited = true) {
+    auto from = static_cast<off_t>(offset);
+    const auto step = cleartext_progress(::sendfile(socket_.native_handle(), file, &from, std::min(size, most_a_call)),
+                                         tls_progress::need::writable);
+    ec = step.error;
+    if (step.needs == tls_progress::need::nothing) {
+      if (!waited)
+        co_await asio::post(get_executor(), use_awaitable);
+      co_return step.bytes;
+    }
+    co_await wait_for(step.needs, ec);
+  }
+  co_return 0;
 }
 
 std::size_t tls_stream::write_now(asio::const_buffer bytes, error_code& ec) {

@@ -1,4 +1,4 @@
-// The one stream type of this room: TLS over TCP, a socket of Asio with a tls_engine. Included by .cpp files only.
+// The one stream type of this room: TLS over TCP, a socket of Asio with a tls_engine, or without one for cleartext. Included by .cpp files only.
 //
 // One read and one write may be under way at a time, on the socket's loop; the stream neither moves nor ends meanwhile. Each lets
 // the loop's other work pass before it completes. Handlers of any type fit behind io_handler, so the waits are compiled once.
@@ -31,12 +31,15 @@ public:
   template <class Where>
   tls_stream(Where&& where, asio::ssl::context& context)
       : socket_(std::forward<Where>(where)), engine_(std::make_unique<tls_engine>(context.native_handle())) {}
+  /// Cleartext. It has no native_handle() and needs no handshake().
+  explicit tls_stream(tcp::socket socket) : socket_(std::move(socket)) {}
 
+  [[nodiscard]] bool is_cleartext() const { return engine_ == nullptr; }
   [[nodiscard]] executor_type get_executor() { return socket_.get_executor(); }
   [[nodiscard]] tcp::socket& next_layer() { return socket_; }
   [[nodiscard]] SSL* native_handle() const { return engine_->ssl(); }
   /// Something has left the socket that no read has told of.
-  [[nodiscard]] bool holds_input() const { return engine_->holds_input(); }
+  [[nodiscard]] bool holds_input() const { return engine_ && engine_->holds_input(); }
 
   // For coroutines. As a server, a handshake waits for its turns among those of other connections.
   [[nodiscard]] asio::awaitable<void> handshake(handshake_type role, error_code& ec,
@@ -44,6 +47,10 @@ public:
   [[nodiscard]] asio::awaitable<void> shutdown(error_code& ec);
   [[nodiscard]] asio::awaitable<std::size_t> read_some(asio::mutable_buffer into, error_code& ec);
   [[nodiscard]] asio::awaitable<std::size_t> write_some(asio::const_buffer bytes, error_code& ec);
+
+  /// As write_some(), without a copy. Cleartext only. Reading the file must not block.
+  [[nodiscard]] asio::awaitable<std::size_t> send_file(int file, std::uint64_t offset, std::size_t size,
+                                                       error_code& ec);
 
   /// Sends what the kernel takes at once; that may be nothing. The next write must begin with the rest.
   [[nodiscard]] std::size_t write_now(asio::const_buffer bytes, error_code& ec);
