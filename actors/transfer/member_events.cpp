@@ -1,5 +1,6 @@
 #include "actors/transfer/member_events.hpp"
 
+#include "store/file_path.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
 
@@ -53,7 +54,8 @@ void tell_bad(const msg::notice_sink_actor& watchers, const std::string& member,
 void tell_tree_change(const msg::notice_sink_actor& watchers, const std::string& member,
                       const std::string& path, const std::optional<msg::blob>& content) {
   const auto slash = path.find('/');
-  if (!watchers || slash == std::string::npos)
+  if (!watchers || slash == std::string::npos ||
+      msg::is_unpacked_name(msg::store_prefix(path.substr(0, slash)), path.substr(slash + 1)))
     return;
   msg::notice_fields object{{"ConsensusID", member}, {"Path", path.substr(slash)}};
   if (content)

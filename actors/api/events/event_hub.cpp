@@ -5,6 +5,7 @@
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/object_sight.hpp"
+#include "store/file_path.hpp"
 #include "util/json_value.hpp"
 
 #include <boost/asio/post.hpp>
@@ -206,7 +207,7 @@ void event_hub::publish_file(const msg::change& change) {
     const auto file = object ? msg::parse_file_record(object->json) : std::nullopt;
     return file ? describe_file(prefix, change.key, file->content) : std::string("null");
   };
-  if (change.key.ends_with('/'))
+  if (change.key.ends_with('/') || msg::is_unpacked_name(change.prefix, change.key))
     return;
   event out;
   out.time = change.time;

@@ -181,6 +181,12 @@ write_plan plan_commit(const msg::view_ptr& view, const file_commit& commit, con
   return out;
 }
 
+void require_writable_name(std::string_view prefix, std::string_view path, std::string_view method) {
+  if (msg::is_unpacked_name(msg::store_prefix(prefix), path))
+    refuse_name(prefix, path, "The server keeps unpacked ISOs in this folder; change or delete the ISO instead",
+                http_status::unprocessable_content, method);
+}
+
 write_plan plan_file_delete(const msg::view_ptr& view, std::string_view prefix, std::string_view path) {
   constexpr std::string_view method = "DELETE";
   naming made(view, prefix, {});

@@ -60,6 +60,9 @@ void require_majority(const file_commit& commit, const msg::routing_view& member
                                      const msg::routing_view& members, msg::log_time now,
                                      const deleted_file_times* deleted = nullptr);
 
+/// Throws api_error 422 for a name that only the server may write or delete. `prefix` is msg::public_name.
+void require_writable_name(std::string_view prefix, std::string_view path, std::string_view method);
+
 /// DELETE of a name or an empty directory. Throws 404 "Unable to delete".
 [[nodiscard]] write_plan plan_file_delete(const msg::view_ptr& view, std::string_view prefix,
                                           std::string_view path);

@@ -1,5 +1,6 @@
 #include "actors/api/files/file_lists.hpp"
 
+#include "store/file_path.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
 #include "util/work_meter.hpp"
@@ -44,14 +45,24 @@ private:
 
 std::string list_below(const msg::object_view& view, std::string_view prefix, std::string_view directory,
                        const std::function<bool(std::string_view)>& visible, name_list& out) {
-  view.scan(msg::store_prefix(prefix), directory, [&](std::string_view key, const msg::object_ref& stored) {
+  const auto store = msg::store_prefix(prefix);
+  std::string next;
+  const auto visit = [&](std::string_view key, const msg::object_ref& stored) {
     msg::work_meter::spend();
     if (!key.starts_with(directory))
       return false;
+    if (msg::is_unpacked_name(store, key) && key.starts_with(msg::unpacked_directory)) {
+      next = msg::unpacked_directory;
+      next.back() = after_slash;
+      return false;
+    }
     if (key != directory && visible(shown_key(prefix, key)))
       out.add(key, stored);
     return true;
-  });
+  };
+  view.scan(store, directory, visit);
+  if (!next.empty())
+    view.scan(store, std::string(next), visit);
   return out.take();
 }
 
@@ -71,7 +82,7 @@ std::string list_files(const msg::object_view& view, std::string_view prefix, st
         return false;
       const auto slash = key.find('/', directory.size());
       const auto entry = key.substr(0, slash == std::string_view::npos ? slash : slash + 1);
-      if (key != directory && visible(shown_key(prefix, entry)))
+      if (key != directory && !msg::is_unpacked_name(store, key) && visible(shown_key(prefix, entry)))
         out.add(entry, stored);
       if (slash == std::string_view::npos)
         return true;

@@ -26,6 +26,8 @@ std::string admitted_path(const request_context& ctx, std::string_view action) {
   std::string path(ctx.param("path"));
   const auto prefix = files_prefix_of(ctx);
   ctx.require(prefix, action, shown_key(prefix, path));
+  if (action != "get")
+    require_writable_name(prefix, path, ctx.head().method_name);
   return path;
 }
 

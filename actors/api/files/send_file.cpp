@@ -83,18 +83,11 @@ awaitable<msg::file_record> find_name(request_context& ctx, const std::string& p
   co_return *found;
 }
 
-/// Content that still stands in the store, because it is small and new.
 awaitable<std::optional<std::string>> find_small_body(request_context& ctx, const msg::blob& content) {
   if (content.size > msg::small_body)
     co_return std::nullopt;
   const auto now = co_await ctx.shared->store.read(msg::consistency::local);
-  const auto object = now.view ? now.view->get(msg::bodies_prefix, to_string(content.id)) : nullptr;
-  if (!object || object->json.size() < 2)
-    co_return std::nullopt;
-  auto body = net::from_base64(std::string_view(object->json).substr(1, object->json.size() - 2));
-  if (!body || body->size() != content.size)
-    co_return std::nullopt;
-  co_return body;
+  co_return now.view ? small_body_in(*now.view, content) : std::nullopt;
 }
 
 /// False: the first piece could not be read, and nothing was sent.
@@ -162,6 +155,14 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
                                 std::to_string(answer.status) +
                                 "); use ?consistency=local to read this node's copy"};
   throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
+}
+
+std::optional<std::string> small_body_in(const msg::object_view& view, const msg::blob& content) {
+  const auto object = view.get(msg::bodies_prefix, to_string(content.id));
+  if (!object || object->json.size() < 2)
+    return std::nullopt;
+  auto body = net::from_base64(std::string_view(object->json).substr(1, object->json.size() - 2));
+  return body && body->size() == content.size ? body : std::nullopt;
 }
 
 bool stands_alone(const services& shared) {

@@ -22,8 +22,12 @@ using net::http_response;
 
 void check_rights(const request_context& ctx, const file_commit& commit) {
   const bool provider = msg::store_prefix(commit.prefix) == msg::providers_prefix;
-  for (const auto& one : commit.names)
+  for (const auto& one : commit.names) {
     ctx.require(commit.prefix, provider ? "create" : "post", shown_key(commit.prefix, one.path));
+    require_writable_name(commit.prefix, one.path, "POST");
+  }
+  if (commit.move)
+    require_writable_name(commit.prefix, commit.from, "POST");
   if (!commit.from.empty())
     ctx.require(commit.prefix, "get", shown_key(commit.prefix, commit.from));
   if (commit.move)

@@ -1,4 +1,5 @@
 #include "actors/standby/fork/diverged_folder.hpp"
+#include "store/file_path.hpp"
 #include "store/file_records.hpp"
 #include "util/base64.hpp"
 
@@ -79,6 +80,8 @@ std::string keep_diverged_content(const std::string& base_root, const std::strin
                                   const msg::transaction& change) {
   try {
     for (const auto& one : change.mutations) {
+      if (msg::is_unpacked_name(one.prefix, one.key))
+        continue;
       const auto file = one.json && !msg::public_name(one.prefix).empty() ? msg::parse_file_record(*one.json)
                                                                           : std::nullopt;
       auto error = file ? keep_one_content(base_root + "/diverged/content", file_root,

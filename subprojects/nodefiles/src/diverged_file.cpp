@@ -1,5 +1,6 @@
 #include "nodefiles/diverged_file.hpp"
 
+#include "store/file_path.hpp"
 #include "store/file_records.hpp"
 #include "util/json_depth.hpp"
 #include "util/json_text.hpp"
@@ -69,7 +70,8 @@ std::string to_line(const diverged_head& head) {
 std::string to_lines(std::uint64_t index, const msg::transaction& change, std::uint64_t& hidden) {
   std::string out;
   for (const auto& one : change.mutations) {
-    const auto file_kind = one.key.ends_with('/') ? std::string_view() : msg::public_name(one.prefix);
+    const bool is_users_file = !one.key.ends_with('/') && !msg::is_unpacked_name(one.prefix, one.key);
+    const auto file_kind = is_users_file ? msg::public_name(one.prefix) : std::string_view();
     if (file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
       ++hidden;
       continue;

@@ -18,6 +18,13 @@ inline constexpr std::size_t deepest_file_path = 60;
 inline constexpr std::size_t largest_separate_copy = std::size_t{1} << 20;
 /// Directory of `transfer` beside the files, closed to other users.
 inline constexpr std::string_view private_directory = ".holdfast";
+/// Directory among the ISOs that only the server writes. It holds one directory of extracted files for each digest.
+inline constexpr std::string_view unpacked_directory = ".holdfast-unpacked/";
+/// True for that directory and what it holds. `prefix` is that of the store.
+[[nodiscard]] constexpr bool is_unpacked_name(std::string_view prefix, std::string_view key) {
+  return prefix == "_isos" && (key.starts_with(unpacked_directory) ||
+                               key == unpacked_directory.substr(0, unpacked_directory.size() - 1));
+}
 /// Stands in the folder of plugin providers, and names those that came from clients. Whoever runs programs as root keeps
 /// away from a folder that has it.
 inline constexpr const char* plugin_list_file = ".holdfast-list";
