@@ -45,6 +45,9 @@ std::optional<user_record> read_user(const msg::object_view& view, std::string_v
 
 std::optional<user_record> read_agent(const msg::object_view& view, std::string_view uuid) {
   user_record out;
+  // Its tokens have no secret of their own, and end with the system's grantor secret.
+  if (const auto& agents = installed_model().agents; !uuid.empty() && uuid == agents.unregistered_key)
+    return user_record{agents.name_prefix + std::string(uuid), std::string(uuid), {}, nullptr};
   out.object = view.get(installed_model().agents.kind, uuid);
   const auto doc = json::parse_stored(out.object);
   if (!doc || !doc->IsObject())

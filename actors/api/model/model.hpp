@@ -44,6 +44,8 @@ struct agent_model {
   std::string (*changed_grant)(const msg::change& change) = nullptr;
   /// The ExtraClaims that a new owned object gets from the model instead of from its creator.
   std::vector<claim> (*inherited_claims)(const msg::object_view& view, const json::value& owned) = nullptr;
+  /// The key in tokens of agents that have no object yet. No object can have it. Empty: there are no such tokens.
+  std::string_view unregistered_key{};
 };
 
 /// The meaning of the `Params` field, for kinds that have one.

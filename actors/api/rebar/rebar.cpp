@@ -65,7 +65,7 @@ const data_model& rebar_model() {
       .kinds = rebar_kinds(),
       .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine",
                  machine_terms, indexed_machine_fields, granted_machine_claims, default_machine_grants,
-                 changed_machine_grant, inherited_job_claims},
+                 changed_machine_grant, inherited_job_claims, unknown_machine},
       .params = {is_defined_param, check_written_params, param_decryptor, "params"},
       .claim_kind = "tasks",
       .pack_scope = "contents",

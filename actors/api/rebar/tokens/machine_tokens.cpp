@@ -44,6 +44,13 @@ std::vector<claim> machine_claims(std::string_view uuid) {
       make_claim("events", "post", "*")};
 }
 
+user_identity boot_identity(std::string_view uuid) {
+  const auto& prefix = installed_model().agents.name_prefix;
+  if (uuid.empty())
+    return {prefix + std::string(unknown_machine), machine_claims("*"), {}};
+  return {prefix + std::string(uuid), machine_claims(uuid), {}, {std::string(reservations_grant)}};
+}
+
 std::vector<claim> profile_claims(std::string_view profile) {
   return {{{"profiles"}, {"get", "update", "getSecure", "updateSecure"}, {std::string(profile)}},
           make_claim("params", "get", "*")};
@@ -51,6 +58,8 @@ std::vector<claim> profile_claims(std::string_view profile) {
 
 msg::result<std::vector<claim>> granted_machine_claims(const msg::object_view& view, std::string_view uuid,
                                                        std::span<const std::string> grants) {
+  if (uuid == unknown_machine)
+    return std::vector{make_claim("machines", "create,get,list", "*")};
   auto claims = machine_claims(uuid);
   for (const std::string_view grant : grants) {
     if (grant.starts_with(profile_grant))

@@ -17,6 +17,13 @@ namespace holdfast::api {
 /// What Digital Rebar calls an infinite token.
 inline constexpr std::chrono::seconds long_token_lifetime = std::chrono::weeks(3 * 52);
 
+/// Stands for the key of a machine in the discovery token, which can only create and read machines.
+inline constexpr std::string_view unknown_machine = "unknown";
+
+/// The identity with which boot files are rendered: that of the machine's token. An unknown machine, whose key is
+/// empty, reads content like any other, although its token cannot.
+[[nodiscard]] user_identity boot_identity(std::string_view uuid);
+
 /// What the agent on a machine needs: itself, its jobs, and what they refer to.
 [[nodiscard]] std::vector<claim> machine_claims(std::string_view uuid);
 [[nodiscard]] std::vector<claim> profile_claims(std::string_view profile);
