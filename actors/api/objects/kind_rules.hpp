@@ -5,6 +5,7 @@
 #include "store/transaction.hpp"
 #include "util/json_value.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,12 +20,15 @@ namespace holdfast::api {
 class transaction_draft;
 struct fresh_values;
 struct kind;
+struct reliance;
 struct write_plan;
 struct write_request;
 
 struct needed_file {
   std::string_view prefix; ///< msg::files_prefix or msg::isos_prefix
   std::string path;
+  /// Why the file, which exists, cannot be used; empty if it can. Adds the other objects that it reads to `relied`.
+  std::function<std::string(const transaction_draft& draft, std::vector<reliance>& relied)> defect{};
 };
 
 struct kind_rules {

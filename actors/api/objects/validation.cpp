@@ -117,11 +117,14 @@ private:
       const auto lacked = lacking.size();
       for (auto& file : set) {
         msg::work_meter::spend();
-        if (!draft_.exists(file.prefix, file.path)) {
-          lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " does not exist");
+        const bool exists = draft_.exists(file.prefix, file.path);
+        const bool reads_content = exists && file.defect;
+        const std::string defect = reads_content ? file.defect(draft_, out_.relied) : exists ? "" : "does not exist";
+        if (!defect.empty()) {
+          lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " " + defect);
           deletion_pending |= draft_.exists(revalidation_prefix, ref_head(file.prefix, file.path));
         }
-        out_.relied.push_back({file.prefix, std::move(file.path)});
+        out_.relied.push_back({file.prefix, std::move(file.path), reads_content});
       }
       one_is_whole = one_is_whole || lacking.size() == lacked;
     }

@@ -5,7 +5,6 @@
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
-#include "store/file_records.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -43,29 +42,6 @@ void check_single_tenancy(std::string_view key, const json::value& tenant, const
           out.push_back("User " + std::string(json::text(name)) + " is already in tenant " +
                         std::string(other));
   });
-}
-
-/// Adds the ways in which a kernel and its initrds can be there: as files, or inside their ISO.
-void add_boot_files(const json::value& boot, std::string_view iso,
-                    std::vector<std::vector<needed_file>>& sets) {
-  std::vector<std::string_view> paths{json::text_at(boot, "Kernel")};
-  for (const auto& initrd : json::member(boot, "Initrds")->GetArray())
-    paths.push_back(json::text(initrd));
-  std::erase(paths, std::string_view());
-  if (paths.empty())
-    return;
-  auto& files = sets.emplace_back();
-  for (auto path : paths) {
-    if (path.find("://") != std::string_view::npos) // another server has it
-      continue;
-    path.remove_prefix(std::min(path.find_first_not_of("./"), path.size()));
-    const bool among_isos = path.starts_with("isos/");
-    if (among_isos || path.starts_with("files/"))
-      path.remove_prefix(path.find('/') + 1);
-    files.push_back({among_isos ? msg::isos_prefix : msg::files_prefix, std::string(path)});
-  }
-  if (!iso.empty())
-    sets.push_back({{msg::isos_prefix, std::string(iso)}});
 }
 
 void check_template_systems(const json::value& task, texts& out) {
@@ -121,15 +97,6 @@ texts boot_env_defects(std::string_view, const json::value& object, const transa
       if (std::find(known.begin(), known.end(), json::text(m->name)) == known.end())
         out.push_back("Invalid loader " + std::string(json::text(m->name)));
   return out;
-}
-
-std::vector<std::vector<needed_file>> boot_env_files(const json::value& object) {
-  std::vector<std::vector<needed_file>> sets;
-  const auto& os = *json::member(object, "OS");
-  add_boot_files(object, json::text_at(os, "IsoFile"), sets);
-  for (const auto& arch : json::member(os, "SupportedArchitectures")->GetObject())
-    add_boot_files(arch.value, json::text_at(arch.value, "IsoFile"), sets);
-  return sets;
 }
 
 texts machine_defects(std::string_view, const json::value& object, const transaction_draft&) {

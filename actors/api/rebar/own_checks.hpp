@@ -14,9 +14,6 @@ namespace holdfast::api {
 
 [[nodiscard]] std::vector<std::string> boot_env_defects(std::string_view key, const json::value& object,
                                                         const transaction_draft& draft);
-/// kind_rules::files of bootenvs: for each architecture the kernel with its initrds, or their ISO. A path
-/// names one of `files`, unless it begins with `isos/`; a URL is not looked at. Requirement: API-22.
-[[nodiscard]] std::vector<std::vector<needed_file>> boot_env_files(const json::value& object);
 /// The systems that its templates name, and prerequisites that form a circle. Requirement: API-21.
 [[nodiscard]] std::vector<std::string> task_defects(std::string_view key, const json::value& object,
                                                     const transaction_draft& draft);

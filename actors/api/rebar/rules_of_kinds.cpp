@@ -4,6 +4,7 @@
 #include "actors/api/objects/delete_rules.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/rebar/default_rules.hpp"

@@ -4,6 +4,7 @@
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "util/json_text.hpp"
@@ -19,6 +20,9 @@ namespace {
 std::vector<std::string> audit_object(const kind& desc, std::string_view key, const json::value& object,
                                       const transaction_draft& draft) {
   auto found = tolerated_defects(desc, key, object, draft);
+  // One usable architecture makes a bootenv available, and hides the defects of the others.
+  if (desc.name == "bootenvs" && found.empty() && json::flag_at(object, "Available"))
+    found = defects_of_isos(object, draft);
   if (json::flag_at(object, "ReadOnly")) // the remaining rules do not apply to content packs
     return found;
   if (desc.rules->audit)

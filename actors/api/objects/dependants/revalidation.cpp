@@ -35,6 +35,7 @@ struct standing {
   bool exists = false;
   bool available = false;
   bool barred = false; ///< see reference::barred_by
+  std::string image{}; ///< the record of an ISO, whose content is checked
 
   bool operator==(const standing&) const = default;
 };
@@ -43,6 +44,8 @@ standing standing_of(std::string_view prefix, std::optional<std::string_view> te
   if (!text)
     return {};
   standing out{.exists = true, .available = is_available(*text)};
+  if (prefix == msg::isos_prefix)
+    out.image = *text;
   for (const auto& desc : all_kinds())
     for (const auto& ref : desc.references)
       out.barred = out.barred || (ref.target == prefix && is_barred(ref, *text));
@@ -255,6 +258,10 @@ void settle_references(transaction_draft& draft) {
   });
   if (!changed.empty())
     propagation(draft).run({changed.begin(), changed.end()});
+}
+
+void settle_references_to(transaction_draft& draft, std::string_view prefix, std::string_view key) {
+  propagation(draft).run({{std::string(prefix), std::string(key)}});
 }
 
 revalidation_batch plan_revalidation(const msg::view_ptr& view, const revalidation_cursor& cursor) {

@@ -11,6 +11,9 @@ namespace holdfast::api {
 /// objects that refer to each other calls this before settle_references().
 void revalidate_written(transaction_draft& draft);
 
+/// As settle_references(), if the dependants of that object may have changed although the object has not.
+void settle_references_to(transaction_draft& draft, std::string_view prefix, std::string_view key);
+
 /// Progress is not stored: a new active member starts over, and skips the objects that are up to date.
 struct revalidation_cursor {
   std::string target; ///< the key of a row of revalidation_prefix

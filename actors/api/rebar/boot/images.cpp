@@ -1,0 +1,163 @@
+#include "actors/api/rebar/boot/images.hpp"
+
+#include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/render/text_forms.hpp"
+#include "store/file_path.hpp"
+#include "util/json_texts.hpp"
+#include "util/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::api {
+namespace {
+
+bool is_on_other_server(std::string_view file) {
+  return file.find("://") != std::string_view::npos;
+}
+
+/// Empty if it is too long to be served.
+std::string cleaned_or_empty(const std::function<std::string()>& clean) {
+  try {
+    return clean();
+  } catch (const gotemplate::error&) {
+    return {};
+  }
+}
+
+/// `entry` is the architecture's own, and overrides the fields that it sets.
+boot_image image_for(const json::value& env, std::string_view arch, const json::value& entry) {
+  const auto& os = *json::member(env, "OS");
+  boot_image out;
+  out.boot_env = json::text_at(env, "Name");
+  out.arch = rendering::canonical_arch(arch);
+  out.root = cleaned_or_empty([&] { return image_path(env, arch, ""); });
+  if (out.root == "/")
+    out.root.clear();
+  const bool inherits_iso = out.arch == "amd64" && json::text_at(entry, "IsoFile").empty();
+  out.iso = json::text_at(inherits_iso ? os : entry, "IsoFile");
+  out.sha256 = json::text_at(entry, "Sha256");
+  if (out.sha256.empty() && out.iso == json::text_at(os, "IsoFile"))
+    out.sha256 = json::text_at(os, "IsoSha256");
+  out.files = json::texts_at(json::array_at(entry, "Initrds").empty() ? env : entry, "Initrds");
+  out.files.emplace(out.files.begin(),
+                    json::text_at(json::text_at(entry, "Kernel").empty() ? env : entry, "Kernel"));
+  std::erase(out.files, "");
+  return out;
+}
+
+std::string iso_defect(const transaction_draft& store, const boot_image& image,
+                       std::vector<reliance>& relied) {
+  const auto iso = status_of_iso(store, image);
+  if (iso.state != iso_state::absent)
+    relied.push_back({unpacked_prefix, to_string(iso.content.id), iso.state != iso_state::pending});
+  if (iso.state != iso_state::unpacked)
+    return iso.defect;
+  for (const auto& file : image.files) {
+    const auto path = cleaned_or_empty([&] { return rendering::clean_path("/" + file); });
+    const auto uploaded = uploaded_file(file);
+    if (!is_on_other_server(file) && !find_unpacked(store, iso, path) &&
+        !store.exists(uploaded.prefix, uploaded.path))
+      return fmt::format("does not contain {}: correct Kernel and Initrds, which are paths inside the ISO",
+                         file);
+  }
+  return {};
+}
+
+} // namespace
+
+std::string image_path(const json::value& env, std::string_view arch, std::string_view file) {
+  const auto* os = json::object_at(env, "OS");
+  const auto known = rendering::canonical_arch(arch);
+  return rendering::clean_path(
+      fmt::format("/{}/{}/{}/{}", os ? json::text_at(*os, "Name") : "", known == "amd64" ? "" : known,
+                  json::text_at(env, "Name").ends_with("-install") ? "install" : "", file));
+}
+
+std::vector<boot_image> images_of(const json::value& env) {
+  std::vector<boot_image> out;
+  const auto* os = json::object_at(env, "OS");
+  if (!os)
+    return out;
+  if (const auto* all = json::object_at(*os, "SupportedArchitectures"))
+    for (const auto& [arch, entry] : all->GetObject())
+      if (!json::text_at(entry, "IsoFile").empty() || !json::text_at(entry, "Kernel").empty() ||
+          !json::array_at(entry, "Initrds").empty() || rendering::canonical_arch(json::text(arch)) == "amd64")
+        out.push_back(image_for(env, json::text(arch), entry));
+  if (std::ranges::count(out, "amd64", &boot_image::arch) == 0)
+    out.insert(out.begin(), image_for(env, "amd64", json::value(rapidjson::kObjectType)));
+  std::erase_if(out, [](const boot_image& one) { return one.iso.empty() && one.files.empty(); });
+  return out;
+}
+
+needed_file uploaded_file(std::string_view file) {
+  file.remove_prefix(std::min(file.find_first_not_of("./"), file.size()));
+  const bool among_isos = file.starts_with("isos/");
+  if (among_isos || file.starts_with("files/"))
+    file.remove_prefix(file.find('/') + 1);
+  return {among_isos ? msg::isos_prefix : msg::files_prefix, std::string(file)};
+}
+
+iso_status status_of_iso(const transaction_draft& store, const boot_image& image) {
+  const auto text = image.iso.empty() ? std::nullopt : store.get(msg::isos_prefix, image.iso);
+  const auto file = text ? msg::parse_file_record(*text) : std::nullopt;
+  if (!file)
+    return {};
+  const auto digest = to_string(file->content.id);
+  if (!image.sha256.empty() && !util::equal_ignoring_case(util::trim(image.sha256), digest))
+    return {iso_state::wrong_checksum, file->content,
+            fmt::format("has the SHA-256 {}, not {}: upload the right ISO, or correct the checksum", digest,
+                        image.sha256)};
+  const auto record = json::parse(store.get(unpacked_prefix, digest).value_or(""));
+  if (!record)
+    return {iso_state::pending, file->content};
+  const auto error = json::string_at(*record, "Error");
+  if (error.empty())
+    return {iso_state::unpacked, file->content};
+  return {iso_state::failed, file->content, "cannot be unpacked: " + error};
+}
+
+std::string unpacked_directory_of(std::string_view sha256) {
+  return fmt::format("{}{}/", msg::unpacked_directory, sha256);
+}
+
+std::optional<msg::file_record> find_unpacked(const transaction_draft& store, const iso_status& iso,
+                                              std::string_view path) {
+  if (path.starts_with('/'))
+    path.remove_prefix(1);
+  const auto text =
+      store.get(msg::isos_prefix, unpacked_directory_of(to_string(iso.content.id)).append(path));
+  return text ? msg::parse_file_record(*text) : std::nullopt;
+}
+
+std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
+  std::vector<std::vector<needed_file>> sets;
+  for (auto& image : images_of(env)) {
+    if (image.files.empty())
+      continue;
+    auto& uploads = sets.emplace_back();
+    for (const auto& file : image.files)
+      if (!is_on_other_server(file))
+        uploads.push_back(uploaded_file(file));
+    if (image.iso.empty())
+      continue;
+    needed_file iso{msg::isos_prefix, image.iso};
+    iso.defect = [image = std::move(image)](const transaction_draft& store, std::vector<reliance>& relied) {
+      return iso_defect(store, image, relied);
+    };
+    sets.push_back({std::move(iso)});
+  }
+  return sets;
+}
+
+std::vector<std::string> defects_of_isos(const json::value& env, const transaction_draft& store) {
+  std::vector<std::string> out;
+  std::vector<reliance> unused;
+  for (const auto& image : images_of(env))
+    if (const auto defect = iso_defect(store, image, unused); !defect.empty())
+      out.push_back(fmt::format("isos/{} {}", image.iso, defect));
+  return out;
+}
+
+} // namespace holdfast::api

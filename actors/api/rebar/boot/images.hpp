@@ -1,0 +1,55 @@
+// The kernel, initrds and ISO of a bootenv for each architecture, and whether they can be served. Pure; any thread.
+//
+//   prefix      key                              object
+//   _isos       .holdfast-unpacked/SHA256/PATH   the files of the ISO with that digest
+//   _unpacked   SHA256                           {"Names":n} once all n names are there, or {"Error":"why not"}
+//
+// Both can be made again from the ISO. Releases before 0.4.0 replicate them, and take the first for ordinary files.
+#pragma once
+
+#include "actors/api/objects/kind_rules.hpp"
+#include "actors/api/objects/transaction_draft.hpp"
+#include "store/file_records.hpp"
+
+namespace holdfast::api {
+
+inline constexpr std::string_view unpacked_prefix = "_unpacked";
+
+struct boot_image {
+  std::string boot_env;
+  std::string arch;
+  std::string root; ///< the path below which it is served, without a final slash
+  std::string iso;  ///< may be empty, as may the next two
+  std::string sha256;
+  std::vector<std::string> files; ///< the kernel and initrds
+};
+
+/// Architectures with neither a kernel nor an ISO are left out. The bootenv's own fields stand for amd64.
+[[nodiscard]] std::vector<boot_image> images_of(const json::value& env);
+/// Where a file of the bootenv is served. Throws gotemplate::error if the path is too long.
+[[nodiscard]] std::string image_path(const json::value& env, std::string_view arch, std::string_view file);
+/// The uploaded file that can stand in for a kernel or initrd: one of `files`, unless the path begins with isos/.
+[[nodiscard]] needed_file uploaded_file(std::string_view file);
+
+enum class iso_state : std::uint8_t { absent, wrong_checksum, pending, failed, unpacked };
+
+struct iso_status {
+  iso_state state = iso_state::absent;
+  msg::blob content{};
+  std::string defect{}; ///< with wrong_checksum and failed; it follows the name of the ISO
+};
+[[nodiscard]] iso_status status_of_iso(const transaction_draft& store, const boot_image& image);
+
+/// The key of the directory, with its final slash.
+[[nodiscard]] std::string unpacked_directory_of(std::string_view sha256);
+[[nodiscard]] std::optional<msg::file_record> find_unpacked(const transaction_draft& store,
+                                                            const iso_status& iso, std::string_view path);
+
+/// kind_rules::files. An ISO that is not unpacked yet counts as usable, because requests for it wait.
+/// Requirement: API-22.
+[[nodiscard]] std::vector<std::vector<needed_file>> boot_env_files(const json::value& env);
+/// What is wrong with those of the bootenv's ISOs that exist.
+[[nodiscard]] std::vector<std::string> defects_of_isos(const json::value& env,
+                                                       const transaction_draft& store);
+
+} // namespace holdfast::api
