@@ -38,6 +38,7 @@ struct node_facts {
   bool remote_default_password = true;
   bool joins_unattended = false; ///< it is not active until it has joined
   msg::shared_settings settings{};
+  std::uint16_t boot_port = 0; ///< 0: boot files are not served
 };
 
 class node_client {

@@ -322,12 +322,12 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   out.text("local_id", facts.local_id);
   out.text("ha_id", state.ha_id.empty() ? facts.id : state.ha_id);
   out.number("api_port", facts.api_port);
-  for (const char* port :
-       {"file_port", "secure_file_port", "dhcp_port", "binl_port", "tftp_port", "dns_port"})
+  out.number("file_port", facts.boot_port);
+  for (const char* port : {"secure_file_port", "dhcp_port", "binl_port", "tftp_port", "dns_port"})
     out.number(port, 0);
   for (const char* service :
        {"tftp_enabled", "dhcp_enabled", "binl_enabled", "prov_enabled", "secure_prov_enabled", "dns_enabled"})
-    out.flag(service, false);
+    out.flag(service, facts.boot_port != 0 && std::string_view(service) == "prov_enabled");
   out.text("address", facts.address);
   out.text("server_hostname", server_hostname(facts, state));
   out.flag("manager", false);

@@ -1,0 +1,186 @@
+// The active member unpacks the ISOs of bootenvs, and removes the files of those that none needs. Its progress is
+// not stored: a successor starts over, and skips the names that exist.
+#include "actors/api/files/file_client.hpp"
+#include "actors/api/rebar/boot/images.hpp"
+#include "actors/api/rebar/boot/unpack_plans.hpp"
+#include "actors/api/rebar/maintenance.hpp"
+#include "actors/api/system/node_client.hpp"
+#include "store/file_path.hpp"
+#include "util/error_table.hpp"
+#include "util/log_line.hpp"
+
+namespace holdfast::api {
+namespace {
+
+class iso_unpacker {
+public:
+  explicit iso_unpacker(std::shared_ptr<active_term> term) : term_(std::move(term)), shared_(term_->shared) {}
+
+  runtime::task step() {
+    auto read = co_await shared_.store.read(msg::consistency::local);
+    if (!read.view || !needs_survey(*read.view))
+      co_return;
+    auto look = [view = std::move(read.view)] { return survey_isos(view); };
+    const auto survey = co_await term_->auth.run_blocking(std::move(look));
+    std::erase_if(attempts_, [&survey](const auto& row) { return !survey.incomplete.contains(row.first); });
+    for (const auto& digest : survey.unneeded)
+      co_await remove(digest);
+    for (const auto& [digest, iso] : survey.incomplete)
+      if (serves_boot_files())
+        co_await attempt(digest, iso);
+    const auto failing = [](const auto& row) { return row.second.next != runtime::clock::time_point::max(); };
+    if (std::ranges::none_of(attempts_, failing))
+      msg::resolve_error("iso_unpack");
+  }
+
+  /// The next step surveys the store even if it has not changed.
+  void forget_survey() { surveyed_ = {}; }
+
+private:
+  struct retry {
+    runtime::clock::time_point next{};
+    std::chrono::seconds pause{1};
+  };
+
+  [[nodiscard]] bool serves_boot_files() const { return shared_.node->facts().boot_port != 0; }
+
+  bool needs_survey(const msg::object_view& view) {
+    const auto place = shared_.place ? shared_.place() : nullptr;
+    if ((place && place->paired && !place->serves) ||
+        (!serves_boot_files() && view.count(unpacked_prefix) == 0 &&
+         !view.get(msg::isos_prefix, msg::unpacked_directory)))
+      return false;
+    const std::array now{view.last_change("bootenvs"), view.last_change(msg::isos_prefix),
+                         view.last_change(unpacked_prefix)};
+    const auto due = [](const auto& row) { return row.second.next <= runtime::clock::now(); };
+    return std::exchange(surveyed_, now) != now || std::ranges::any_of(attempts_, due);
+  }
+
+  /// False if the plan is empty. Throws std::runtime_error if it could not be applied.
+  boost::asio::awaitable<bool> write(std::function<msg::transaction(const msg::view_ptr&)> plan) {
+    for (int tries = 0; tries < 8 && !term_->ended.get(); ++tries) {
+      auto read = co_await shared_.store.read(msg::consistency::linear);
+      if (!read.view)
+        throw std::runtime_error(read.reason);
+      auto work = [view = std::move(read.view), &plan] { return plan(view); };
+      auto tx = co_await term_->auth.run_blocking(std::move(work));
+      if (tx.mutations.empty())
+        co_return false;
+      const bool applied = co_await write_as_system(shared_, std::move(tx));
+      if (applied)
+        co_return true;
+      co_await term_->rest(std::chrono::milliseconds(50));
+    }
+    throw std::runtime_error("the store takes no writes from this member");
+  }
+
+  runtime::task remove(std::string digest) {
+    const std::function<msg::transaction(const msg::view_ptr&)> plan = [&digest](const msg::view_ptr& view) {
+      return plan_unpacked_removal(view, digest);
+    };
+    for (bool more = true; more;)
+      more = co_await write(plan);
+  }
+
+  runtime::task attempt(std::string digest, wanted_iso iso) {
+    auto& state = attempts_[digest];
+    if (state.next == runtime::clock::time_point::max() && !iso.failed)
+      state = {};
+    if (runtime::clock::now() < state.next)
+      co_return;
+    try {
+      co_await unpack(iso);
+      // An ISO that was refused gets one attempt from each active member, which may have more memory or a newer release.
+      state.next = runtime::clock::time_point::max();
+    } catch (const std::exception& failure) {
+      runtime::rethrow_cancellation(failure);
+      state.next = runtime::clock::now() + state.pause;
+      state.pause = std::min<std::chrono::seconds>(state.pause * 2, std::chrono::minutes(5));
+      // The first attempts fail whenever this member is still copying the ISO.
+      if (state.pause > std::chrono::seconds(8) && !term_->ended.get())
+        msg::log_line("iso_unpack")
+            .with("iso", *iso.names.begin())
+            .with("reason", failure.what())
+            .with("advice", "it is tried again; check free space and members with holdfast files status")
+            .raise();
+    }
+  }
+
+  /// Reading verifies the digest of a copy that has not been checked lately.
+  runtime::task verify(msg::blob content) {
+    const auto opened = co_await shared_.files->open(content, true);
+    if (opened.why)
+      throw std::runtime_error(opened.why.text);
+    const auto first = co_await read_piece(*opened.from, 0, 1);
+    if (first.why)
+      throw std::runtime_error(first.why.text);
+  }
+
+  runtime::task unpack(wanted_iso iso) {
+    co_await verify(iso.content);
+    const auto& name = *iso.names.begin();
+    msg::unpack_wish wish{iso.content, name};
+    const auto content = co_await shared_.files->unpack(std::move(wish));
+    const auto& why = content->why;
+    if (why && why.status != msg::outcome::invalid && why.status != msg::outcome::unsupported)
+      throw std::runtime_error(why.text);
+    std::vector<file_commit> commits;
+    if (!why) {
+      auto divide = [&iso, &content] { return commits_of_iso(iso.content, *content); };
+      commits = co_await term_->auth.run_blocking(std::move(divide));
+    }
+    for (const auto& commit : commits)
+      co_await publish(commit);
+    const auto error = why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
+    std::function<msg::transaction(const msg::view_ptr&)> plan = [&](const msg::view_ptr& view) {
+      return plan_unpack_outcome(view, iso.content, commits, error);
+    };
+    co_await write(std::move(plan));
+    if (why)
+      msg::log_line("iso_refused").with("iso", name).with("reason", error).warn();
+    else
+      msg::log_line("iso_unpacked").with("iso", name).with("left_out", content->warnings.size()).info();
+  }
+
+  runtime::task publish(const file_commit& commit) {
+    for (const auto& name : commit.names) {
+      if (name.path.ends_with('/'))
+        continue;
+      const auto copies = co_await shared_.spread(name.content);
+      if (copies == msg::content_copies::refused)
+        throw std::runtime_error("the standby did not receive its files in time");
+    }
+    const auto known = shared_.routing();
+    std::function<msg::transaction(const msg::view_ptr&)> plan =
+        [&commit, known, now = shared_.now()](const msg::view_ptr& view) {
+          return plan_commit(view, commit, known ? *known : msg::routing_view(), now).tx;
+        };
+    co_await write(std::move(plan));
+  }
+
+  std::shared_ptr<active_term> term_;
+  services& shared_;
+  std::array<msg::revision, 3> surveyed_{};
+  std::map<std::string, retry> attempts_; ///< by digest; `next` is the latest time once the outcome is stored
+};
+
+} // namespace
+
+runtime::task unpack_isos(std::shared_ptr<active_term> term) {
+  if (term->shared.files == nullptr || term->shared.node == nullptr)
+    co_return;
+  const auto interval = std::chrono::milliseconds(term->shared.node->facts().boot_port != 0 ? 200 : 5000);
+  iso_unpacker unpacker(term);
+  while (!term->ended.get()) {
+    try {
+      co_await unpacker.step();
+    } catch (const std::exception& failure) { // the store or the worker is busy
+      runtime::rethrow_cancellation(failure);
+      unpacker.forget_survey();
+    }
+    co_await term->rest(interval);
+  }
+  msg::resolve_error("iso_unpack");
+}
+
+} // namespace holdfast::api
