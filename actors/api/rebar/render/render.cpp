@@ -3,6 +3,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/session.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -70,17 +71,21 @@ bool is_for_os(const json::value& entry, std::string_view os) {
          std::ranges::any_of(parts_of(list, ','), [&](auto name) { return name == os || name == "any"; });
 }
 
+template_entry entry_of(const request& asked, const json::value& entry) {
+  const auto id = json::string_at(entry, "ID");
+  const auto stored = json::parse_stored(id.empty() ? nullptr : asked.view.get("templates", id));
+  if (!id.empty() && !stored)
+    refuse_rendering(asked, {"Template " + id + " does not exist"});
+  return {entry, json::string_at(stored ? *stored : entry, "Contents")};
+}
+
 std::vector<template_entry> entries_of(const request& asked, const json::value& owner) {
   std::vector<template_entry> out;
   std::size_t bytes = 0;
   for (const auto& entry : json::array_at(owner, "Templates")) {
     if (!is_for_os(entry, asked.os))
       continue;
-    const auto id = json::string_at(entry, "ID");
-    const auto stored = json::parse_stored(id.empty() ? nullptr : asked.view.get("templates", id));
-    if (!id.empty() && !stored)
-      refuse_rendering(asked, {"Template " + id + " does not exist"});
-    out.push_back({entry, json::string_at(stored ? *stored : entry, "Contents")});
+    out.push_back(entry_of(asked, entry));
     // Many entries can refer to one large template.
     if ((bytes += out.back().source.size()) > msg::limit("unread-answers-user"))
       refuse_rendering(asked, {"The templates are larger than " +
@@ -102,26 +107,48 @@ std::string entry_json(session& scope, const template_entry& entry, bool is_task
   return out.raw("Meta", meta ? json::compact(*meta) : "{}").take();
 }
 
-void add_entry(session& scope, const template_entry& entry, std::vector<std::string>& out) {
+/// Sets scope.path for the current scope.mac_index.
+void render_path(session& scope, const json::value& entry) {
   const bool is_task = scope.owner().prefix == "tasks";
-  const auto path = entry.text_at("Path");
+  const auto path = json::text_at(entry, "Path");
+  scope.used_mac = false;
+  scope.path = render_source(scope, json::string_at(entry, "Name") + " (Path)", path);
+  // Without a path, the agent would run the contents instead of writing them.
+  if (scope.path.empty() && !path.empty())
+    throw gt::error("its Path renders to an empty text");
+  if (!is_task || has_actions(path))
+    scope.path = clean_path(is_task ? scope.path : "/" + scope.path);
+}
+
+/// Calls `visit` with scope.path set. A boot file has a path for each of the machine's hardware addresses.
+void each_path(session& scope, const json::value& entry, const std::function<void()>& visit) {
   scope.mac_index = 0;
   for (bool more = true; more; ++scope.mac_index) {
-    scope.used_mac = false;
-    scope.path = render_source(scope, std::string(entry.text_at("Name")) + " (Path)", path);
-    // Without a path, the agent would run the contents instead of writing them.
-    if (scope.path.empty() && !path.empty())
-      throw gt::error("its Path renders to an empty text");
-    if (!is_task || has_actions(path))
-      scope.path = clean_path(is_task ? scope.path : "/" + scope.path);
-    // A boot file is served for each of the machine's hardware addresses.
-    more = !is_task && scope.used_mac;
+    render_path(scope, entry);
+    more = scope.owner().prefix != "tasks" && scope.used_mac;
     if (more && scope.mac_index >= json::array_at(scope.machine(), "HardwareAddrs").size())
       return;
-    if (more)
-      scope.context().charge(entry.source.size());
-    out.push_back(entry_json(scope, entry, is_task));
+    visit();
   }
+}
+
+void add_entry(session& scope, const template_entry& entry, std::vector<std::string>& out) {
+  each_path(scope, entry.fields, [&] {
+    if (scope.mac_index > 0)
+      scope.context().charge(entry.source.size());
+    out.push_back(entry_json(scope, entry, scope.owner().prefix == "tasks"));
+  });
+}
+
+/// Digital Rebar's `local` has such scripts, and discovery takes a machine without one for unknown. The stored
+/// `local` cannot get them, because members of earlier releases would replace it again.
+std::span<const json::value> boot_entries(const session& scope, const json::value& env) {
+  static const auto local_boot = json::parse(R"({"Templates": [
+      {"Name": "ipxe", "Path": "{{.Machine.Address}}.ipxe", "Contents": "#!ipxe\nexit\n"},
+      {"Name": "ipxe-mac", "Path": "{{.Machine.MacAddr}}.ipxe", "Contents": "#!ipxe\nexit\n"}]})");
+  const auto own = json::array_at(env, "Templates");
+  const bool boots_locally = own.empty() && !scope.asked().machine.empty() && images_of(env).empty();
+  return boots_locally ? json::array_at(*local_boot, "Templates") : own;
 }
 
 std::string label_of(const object_name& owner) {
@@ -192,6 +219,48 @@ result single_template(const request& asked, std::string_view name, std::string_
   const auto text =
       reporting(scope, "template " + std::string(name), [&] { return render_source(scope, name, source); });
   return finish(scope, msg::json_string(text));
+}
+
+boot_paths paths_of_boot_env(const request& asked) {
+  boot_paths out;
+  if (!asked.view.get(asked.subject.prefix, asked.subject.key))
+    return out;
+  session scope(asked, asked.subject, false);
+  const auto entries = boot_entries(scope, scope.load(asked.subject.prefix, asked.subject.key));
+  for (std::uint32_t at = 0; at < entries.size(); ++at) {
+    // One broken entry must not take the others away. The preview reports its error.
+    try {
+      each_path(scope, entries[at], [&] {
+        out.paths.emplace_back(scope.path, boot_entry{at, static_cast<std::uint32_t>(scope.mac_index)});
+      });
+    } catch (const gt::error&) {
+      continue;
+    } catch (const api_error&) {
+      continue;
+    }
+  }
+  out.only_identity = !scope.read_machine_state;
+  return out;
+}
+
+boot_file render_boot_file(const request& asked, boot_entry which) {
+  session scope(asked, asked.subject, false);
+  const auto& env = scope.load(asked.subject.prefix, asked.subject.key);
+  const auto entries = boot_entries(scope, env);
+  if (which.position >= entries.size())
+    return {};
+  if (!asked.machine.empty())
+    require_params(scope, env);
+  const auto entry = entry_of(asked, entries[which.position]);
+  const std::string name(entry.text_at("Name"));
+  return reporting(scope, "template " + name + " of " + label_of(asked.subject), [&]() -> boot_file {
+    scope.mac_index = which.mac_index;
+    render_path(scope, entry.fields);
+    if (const auto link = entry.text_at("Link"); !link.empty())
+      return {scope.path, {}, clean_path("/" + render_source(scope, name + " (Link)", link))};
+    const auto id = entry.text_at("ID");
+    return {scope.path, render_source(scope, id.empty() ? name : id, entry.source), {}};
+  });
 }
 
 } // namespace holdfast::api::rendering

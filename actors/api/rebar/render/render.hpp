@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/api/rebar/params/param_sources.hpp"
+#include "util/limits.hpp"
 
 #include <cstdint>
 #include <span>
@@ -21,6 +22,7 @@ struct server_facts {
   std::string reached_at;               ///< the IP address at which the request arrived
   std::vector<std::string> virtual_ips; ///< with their prefixes, or the address of the load balancer
   std::uint16_t api_port = 0;
+  std::uint16_t boot_port = 0; ///< 0: boot files are not served
 };
 
 /// The view and the caller outlive it.
@@ -29,10 +31,11 @@ struct request {
   const identity& caller;
   server_facts server;
   msg::log_time now;
-  std::string machine; ///< its key
+  std::string machine; ///< its key; empty: an unknown machine, for which only a bootenv can be rendered
   std::string os;      ///< keeps the templates whose Meta.OS names it or `any`, or names none; empty: all
   bool reveal = false; ///< false: tokens and secure values are placeholders
   object_name subject; ///< what the client asked for
+  std::uint64_t max_steps = msg::limit("template-steps");
 };
 
 struct result {
@@ -48,6 +51,30 @@ struct result {
 [[nodiscard]] result object_templates(const request& asked);
 /// A JSON string.
 [[nodiscard]] result single_template(const request& asked, std::string_view name, std::string_view source);
+
+/// One file of a bootenv for one machine.
+struct boot_entry {
+  std::uint32_t position = 0;  ///< in Templates
+  std::uint32_t mac_index = 0; ///< in HardwareAddrs
+  auto operator<=>(const boot_entry&) const = default;
+};
+
+struct boot_paths {
+  std::vector<std::pair<std::string, boot_entry>> paths; ///< each begins with a slash
+  bool only_identity = true; ///< of the machine, they depend on its identity_fields alone
+};
+/// The fields of a machine that do not change while it runs jobs, or rarely.
+inline constexpr std::string_view identity_fields[] = {"Address", "Arch", "BootEnv",  "HardwareAddrs", "Name",
+                                                       "OS",      "Uuid", "Profiles", "Stage"};
+/// The paths of the bootenv `subject`, without those that cannot be rendered. Throws no api_error.
+[[nodiscard]] boot_paths paths_of_boot_env(const request& asked);
+
+struct boot_file {
+  std::string path;
+  std::string content;
+  std::string link; ///< if not empty, the file has the content of this path
+};
+[[nodiscard]] boot_file render_boot_file(const request& asked, boot_entry which);
 
 } // namespace rendering
 } // namespace holdfast::api

@@ -13,29 +13,11 @@ namespace {
 using boost::asio::awaitable;
 using net::http_response;
 
-rendering::server_facts server_facts_of(const request_context& ctx) {
-  rendering::server_facts out;
-  const auto* node = ctx.shared->node;
-  if (node == nullptr)
-    return out;
-  const auto facts = as_reached(node->facts(), ctx.head());
-  const auto state = node->ha_state();
-  out.id = facts.id;
-  out.ha_id = state->ha_id.empty() ? facts.id : state->ha_id;
-  out.version = "v" + facts.version;
-  out.hostname = configured_hostname(*state);
-  out.reached_at = facts.address;
-  out.api_port = facts.api_port;
-  if (state->enabled)
-    for (const auto& text : msg::all_virt_addrs(*state))
-      out.virtual_ips.push_back(msg::virtual_ip::parse(text).cidr);
-  return out;
-}
-
 rendering::request request_of(const request_context& ctx, const msg::object_view& view, object_name subject) {
   return {.view = view,
           .caller = *ctx.who,
-          .server = server_facts_of(ctx),
+          .server =
+              ctx.shared->node ? server_facts_of(*ctx.shared->node, ctx.head()) : rendering::server_facts(),
           .now = ctx.shared->now(),
           .machine = {},
           .os = std::string(ctx.head().query_value("os").value_or("")),
@@ -94,6 +76,23 @@ awaitable<http_response> preview_body(request_context& ctx) {
 }
 
 } // namespace
+
+rendering::server_facts server_facts_of(const node_client& node, const net::http_head& head) {
+  rendering::server_facts out;
+  const auto facts = as_reached(node.facts(), head);
+  const auto state = node.ha_state();
+  out.id = facts.id;
+  out.ha_id = state->ha_id.empty() ? facts.id : state->ha_id;
+  out.version = "v" + facts.version;
+  out.hostname = configured_hostname(*state);
+  out.reached_at = facts.address;
+  out.api_port = facts.api_port;
+  out.boot_port = facts.boot_port;
+  if (state->enabled)
+    for (const auto& text : msg::all_virt_addrs(*state))
+      out.virtual_ips.push_back(msg::virtual_ip::parse(text).cidr);
+  return out;
+}
 
 awaitable<http_response> respond_with_actions(request_context& ctx, msg::view_ptr view, std::string job) {
   auto asked = request_of(ctx, *view, {"jobs", std::move(job)});

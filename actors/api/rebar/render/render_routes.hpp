@@ -2,10 +2,13 @@
 #pragma once
 
 #include "actors/api/http/router.hpp"
+#include "actors/api/rebar/render/render.hpp"
 
 namespace holdfast::api {
 
 /// The previews, which create no job.
+[[nodiscard]] rendering::server_facts server_facts_of(const node_client& node, const net::http_head& head);
+
 void add_render_routes(router& routes);
 
 /// The response to GET jobs/KEY/actions, for a job that exists and that the caller may get.

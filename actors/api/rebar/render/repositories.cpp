@@ -1,6 +1,9 @@
-// The entries of the param `package-repositories`, and their lines for installers and package managers.
+// The entries of the param `package-repositories` and the repository of an unpacked ISO, with their lines for installers and package managers.
+#include "actors/api/http/request_context.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 
@@ -46,13 +49,18 @@ private:
   gt::value entry_;
 };
 
+bool is_apt_system(std::string_view os) {
+  const auto name = os.substr(0, os.find('-'));
+  return name == "debian" || name == "ubuntu";
+}
+
 /// Whether the repository is for apt; otherwise it is for yum.
 bool uses_apt(const repository& repo) {
   constexpr std::string_view with_yum[] = {"almalinux", "alma", "centos", "fedora",         "oracle",
                                            "redhat",    "rhel", "rocky",  "scientificlinux"};
   const auto type = repo.string_at("repoType");
   const auto name = repo.distribution_name();
-  if (type == "apt" || (type.empty() && (name == "debian" || name == "ubuntu")))
+  if (type == "apt" || (type.empty() && is_apt_system(name)))
     return true;
   if (type == "yum" || (type.empty() && std::ranges::count(with_yum, name) != 0))
     return false;
@@ -218,6 +226,63 @@ gt::value select_repositories(session& scope, const std::function<bool(const rep
   return scope.context().memory().list(out);
 }
 
+/// The entry for the installer's unpacked ISO; nil if it has none with packages.
+gt::value iso_entry(session& scope, const json::value& env, std::string_view os) {
+  const auto* system = json::object_at(env, "OS");
+  if (!json::text_at(env, "Name").ends_with("-install") || !system || json::text_at(*system, "Name") != os)
+    return {};
+  const transaction_draft store(msg::view_ptr(msg::view_ptr(), &scope.asked().view));
+  const auto arch = canonical_arch(json::text_at(scope.machine(), "Arch"));
+  for (const auto& image : images_of(env)) {
+    const auto iso = image.arch == arch ? status_of_iso(store, image) : iso_status();
+    if (iso.state != iso_state::unpacked ||
+        (is_apt_system(os) && !find_unpacked(store, iso, "dists/stable/Release")))
+      continue;
+    msg::json_object entry;
+    entry.text("tag", image.boot_env)
+        .text("url", provisioner_url(scope) + image.root)
+        .raw("installSource", "true")
+        .raw("os", msg::json_list({msg::json_string(os)}));
+    if (is_apt_system(os))
+      entry.text("distribution", "stable").raw("components", R"(["main","restricted"])");
+    return scope.context().from_json(entry.take());
+  }
+  return {};
+}
+
+/// That of the machine's own bootenv, or else of the first one that installs its OS. Nil if there is none.
+gt::value iso_repository(session& scope) {
+  if (scope.asked().server.boot_port == 0 || scope.asked().view.count(unpacked_prefix) == 0)
+    return {};
+  const auto os = target_os(scope);
+  auto entry = iso_entry(scope, current_boot_env(scope), os);
+  scope.asked().view.scan("bootenvs", "", [&](std::string_view key, const msg::object_ref& stored) {
+    scope.context().charge(8 + stored->json.size() / 64);
+    if (entry.is_nil() && key.ends_with("-install") &&
+        stored->json.find(json::quoted(os)) != std::string_view::npos &&
+        scope.asked().caller.may("bootenvs", "get", key) && !scope.asked().caller.hidden("bootenvs", key))
+      entry = iso_entry(scope, scope.load("bootenvs", key), os);
+    return entry.is_nil();
+  });
+  return entry.is_nil() ? entry : scope.context().memory().make<repository>(scope, entry, os);
+}
+
+/// With an ISO, other install sources are left out.
+std::vector<gt::value> repositories_with(session& scope, gt::value iso) {
+  const auto arch = json::text_at(scope.machine(), "Arch");
+  const auto found = select_repositories(scope, [arch, iso](const repository& repo) {
+    const auto own = canonical_arch(repo.string_at("arch"));
+    const bool installs = repo.flag_at("installSource");
+    // An install source is for one architecture, even where its packages are not.
+    const bool fits = own.empty() || own == canonical_arch(arch) || (own == "any" && !installs);
+    return fits && supports_os(repo, repo.target) && (!installs || iso.is_nil());
+  });
+  std::vector<gt::value> out(found.as_list().begin(), found.as_list().end());
+  if (!iso.is_nil())
+    out.insert(out.begin(), iso);
+  return out;
+}
+
 } // namespace
 
 gt::value tagged_repositories(session& scope, gt::arguments tags) {
@@ -229,18 +294,16 @@ gt::value tagged_repositories(session& scope, gt::arguments tags) {
 }
 
 gt::value machine_repositories(session& scope) {
-  const auto arch = json::text_at(scope.machine(), "Arch");
-  return select_repositories(scope, [arch](const repository& repo) {
-    const auto own = canonical_arch(repo.string_at("arch"));
-    // An install source is for one architecture, even where its packages are not.
-    const bool fits =
-        own.empty() || own == canonical_arch(arch) || (own == "any" && !repo.flag_at("installSource"));
-    return fits && supports_os(repo, repo.target);
-  });
+  const auto iso = iso_repository(scope);
+  auto all = repositories_with(scope, iso);
+  // As in Digital Rebar: the packages on an ISO for apt are good only for the installation.
+  if (!iso.is_nil() && is_apt_system(target_os(scope)))
+    all.erase(all.begin());
+  return scope.context().memory().list(all);
 }
 
 gt::value install_repositories(session& scope) {
-  const auto all = machine_repositories(scope).as_list();
+  const auto all = repositories_with(scope, iso_repository(scope));
   std::vector<gt::value> out;
   for (const std::string_view flag : {"installSource", "securitySource"}) {
     const auto found = std::ranges::find_if(

@@ -13,10 +13,13 @@
 namespace holdfast::api::rendering {
 namespace {
 
-/// Where the shipped HTTP service listens, as dr-provision does.
-constexpr std::uint16_t file_port = 8091;
 constexpr std::string_view api_url_param = "holdfast/api-url";
 constexpr std::string_view provisioner_url_param = "holdfast/provisioner-url";
+
+std::uint16_t file_port(const session& scope) {
+  constexpr std::uint16_t of_shipped_nginx = 8091; // as in dr-provision
+  return scope.asked().server.boot_port != 0 ? scope.asked().server.boot_port : of_shipped_nginx;
+}
 
 /// Among several virtual IPs: the one that was reached, one in the machine's subnet, one of its family, the first.
 std::string server_address(session& scope) {
@@ -46,7 +49,7 @@ std::string server_url(session& scope, std::string_view param, bool by_name) {
   const auto host =
       net::url_host(by_name && !server.hostname.empty() ? server.hostname : server_address(scope));
   return param == api_url_param ? "https://" + host + ":" + std::to_string(server.api_port)
-                                : "http://" + host + ":" + std::to_string(file_port);
+                                : "http://" + host + ":" + std::to_string(file_port(scope));
 }
 
 gt::value secure_provisioner_url(session& scope, gt::arguments) {
@@ -92,8 +95,9 @@ gt::value netmask_bits(session&, gt::arguments args) {
 }
 
 gt::value generate_token(session& scope, gt::arguments) {
-  const auto pref = pref_value(scope.asked().view, "knownTokenTimeout", "");
-  std::int64_t seconds = 3600;
+  const bool known = !scope.asked().machine.empty();
+  const auto pref = pref_value(scope.asked().view, known ? "knownTokenTimeout" : "unknownTokenTimeout", "");
+  std::int64_t seconds = known ? 3600 : 600;
   std::from_chars(pref.data(), pref.data() + pref.size(), seconds);
   return scope.machine_token(std::chrono::seconds(seconds));
 }
@@ -139,7 +143,9 @@ constexpr method<session> root_methods[] = {
     {"SecureProvisionerHostURL", 0, secure_provisioner_url},
     {"GenerateToken", 0, generate_token},
     {"GenerateInfiniteToken", 0,
-     [](session& s, gt::arguments) { return s.machine_token(long_token_lifetime); }},
+     [](session& s, gt::arguments) {
+       return s.asked().machine.empty() ? s.text("") : s.machine_token(long_token_lifetime);
+     }},
     {"GenerateProfileToken", 2, generate_profile_token},
     {"BootParams", 0, [](session& s, gt::arguments a) { return env_member(s, "BootParams", a); }},
     {"BootParamsFor", 1, [](session& s, gt::arguments a) { return env_member(s, "BootParamsFor", a); }},
@@ -165,7 +171,7 @@ constexpr method<session> info_methods[] = {
     {"ServerHostname", 0, [](session& s, gt::arguments) { return s.text(s.asked().server.hostname); }},
     {"Address", 0, [](session& s, gt::arguments) { return s.text(server_address(s)); }},
     {"ApiPort", 0, [](session& s, gt::arguments) { return gt::value::of_int(s.asked().server.api_port); }},
-    {"FilePort", 0, [](session&, gt::arguments) { return gt::value::of_int(file_port); }},
+    {"FilePort", 0, [](session& s, gt::arguments) { return gt::value::of_int(file_port(s)); }},
     {"Features", 0, info_features},
     {"HasFeature", 1,
      [](session&, gt::arguments a) {

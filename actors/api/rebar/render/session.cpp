@@ -10,6 +10,7 @@ namespace holdfast::api::rendering {
 session::session(const request& asked, object_name owner, bool for_running_job)
     : asked_(asked), owner_(std::move(owner)), for_running_job_(for_running_job), context_([this] {
         auto options = metered_options();
+        options.bounds.steps = asked_.max_steps;
         options.lookup = [this](std::string_view name) { return find_template(name); };
         return options;
       }()) {
@@ -35,6 +36,9 @@ void session::require_get(std::string_view prefix, std::string_view key) {
 }
 
 const json::value& session::machine_unchecked() {
+  static const auto unknown = json::parse(R"({"Arch":"amd64"})");
+  if (asked_.machine.empty() && owner_.prefix == "bootenvs")
+    return *unknown;
   const std::pair<std::string, std::string> name{"machines", asked_.machine};
   if (const auto known = loaded_.find(name); known != loaded_.end())
     return known->second;

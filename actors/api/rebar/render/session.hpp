@@ -44,7 +44,9 @@ public:
   void require_get(std::string_view prefix, std::string_view key);
   /// An object that the caller may get, without its params. It lives as long as the session.
   [[nodiscard]] const json::value& load(std::string_view prefix, std::string_view key);
+  /// For an unknown machine, an object with only an Arch.
   [[nodiscard]] const json::value& machine();
+  [[nodiscard]] const json::value& machine_unchecked();
 
   /// Parses within the budget. The caller has checked permissions.
   [[nodiscard]] gt::template_ptr parse(std::string_view name, std::string_view source);
@@ -69,6 +71,8 @@ public:
   /// The index in HardwareAddrs that .Machine.MacAddr returns, and whether it was called.
   std::size_t mac_index = 0;
   bool used_mac = false;
+  /// Whether more of the machine was read than its identity_fields.
+  bool read_machine_state = false;
 
 private:
   /// Calls `visit` with the holder and the JSON text of each value of the param, until it returns false.
@@ -80,7 +84,6 @@ private:
   [[nodiscard]] std::string why_not_delegated(const object_name& assignment);
   [[nodiscard]] gt::template_ptr find_template(std::string_view name);
   [[nodiscard]] gt::template_ptr parse_entry(const json::value& entry);
-  [[nodiscard]] const json::value& machine_unchecked();
   [[nodiscard]] gt::value placeholder(std::string_view label);
 
   const request& asked_;

@@ -8,10 +8,11 @@ namespace holdfast::api::rendering {
 
 void session::each_value(std::string_view name,
                          const std::function<bool(const param_source&, std::string_view)>& visit) {
+  read_machine_state = true;
   if (sources_.empty()) {
     sources_ = inherited_param_sources(asked_.view, "machines", machine_unchecked());
-    sources_.insert(sources_.begin(),
-                    {{"machines", asked_.machine}, asked_.view.get("machines", asked_.machine), {}});
+    if (auto own = asked_.view.get("machines", asked_.machine))
+      sources_.insert(sources_.begin(), {{"machines", asked_.machine}, std::move(own), {}});
   }
   const auto escaped = json_escaped(name);
   for (const auto& source : sources_) {

@@ -33,6 +33,9 @@ std::string session::why_not_delegated(const object_name& assignment) {
 
 void session::open_secure(const param_source& source, std::string_view name, json::value& sealed,
                           json::allocator& memory) {
+  if (owner_.prefix == "bootenvs")
+    throw gt::error("the param " + std::string(name) +
+                    " has a secure value, and anyone can read boot files; use it in a task instead");
   if (!asked_.reveal) {
     sealed = json::make_text(placeholder("<secure value>").as_string(), memory);
     return;
@@ -53,6 +56,9 @@ gt::value session::machine_token(std::chrono::seconds lifetime) {
   if (!asked_.reveal)
     return placeholder("<machine token>");
   context_.charge(steps_per_secret);
+  if (asked_.machine.empty())
+    return text(
+        machine_token_signer(asked_.view, asked_.caller, unknown_machine, asked_.now).for_machine(lifetime));
   if (!can_obtain_tokens(asked_.caller))
     forbid("only a user can obtain tokens; log in with -U and -P");
   if (!can_act_as_machine(asked_.view, asked_.caller, asked_.machine))
@@ -68,6 +74,8 @@ gt::value session::profile_token(std::string_view profile, std::chrono::seconds 
   if (std::ranges::none_of(profiles,
                            [profile](const json::value& one) { return json::text(one) == profile; }))
     return gt::value::of_string("InvalidTokenNotAllowedNotOnMachine");
+  if (owner_.prefix == "bootenvs")
+    throw gt::error("anyone can read boot files, so they get no profile token; use it in a task instead");
   if (!asked_.reveal)
     return placeholder("<profile token>");
   context_.charge(steps_per_secret);

@@ -1,5 +1,7 @@
 // Machines, bootenvs, stages and tasks as templates see them: their fields with Go's types, and their methods.
 #include "actors/api/objects/kinds.hpp"
+#include "actors/api/objects/name_rules.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/text/ipv4_range.hpp"
@@ -180,6 +182,8 @@ std::optional<gt::value> record::member(gt::context& context, std::string_view n
   if (!desc)
     return std::nullopt;
   gt::expect_arguments(args, 0);
+  if (std::ranges::count(identity_fields, name) == 0 && &data == &scope.machine_unchecked())
+    scope.read_machine_state = true;
   if (const auto known = converted.find(name); known != converted.end())
     return known->second;
   static const holdfast::json::value none;
@@ -196,6 +200,7 @@ std::optional<gt::value> record::json(gt::context& context) const {
   if (!stored)
     return scope.text(holdfast::json::compact(data));
   context.charge(stored->json.size());
+  scope.read_machine_state = true;
   std::vector<holdfast::json::raw_member> members;
   msg::each_field(*stored, [&members](const holdfast::json::raw_member& one) {
     members.push_back(one);
@@ -233,11 +238,13 @@ gt::value mac_address(const record& machine, gt::arguments args) {
   auto& scope = machine.scope;
   scope.used_mac = true;
   const auto all = json::array_at(machine.data, "HardwareAddrs");
-  std::string address(scope.mac_index < all.size() ? json::text(all[scope.mac_index]) : "");
-  if (args.empty() || args[0].as_string() != "pxelinux")
-    return scope.text(address);
-  std::ranges::replace(address, ':', '-');
-  return scope.text("01-" + address);
+  // Boot loaders ask for the address in lower case, however it was stored.
+  auto address =
+      normal_hardware_address(scope.mac_index < all.size() ? json::text(all[scope.mac_index]) : "");
+  const auto format = args.empty() ? "" : args[0].as_string();
+  if (format == "pxelinux" || format == "rpi4")
+    std::ranges::replace(address, ':', '-');
+  return scope.text(format == "pxelinux" ? "01-" + address : address);
 }
 
 gt::value has_profile(const record& machine, gt::arguments args) {
@@ -295,11 +302,8 @@ gt::value path_for(const record& env, std::string_view protocol, std::string_vie
                    std::string_view arch) {
   if (protocol != "http" && protocol != "tftp")
     throw gt::error("the protocol must be http or tftp");
-  const auto* os = json::object_at(env.data, "OS");
   env.scope.context().charge(200 + 8 * file.size());
-  const auto path = clean_path(fmt::format("/{}/{}/{}/{}", os ? json::text_at(*os, "Name") : "",
-                                           canonical_arch(arch) == "amd64" ? "" : canonical_arch(arch),
-                                           env.text_at("Name").ends_with("-install") ? "install" : "", file));
+  const auto path = image_path(env.data, arch, file);
   return env.scope.text(protocol == "http" ? provisioner_url(env.scope) + path : path.substr(1));
 }
 
@@ -326,7 +330,8 @@ gt::value install_url(const record& env, gt::arguments) {
   const auto repositories = install_repositories(env.scope).as_list();
   if (repositories.empty())
     throw gt::error(
-        "the param package-repositories has no install source for the machine's OS and architecture");
+        "there is no install source for the machine's OS and architecture: upload the bootenv's ISO, or add "
+        "one to the param package-repositories");
   return repositories.front().as_object().member(env.scope.context(), "URL", {}).value_or(gt::value());
 }
 
@@ -373,6 +378,8 @@ std::string_view current_key(session& scope, std::string_view prefix, std::strin
 } // namespace
 
 gt::value make_machine(session& scope) {
+  if (scope.asked().machine.empty() && scope.owner().prefix == "bootenvs")
+    return {};
   return make_record(scope, "machines", scope.asked().machine, from_table<machine_methods>);
 }
 
@@ -382,6 +389,8 @@ gt::value make_boot_env(session& scope) {
 }
 
 gt::value make_stage(session& scope) {
+  if (scope.asked().machine.empty() && scope.owner().prefix == "bootenvs")
+    return {};
   return make_record(scope, "stages", current_key(scope, "stages", "Stage"), nullptr);
 }
 
