@@ -1,0 +1,177 @@
+#include "actors/api/rebar/boot/locator.hpp"
+
+#include "actors/api/files/file_lists.hpp"
+#include "actors/api/http/error_body.hpp"
+#include "actors/api/objects/name_rules.hpp"
+#include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/machines/machine_terms.hpp"
+#include "actors/api/rebar/render/text_forms.hpp"
+#include "store/comparable_view.hpp"
+#include "store/file_path.hpp"
+#include "util/json_texts.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace holdfast::api {
+namespace {
+
+json::document machine_fields(const msg::object_view& view, std::string_view key) {
+  const auto stored = view.get("machines", key);
+  return stored ? projection({"Name", "Arch", "HardwareAddrs"}).parse(*stored)
+                : json::document(rapidjson::kObjectType);
+}
+
+std::vector<std::string> hardware_addresses(const msg::object_view& view, std::string_view machine) {
+  auto out = json::texts_at(machine_fields(view, machine), "HardwareAddrs");
+  std::ranges::transform(out, out.begin(), normal_hardware_address);
+  return out;
+}
+
+/// `inner` begins with a slash.
+std::optional<msg::file_record> find_uploaded(const msg::object_view& view, const boot_image& image,
+                                              std::string_view inner) {
+  for (const auto& file : image.files) {
+    if (file.size() > msg::longest_file_path || rendering::clean_path("/" + file) != inner)
+      continue;
+    const auto uploaded = uploaded_file(file);
+    return find_file(view, msg::public_name(uploaded.prefix), uploaded.path);
+  }
+  return std::nullopt;
+}
+
+} // namespace
+
+void refuse_boot_request(unsigned status, std::string message) {
+  throw api_error({"", "", "GET", {std::move(message)}, status});
+}
+
+std::optional<msg::file_record> find_replicated(const msg::object_view& view, std::string_view path) {
+  for (const std::string_view folder : {"/files/", "/isos/"}) {
+    const auto prefix = folder.substr(1, folder.size() - 2);
+    if (path.starts_with(folder) &&
+        !msg::is_unpacked_name(msg::store_prefix(prefix), path.substr(folder.size())))
+      return find_file(view, prefix, path.substr(folder.size()));
+  }
+  return std::nullopt;
+}
+
+void boot_locator::advance(const msg::view_ptr& view) {
+  bool changed = false;
+  dynamic_cast<const msg::comparable_view&>(*view).scan_changes(
+      view_.get(), "bootenvs", [&changed](std::string_view, const auto*, const auto*) { changed = true; });
+  if (changed) {
+    images_.clear();
+    view->scan("bootenvs", "", [this](std::string_view, const msg::object_ref& stored) {
+      for (const auto& image : images_of(projection({"Name", "OS", "Kernel", "Initrds"}).parse(*stored)))
+        images_.emplace(image.root, image);
+      return true;
+    });
+  }
+  paths_.advance(view);
+  view_ = view;
+}
+
+bool boot_locator::prepare(const msg::view_ptr& view, std::chrono::milliseconds span) {
+  const auto end = msg::thread_cpu_time() + span;
+  advance(view);
+  return paths_.refresh([this, end] { return !*stopped_ && msg::thread_cpu_time() < end; });
+}
+
+std::optional<boot_template> boot_locator::machine_template(const std::string& path) {
+  constexpr std::size_t most_named = 5;
+  if (!paths_.refresh([this] { return !*stopped_; }))
+    refuse_boot_request(http_status::service_unavailable, "The boot actor is restarting; try again");
+  const auto found = paths_.of_machines(path, most_named);
+  if (found.size() <= 1)
+    return found.empty() ? std::nullopt : std::optional(found.front());
+  std::vector<std::string> names;
+  names.reserve(found.size());
+  for (const auto& one : found)
+    names.push_back(
+        fmt::format("{} ({})", json::text_at(machine_fields(*view_, one.machine), "Name"), one.machine));
+  refuse_boot_request(
+      http_status::conflict,
+      fmt::format("{} is claimed by the machines {}{}. Give them different addresses, or correct the "
+                  "template's Path",
+                  path, fmt::join(names, " and "), found.size() == most_named ? " and perhaps others" : ""));
+}
+
+/// The contents of the ISO decide which install repository the template sees.
+boot_location boot_locator::when_unpacked(boot_template file) const {
+  const transaction_draft store(view_);
+  for (const auto& [root, image] : images_)
+    if (image.boot_env == file.boot_env && status_of_iso(store, image).state == iso_state::pending &&
+        image.arch == rendering::canonical_arch(json::text_at(machine_fields(*view_, file.machine), "Arch")))
+      return pending_iso{image.iso};
+  return file;
+}
+
+// The longest root goes first, because those of other architectures and of installers lie within that of their OS.
+boot_location boot_locator::in_images(const std::string& path, std::string& defect) const {
+  const transaction_draft store(view_);
+  for (auto end = path.size(); end != 0 && (end = path.rfind('/', end - 1)) != std::string::npos;) {
+    const auto inner = std::string_view(path).substr(end);
+    std::optional<std::pair<msg::file_record, const boot_image*>> found;
+    for (auto [at, last] = images_.equal_range(std::string_view(path).substr(0, end)); at != last; ++at) {
+      const auto& image = at->second;
+      const auto iso = status_of_iso(store, image);
+      if (iso.state == iso_state::pending)
+        return pending_iso{image.iso};
+      auto file = iso.state == iso_state::unpacked ? find_unpacked(store, iso, inner) : std::nullopt;
+      if (!file)
+        file = find_uploaded(*view_, image, inner);
+      if (file && found && file->content != found->first.content)
+        refuse_boot_request(
+            http_status::conflict,
+            fmt::format("{} differs between the bootenvs {} and {}. Give them different OS names", path,
+                        found->second->boot_env, image.boot_env));
+      if (file)
+        found.emplace(*file, &image);
+      else if (defect.empty() && !image.iso.empty() && iso.state != iso_state::unpacked)
+        defect = fmt::format("isos/{} of the bootenv {} {}", image.iso, image.boot_env,
+                             iso.defect.empty() ? "does not exist: upload it with holdfast isos upload"
+                                                : iso.defect);
+    }
+    if (found)
+      return found->first;
+  }
+  return {};
+}
+
+boot_location boot_locator::locate(const msg::view_ptr& view, const std::string& path) {
+  advance(view);
+  if (auto file = paths_.of_unknown_machines(path))
+    return std::move(*file);
+  std::string defect;
+  auto stored = in_images(path, defect);
+  if (std::holds_alternative<msg::file_record>(stored))
+    return stored;
+  if (auto file = machine_template(path))
+    return when_unpacked(std::move(*file));
+  if (!defect.empty() && std::holds_alternative<std::monostate>(stored))
+    refuse_boot_request(http_status::not_found, defect);
+  return stored;
+}
+
+boot_location boot_locator::script_for(const msg::view_ptr& view, const std::string& mac,
+                                       const std::string& ip) {
+  advance(view);
+  if (auto file = machine_template("/" + mac + ".ipxe"))
+    return when_unpacked(std::move(*file));
+  // DHCP may have given the address to another host, which must not be installed in that machine's place.
+  if (auto file = machine_template("/" + ip + ".ipxe"))
+    if (const auto own = hardware_addresses(*view, file->machine);
+        own.empty() || std::ranges::count(own, mac) != 0)
+      return when_unpacked(std::move(*file));
+  for (const auto& machine : machines_resembling(*view, json::value(), {mac}))
+    if (std::ranges::count(hardware_addresses(*view, machine), mac) != 0)
+      return {};
+  if (auto file = paths_.of_unknown_machines("/default.ipxe"))
+    return std::move(*file);
+  return {};
+}
+
+} // namespace holdfast::api
