@@ -57,6 +57,18 @@ runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_e
   }
 }
 
+/// Runs `work` on all servers at once, so that their time limits do not add up.
+runtime::task on_each(net::http_server& first, std::vector<std::shared_ptr<net::http_server>> others,
+                      std::function<runtime::task(net::http_server&)> work) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  const auto running = std::make_shared<std::size_t>(others.size());
+  for (const auto& server : others)
+    runtime::spawn(executor, work(*server), [server, running](const std::exception_ptr&) { --*running; });
+  co_await work(first);
+  while (*running > 0)
+    co_await runtime::sleep_for(std::chrono::milliseconds(1));
+}
+
 /// True in a cluster or pair, and while there is no instance to ask.
 bool can_fail_over(api_instance* instance) {
   if (instance == nullptr)
@@ -123,10 +135,14 @@ net::net_address api_listener::listen(const net::net_address& where) {
 }
 
 boost::asio::awaitable<void> api_listener::stop(std::chrono::milliseconds drain) {
-  co_await server_.stop(drain);
+  return on_each(server_, others_, [drain](net::http_server& server) { return server.stop(drain); });
 }
 
 void api_listener::move_to(const std::string& ip) {
+  for (const auto& other : others_) {
+    other->move_listener(ip);
+    other->listen_floating_all(virtual_ips_);
+  }
   server_.move_listener(ip);
   server_.listen_floating_all(virtual_ips_);
 }
@@ -137,6 +153,8 @@ void api_listener::set_virtual_ip(const std::string& ip) {
   std::string error;
   try {
     server_.listen_floating_all(virtual_ips_);
+    for (const auto& other : others_)
+      other->listen_floating_all(virtual_ips_);
   } catch (const std::runtime_error& failure) {
     error = failure.what();
   }
@@ -144,8 +162,11 @@ void api_listener::set_virtual_ip(const std::string& ip) {
 }
 
 boost::asio::awaitable<void> api_listener::vacate() {
+  std::function<runtime::task(net::http_server&)> work = [ips = virtual_ips_](net::http_server& server) {
+    return server.vacate_all(ips, msg::vacate_limit);
+  };
   if (!virtual_ips_.empty())
-    co_await server_.vacate_all(virtual_ips_, msg::vacate_limit);
+    co_await on_each(server_, others_, std::move(work));
 }
 
 void api_listener::set_instance(std::shared_ptr<api_instance> instance) {

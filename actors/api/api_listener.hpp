@@ -28,6 +28,9 @@ public:
   void move_to(const std::string& ip);
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
+  /// Another server, which listens on the same IP address. It moves, serves the virtual IPs and stops with the API.
+  void add_server(std::shared_ptr<net::http_server> server) { others_.push_back(std::move(server)); }
+
   /// The API listens there too, whatever --listen says. Several are separated by spaces. Empty: none.
   void set_virtual_ip(const std::string& ip);
   /// Ends the connections to the virtual IP.
@@ -53,6 +56,7 @@ private:
   std::shared_ptr<net::tls_slot> tls_;
   certificate_source certificates_;
   net::http_server server_;
+  std::vector<std::shared_ptr<net::http_server>> others_;
   std::vector<std::string> virtual_ips_;
 };
 

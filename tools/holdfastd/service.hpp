@@ -26,6 +26,10 @@
 #include <set>
 #include <thread>
 
+namespace holdfast::api {
+struct boot_listener;
+}
+
 namespace holdfast::daemon {
 
 class service {
@@ -41,6 +45,9 @@ public:
 
 private:
   [[nodiscard]] node::child_group api_child();
+  [[nodiscard]] node::child_group boot_child();
+  /// Throws std::runtime_error when it cannot listen.
+  void listen_for_boot(const std::string& ip, const net::http_limits& limits);
   [[nodiscard]] node::child_group links_child();
   [[nodiscard]] node::child_group cluster_child();
   [[nodiscard]] node::child_group vip_child();
@@ -152,6 +159,7 @@ private:
   std::shared_ptr<cluster::life_memory> life_memory_ = std::make_shared<cluster::life_memory>();
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
+  std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port
   std::shared_ptr<api::listener_probe> probe_;
   std::shared_ptr<api::actor_node_client> node_client_;
   std::shared_ptr<void> instances_ =

@@ -82,6 +82,10 @@ std::string check_together(settings& all) {
            "': the server's id must differ from the cluster's";
   if (!all.ha_join_token_file.empty() && all.ha_enabled && all.ha_consensus_addr.empty())
     return "--ha-enabled starts a pair, and --ha-join-token-file joins a cluster: remove one of them";
+  for (const auto& [flag, port] : {std::pair("--api-port", all.api_port), std::pair("--consensus-port", all.consensus_port),
+                                   std::pair("--metrics-port", all.metrics_port)})
+    if (all.boot_port != 0 && all.boot_port == port)
+      return "--boot-port and " + std::string(flag) + " are both " + std::to_string(port) + ": change one of them";
   if (all.lease > std::chrono::minutes(1))
     return "--lease is longer than a minute, the maximum that the virtual IP guard accepts";
   if (all.root_life < 2 * all.root_rotation)
@@ -153,7 +157,11 @@ settings_outcome parse_settings(int argc, const char* const* argv, const environ
   }
   if (const auto foreign = foreign_options_among(words, env); !foreign.empty())
     out.warnings.push_back("these settings of dr-provision have no effect here, and may be left out: " +
-                           foreign);
+                           foreign +
+                           (values.boot_port == 0 && (words.values.contains("--static-port") ||
+                                                      !env("RS_STATIC_PORT").value_or("").empty())
+                                ? ". To serve boot files, set --boot-port (RS_BOOT_PORT)"
+                                : ""));
   out.value = std::move(values);
   return out;
 }

@@ -31,6 +31,7 @@ struct settings : cluster::ha_options {
   std::string tls_cert = "server.crt";
   bool tls13_only = false;        ///< on the API's port
   std::string metrics_ip;         ///< empty: every address
+  std::uint16_t boot_port = 0;    ///< 0: boot files are not served
   std::uint16_t metrics_port = 0; ///< of metrics without a password; 0: there are none
   bool log_json = false;
   bool supervised = false; ///< it is started again whenever it ends

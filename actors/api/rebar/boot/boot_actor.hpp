@@ -1,0 +1,29 @@
+// The actor `boot`, which serves boot files over plain HTTP. Its listener outlives it, and responds with 503 while
+// it is restarting or suspended.
+#pragma once
+
+#include "actors/api/rebar/boot/boot_server.hpp"
+#include "actors/runtime/actor_directory.hpp"
+#include "net/http/http_server.hpp"
+
+namespace holdfast::api {
+
+/// Event loop only.
+struct boot_listener {
+  struct current_life {
+    std::shared_ptr<boot_server> server;
+    std::shared_ptr<runtime::task_scope> tasks;
+  };
+
+  boot_listener(const boost::asio::any_io_executor& loop, net::http_limits limits);
+
+  boost::asio::any_io_executor executor;
+  std::shared_ptr<current_life> life = std::make_shared<current_life>(); ///< empty between two lives
+  std::shared_ptr<net::http_server> http;
+};
+
+/// Starts it on the listener's loop. The caller subscribes it to the change feed.
+[[nodiscard]] caf::actor start_boot(caf::actor_system& system, const runtime::card_ptr& card,
+                                    const boot_listener& listener, boot_parts parts);
+
+} // namespace holdfast::api

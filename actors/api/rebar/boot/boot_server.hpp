@@ -1,0 +1,73 @@
+// Answers the requests of the boot port, for one life of the actor `boot`. Paths are looked up on a thread of its
+// own, and templates are rendered on workers. Event loop only.
+#pragma once
+
+#include "actors/api/files/download_rules.hpp"
+#include "actors/api/files/file_client.hpp"
+#include "actors/api/http/request_context.hpp"
+#include "actors/api/http/work_pool.hpp"
+#include "actors/api/rebar/boot/content_cache.hpp"
+#include "actors/api/rebar/boot/locator.hpp"
+#include "net/log_limiter.hpp"
+
+namespace holdfast::api {
+
+struct boot_parts {
+  std::shared_ptr<store_client> store;
+  std::shared_ptr<file_client> files;
+  std::shared_ptr<const node_client> node;
+  std::function<msg::log_time()> now;
+  std::function<msg::routing_view_ptr()> routing;
+  std::function<msg::standby_place_ptr()> place;
+  std::shared_ptr<void> life; ///< the end of the loop waits for its release
+};
+
+/// A refusal in plain text.
+[[nodiscard]] net::http_response boot_error(unsigned status, std::string_view message);
+
+class boot_server {
+public:
+  explicit boot_server(boot_parts parts) : parts_(std::move(parts)) {}
+
+  /// The caller keeps this object alive, as with the next one.
+  runtime::task handle(std::shared_ptr<net::http_exchange> exchange);
+  /// Keeps the index of paths up to date, so that requests rarely wait for it.
+  runtime::task follow_store();
+  /// The store was loaded anew, so equal revisions may stand for other objects.
+  void discard_index() { discard_ = true; }
+  void close() { closed_ = true; }
+
+private:
+  using exchange_ptr = std::shared_ptr<net::http_exchange>;
+  using lookup = std::function<boot_location(const msg::view_ptr&)>;
+  struct located {
+    msg::view_ptr view;
+    boot_location where;
+  };
+  using boot_content = std::variant<std::monostate, msg::file_record, std::string>;
+
+  boost::asio::awaitable<msg::view_ptr> current_view(const net::http_exchange& exchange);
+  /// Waits while an ISO is pending, so it never returns that. Without `find`, it looks up `path`.
+  boost::asio::awaitable<located> locate(exchange_ptr exchange, std::string path, lookup find);
+  /// Renders templates and follows links.
+  boost::asio::awaitable<boot_content> content_of(exchange_ptr exchange, std::string path, lookup find);
+  boost::asio::awaitable<boot_content> entry_script(exchange_ptr exchange);
+  runtime::task serve(exchange_ptr exchange);
+  runtime::task send_stored(exchange_ptr exchange, msg::file_record file);
+  [[nodiscard]] std::optional<net::http_response> refusal_for_role(const net::http_head& head) const;
+  void log_failure(const net::http_head& head, const error_body& error);
+  /// On lookup_thread_.
+  boot_locator& locator();
+
+  boot_parts parts_;
+  std::atomic<bool> closed_ = false;
+  std::atomic<bool> discard_ = false;
+  boot_locator locator_{closed_};
+  content_cache cache_;
+  std::size_t waiting_ = 0; ///< requests whose content is not known yet
+  net::log_limiter failures_{std::chrono::minutes(1), 32};
+  work_pool workers_;
+  boost::asio::thread_pool lookup_thread_{1};
+};
+
+} // namespace holdfast::api

@@ -1,0 +1,46 @@
+// The boot port and its actor, which exist only with --boot-port.
+#include "actors/api/actor_file_client.hpp"
+#include "actors/api/rebar/boot/boot_actor.hpp"
+#include "tools/holdfastd/service.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
+
+namespace holdfast::daemon {
+
+void service::listen_for_boot(const std::string& ip, const net::http_limits& limits) {
+  if (settings_.boot_port == 0)
+    return;
+  boot_listener_ = std::make_shared<api::boot_listener>(loop_.context().get_executor(), limits);
+  try {
+    const auto bound = boot_listener_->http->listen({ip, settings_.boot_port});
+    msg::log_line("boot_files_offered").with("address", bound.text()).info();
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error(
+        std::string(error.what()) +
+        " (--boot-port). If the shipped service `http` has the port, run: holdfast services "
+        "disable http");
+  }
+  listener_->add_server(boot_listener_->http);
+}
+
+node::child_group service::boot_child() {
+  node::child_group child;
+  child.name = "boot";
+  child.members = {"boot"};
+  child.start = [this] {
+    api::boot_parts parts{.store = store_for(loop_.context()),
+                          .files = std::make_shared<api::actor_file_client>(host_.ask(), files_.handle()),
+                          .node = node_client_,
+                          .now = [] { return msg::log_time{msg::wall_ms()}; },
+                          .routing = [routing = routing_] { return routing->get(); },
+                          .place = [place = place_] { return place->get(); },
+                          .life = instances_};
+    const auto made =
+        api::start_boot(host_.system(), directory_->open("boot", "node"), *boot_listener_, std::move(parts));
+    feed_->subscribe(made.address());
+    return std::vector<caf::actor>{made};
+  };
+  return child;
+}
+
+} // namespace holdfast::daemon
