@@ -14,8 +14,8 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
   libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
-service_packages=(dnsmasq-base nginx-light)
-guest_packages=(qemu-system-x86 ipxe-qemu ipxe ovmf)
+service_packages=(dnsmasq-base ipxe nginx-light)
+guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
   "${service_packages[@]}" haproxy busybox 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
