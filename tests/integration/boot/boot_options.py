@@ -1,0 +1,123 @@
+"""--boot-port: off by default, its variable, ports that cannot be used, and where the port is reported.
+
+    boot_options.py DAEMON CLI [TEST...]
+"""
+import pathlib
+import socket
+import sys
+
+import _paths  # noqa: F401
+from boot_tools import BootClient, Server, key_of, port_option, start_server
+from cluster_harness import STEADY, Cluster
+from cluster_tools import expect
+from harness import free_port, wait_for
+from host_tools import wait_finding
+from input_tools import contains, equal
+from pair_tools import run_apart
+from recovery_tools import Operator
+
+
+def listening_ports(node):
+    process = pathlib.Path(f"/proc/{node.process.pid}")
+    rows = [line.split() for table in ("tcp", "tcp6") for line in (process / "net" / table).read_text().splitlines()[1:]]
+    own = {descriptor.resolve().name for descriptor in (process / "fd").iterdir()}
+    return {int(row[1].split(":")[1], 16) for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in own}
+
+
+def actor_names(node):
+    return [row["Name"] for row in node.client().call("GET", "system/actors")]
+
+
+def test_off_by_default(place, _):
+    node = place.node(extra=["--static-port", str(free_port())]).start()
+    client = node.client()
+    equal(listening_ports(node) - {node.consensus_port}, {node.api_port})
+    equal(client.call("GET", "info")["prov_enabled"], False)
+    expect("boot" not in actor_names(node), "the actor boot runs without --boot-port")
+    equal(node.client(authorization="").request("GET", "/files/jq")[0], 401)
+    machine = client.call("POST", "machines", {"Name": "one"})
+    equal(client.call("POST", key_of(machine) + "/render", b"{{.ProvisionerURL}}"), f"http://{node.address}:8091")
+    warnings = [line for line in node.log_text().splitlines() if "--static-port" in line]
+    expect(any("warn" in line.lower() and "--boot-port" in line for line in warnings), f"no warning names --boot-port: {warnings}")
+
+
+def test_port_is_reported(place, _):
+    server = start_server(place, extra=["--static-port", str(free_port())])
+    node, port = server.node, server.client().port
+    equal(listening_ports(node) - {node.consensus_port}, {node.api_port, port})
+    contains(actor_names(node), "boot")
+    info = server.call("GET", "info")
+    equal((info["file_port"], info["prov_enabled"]), (port, True))
+    text = "{{.ProvisionerURL}} {{.Info.FilePort}} {{.Machine.Url}} {{.ApiURL}}"
+    server.call("POST", "tasks", {"Name": "report", "Templates": [{"Name": "script", "Contents": text}]})
+    machine, path = server.machine_file(text, Tasks=["report"])
+    wanted = f"{server.url} {port} {server.url}/{key_of(machine)} https://{node.address}:{node.api_port}"
+    equal(server.text(path), wanted)
+    equal(server.call("POST", key_of(machine) + "/render", text.encode()), wanted)
+    job = server.call("POST", "jobs", {"Machine": machine["Uuid"]})
+    equal(server.call("GET", f"jobs/{job['Uuid']}/actions")[0]["Content"], wanted)
+    # A Host header must not send a machine, and its token, to another server.
+    equal(server.request(path, headers={"Host": "other.invalid:81"})[2].decode(), wanted)
+    idle = server.client()
+    idle.connect()
+    equal(node.terminate(), 0)
+    node.start()
+    equal(server.text(path), wanted)
+
+
+def test_api_port_redirects(place, _):
+    """The community pack's discovery script fetches these paths from the API's port, without credentials."""
+    server = start_server(place)
+    anonymous = server.node.client(authorization="")
+    for path in (server.machine_file("{{.GenerateToken}}")[1], "files/a%20b?x=1"):
+        for method in ("GET", "HEAD"):
+            status, headers, data = anonymous.request(method, "/" + path, headers={"Host": "other.invalid"})
+            equal((path, status, headers.get("location"), b"hf1." in data), (path, 307, f"{server.url}/{path}", False))
+    for method, path in (("POST", "/files/jq"), ("GET", "/api/v3/files/jq"), ("GET", "/api/v3/machines"), ("GET", "/filesystem")):
+        equal((method, path, anonymous.request(method, path)[0]), (method, path, 401))
+
+
+def test_variable(place, _):
+    variable, option = free_port(), free_port()
+    node = place.node()
+    node.wrapper = ("env", f"RS_BOOT_PORT={variable}")
+    for extra, port in (([], variable), (port_option(option), option)):
+        node.extra = extra
+        node.start()
+        equal(listening_ports(node) - {node.consensus_port}, {node.api_port, port})
+        equal(BootClient(node.address, port).request("GET", "/holdfast.ipxe")[0], 200)
+        node.kill()
+
+
+def refused_start(node, port):
+    node.log_path.unlink(missing_ok=True)
+    node.extra = ["--boot-port", str(port)]
+    expect(node.start(wait=False).wait_end(10) > 0, f"--boot-port {port} did not cause an orderly failure")
+    contains(node.log_text(), "--boot-port")
+    contains(node.log_text(), str(port))
+
+
+def test_unusable_ports(place, _):
+    node = place.node()
+    for port in (node.api_port, node.consensus_port, 65536, -1, "http"):
+        refused_start(node, port)
+    with socket.create_server((node.address, free_port())) as other:
+        refused_start(node, other.getsockname()[1])
+    contains(Server(node.start()).text("holdfast.ipxe"), "#!ipxe")
+
+
+def test_members_that_differ(place, cli):
+    """A member without the option is reported, and the other one still serves."""
+    cluster = Cluster(place, 2, extra=STEADY)
+    first, second = cluster.nodes
+    second.extra += port_option()
+    cluster.form()
+    wait_finding(Operator(place, cli), first, "settings-mixed")
+    server = Server(second)
+    wait_for(lambda: server.status("absent") == 404, 20, "the boot port to serve")
+    equal(server.text(server.machine_file("rendered")[1]), "rendered")
+
+
+if __name__ == "__main__":
+    run_apart((test_off_by_default, test_port_is_reported, test_api_port_redirects, test_variable, test_unusable_ports,
+               test_members_that_differ), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])
