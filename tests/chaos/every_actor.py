@@ -3,7 +3,7 @@
     every_actor.py DAEMON active|passive... [ACTOR...]
 
 No acknowledged object or file may be lost, a deleted user's token must not work, the console must show each step, and
-the member must recover or hand over.
+the member must recover or hand over. Afterwards, it must serve the current boot files.
 """
 import collections
 import pathlib
@@ -11,7 +11,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
-from cluster_harness import STEADY, TRANSPORT, Cluster  # noqa: E402
+from boot_tools import Server, boot_cluster, key_of  # noqa: E402
+from cluster_harness import TRANSPORT  # noqa: E402
 from cluster_tools import expect, own_id, quietly, term_of  # noqa: E402
 from console_tools import Stream  # noqa: E402
 from harness import Workplace, wait_for  # noqa: E402
@@ -30,6 +31,7 @@ ACTORS = {
     "rotation": Row(SERVES, {"rotation"}, True),
     "health": Row(SERVES, {"health"}, True),
     "checkup": Row(SERVES, {"checkup"}, True),
+    "boot": Row(SERVES, {"boot"}, True),
     "vip": Row(SERVES, {"vip"}, False),
     "links": Row(SERVES, {"links"}, False),  # its children, peer:NAME, restart with it
     "node": Row(SERVES, set(), False),  # the supervisor crashes only with the process
@@ -93,6 +95,8 @@ def suspend(cluster, node, other, actor, writers):
         expect_on_console(other, node, actor, lambda line: line["State"] == "suspended")
     if was_active and ACTORS[actor].suspended == HANDS_OVER:
         wait_for(lambda: cluster.active(without=[node]) is not node, 30, f"a failover while {actor} is suspended")
+    if actor == "boot":
+        Server(node).refuses("holdfast.ipxe", 503)
     writers.wait_more(3)
     credential.revoke(other)
     credential.attempts()
@@ -115,6 +119,14 @@ def crash(node, other, actor):
     expect(restarted == ACTORS[actor].restarts, f"a crash of {actor} restarted {restarted}")
 
 
+def expect_boot_file(node, machine, name):
+    """Renames the machine, which moves its boot file."""
+    server = Server(node)
+    eventually(lambda: server.change(key_of(machine), Name=name), "the machine to be renamed")
+    status = wait_for(lambda: (got := status_of(server.client(), "GET", "/by-name/" + name)) not in (None, 503) and got, 20, "a boot file")
+    expect(status == 200, f"the boot file of {name} got {status}")
+
+
 def choose(cluster, role):
     """The member in that role, and a passive one to watch from."""
     active = cluster.active()
@@ -125,6 +137,8 @@ def choose(cluster, role):
 def run(cluster, role, actors):
     expect(actor_rows(cluster.nodes[0]).keys() == ACTORS.keys(), "an actor is missing from the table")
     files = {f"files/{actor}": content(actor) for actor in actors}
+    server = Server(cluster.active())
+    machine = server.machine(server.bootenv({"by-name/{{.Machine.Name}}": "rendered"}))
     with Writers(cluster.nodes, 1, pause=0.1, pinned=True) as writers:
         for actor, (path, data) in zip(actors, files.items(), strict=True):
             began, term = time.monotonic(), term_of(cluster.active())
@@ -133,6 +147,7 @@ def run(cluster, role, actors):
             crash(node, other, actor)
             credential.attempts()
             eventually(lambda n=node, p=path, d=data: upload(n, p, d) or True, "an upload through the member")
+            expect_boot_file(node, machine, "after-" + actor.replace("_", "-"))
             writers.wait_more(3)
             expect(not ACTORS[actor].keeps_term or term_of(node) == term, f"{actor} caused an election")
             print(f"{actor} of the {role} member: {time.monotonic() - began:.1f} s", flush=True)
@@ -151,7 +166,7 @@ def main():
     expect(roles and set(roles) <= {"active", "passive"}, __doc__)
     for role in roles:
         with Workplace(daemon) as place:
-            run(Cluster(place, extra=STEADY).form(), role, [word for word in words if word in ACTORS] or list(ACTORS))
+            run(boot_cluster(place), role, [word for word in words if word in ACTORS] or list(ACTORS))
 
 
 if __name__ == "__main__":

@@ -5,9 +5,12 @@ import json
 import socket
 import time
 
+from boot_tools import BootClient
 from cluster_harness import TRANSPORT
 from cluster_tools import own_id, quietly
+from fleet_tools import uuid_of
 from harness import wait_for
+from partial_site import BOOT_PORT
 from partial_table import SERVICES, Offer
 from recovery_tools import content
 from vip_rig import Journal
@@ -16,8 +19,9 @@ from workload import Workload
 FILE_SIZE = 70_000  # bytes; too large to travel in the log
 TIMEOUT = 2.0  # s; it grows while a service fails, because the host may be busy
 FIRST = "first"  # the object and the file that every member has before the fault
+MAC = "52:54:00:00:00:01"  # of the machine whose boot file is fetched
 BINARY = {"Content-Type": "application/octet-stream"}
-INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75}  # s between requests
+INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75, "boot": 0.5}  # s between requests
 
 
 class Refused(Exception):
@@ -37,13 +41,14 @@ class Clients(Workload):
         self.site = site
         self.offer = Offer()
         self.timeout = TIMEOUT
-        self.clients = [site.client(site.rig.vip) for _ in SERVICES]
+        self.clients = [BootClient(site.rig.vip, BOOT_PORT) if service == "boot" else site.client(site.rig.vip) for service in SERVICES]
         self.attempts = {service: [] for service in SERVICES}  # (end, error text or None)
         self.objects, self.files = [FIRST], [FIRST]  # acknowledged
         self.violations = []
         self.last_member = own_id(site.nodes[-1])
         client = site.client(site.rig.vip)
-        for request in ((f"/api/v3/files/{FIRST}", content(FIRST, FILE_SIZE), BINARY), ("/api/v3/profiles", {"Name": FIRST})):
+        for request in ((f"/api/v3/files/{FIRST}", content(FIRST, FILE_SIZE), BINARY), ("/api/v3/profiles", {"Name": FIRST}),
+                        ("/api/v3/machines", {"Name": FIRST, "Uuid": uuid_of(1), "HardwareAddrs": [MAC]})):
             wait_for(lambda one=request: quietly(lambda: client.request("POST", *one)[0] in (201, 409)), 20, request[0])
 
     def work(self, number):
@@ -110,6 +115,13 @@ class Clients(Workload):
         call(client, "POST", "system/consensus/priorities", {"Member": self.last_member, "Priority": 50 + count % 2})
         call(client, "GET", "system/consensus/roots")
         call(client, "GET", "system/standby")
+
+    def boot(self, client, _):
+        status, _, data = client.request("GET", f"/{MAC}.ipxe")
+        if status == 404:
+            self.violations.append(f"the machine was acknowledged, but {client.address} has no boot file for it")
+        if status != 200:
+            raise Refused(status, f"boot file: {data[:200].decode(errors='replace')}")
 
     def errors(self, service, since):
         """Of each attempt that ended after that moment; None stands for a success."""

@@ -12,12 +12,13 @@ SERVE = "serve"  # respond to clients as the active member
 HOLD = "hold"  # hold the virtual IP
 STORE = "store"  # keep and deliver file content
 MANAGE = "manage"  # carry out administrative calls
-EVERYTHING = frozenset({VOTE, SERVE, HOLD, STORE, MANAGE})
+BOOT = "boot"  # respond on the boot port
+EVERYTHING = frozenset({VOTE, SERVE, HOLD, STORE, MANAGE, BOOT})
 
 MEMBERS = (1, 2, 3)
 MAJORITY = 2
 COLUMNS = {"active": (1,), "successor": (2,), "two": (1, 2), "all": MEMBERS}
-SERVICES = ("read", "write", "download", "upload", "admin")
+SERVICES = ("read", "write", "download", "upload", "admin", "boot")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,6 +44,7 @@ ACTORS = {
     "api": {SERVE},
     "health": set(),
     "checkup": set(),
+    "boot": {BOOT},
 }
 
 
@@ -100,6 +102,7 @@ def offer(row, victims, down=()):
         "download": files,
         "upload": files and sum(STORE in member for member in able) >= MAJORITY,
         "admin": any(MANAGE in member for member in candidates),
+        "boot": any(BOOT in member for member in candidates),
     }
     # A stalled actor may be repaired at any moment.
     tolerance = len(able) - MAJORITY if row.fault is faults.StalledActor else max(voters - MAJORITY, 0)
