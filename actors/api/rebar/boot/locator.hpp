@@ -36,6 +36,7 @@ public:
                                          const std::string& ip);
   /// Prepares for later calls, for about `span` of CPU time. True if nothing is left to do.
   bool prepare(const msg::view_ptr& view, std::chrono::milliseconds span);
+  [[nodiscard]] path_failures take_failures() { return paths_.take_failures(); }
 
 private:
   void advance(const msg::view_ptr& view);

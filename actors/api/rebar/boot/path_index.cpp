@@ -11,8 +11,13 @@
 namespace holdfast::api {
 namespace {
 
-/// For all paths of one machine. A change of a bootenv costs this at most for each of its machines.
-constexpr std::uint64_t steps_for_paths = msg::limit("template-steps") / 20;
+/// Far less than a request's, because requests wait while the paths of all machines of a bootenv are rendered.
+std::uint64_t steps_for_paths(const json::value& machine) {
+  constexpr std::uint64_t base = 20'000;
+  constexpr std::uint64_t per_address = 2'000;
+  constexpr std::size_t most_addresses = 500;
+  return base + per_address * std::min(json::array_at(machine, "HardwareAddrs").size(), most_addresses);
+}
 
 /// Records what is read through it. An empty key stands for the whole prefix.
 class recording_view final : public msg::object_view {
@@ -99,8 +104,9 @@ void path_index::render(const std::string& machine) {
     return;
   const recording_view view(*view_);
   auto& [key, made] = *owners_.try_emplace(machine).first;
-  made.boot_env = stored ? json::string_at(projection({"BootEnv"}).parse(*stored), "BootEnv")
-                         : pref_value(view, "unknownBootEnv", "ignore");
+  const auto fields = stored ? projection({"BootEnv", "HardwareAddrs"}).parse(*stored)
+                             : json::document(rapidjson::kObjectType);
+  made.boot_env = stored ? json::string_at(fields, "BootEnv") : pref_value(view, "unknownBootEnv", "ignore");
   const auto caller = boot_identity(machine);
   const auto found = rendering::paths_of_boot_env({.view = view,
                                                    .caller = caller,
@@ -109,7 +115,9 @@ void path_index::render(const std::string& machine) {
                                                    .machine = machine,
                                                    .os = {},
                                                    .subject = {"bootenvs", made.boot_env},
-                                                   .max_steps = steps_for_paths});
+                                                   .max_steps = steps_for_paths(fields)});
+  if (!found.failure.empty())
+    failures_.try_emplace(made.boot_env, path_failure{machine, found.failure});
   made.only_identity = found.only_identity;
   made.rows.reserve(found.paths.size());
   for (const auto& [path, entry] : found.paths)

@@ -17,6 +17,12 @@ struct boot_template {
   std::string path;
 };
 
+struct path_failure {
+  std::string machine;
+  std::string reason;
+};
+using path_failures = std::map<std::string, path_failure>; ///< one for each bootenv
+
 class path_index {
 public:
   /// Marks what differs in `view`, a msg::comparable_view, as outdated. O(changes), and O(machines) if a bootenv
@@ -28,6 +34,8 @@ public:
   [[nodiscard]] std::optional<boot_template> of_unknown_machines(const std::string& path);
   /// One for each machine that has the path, up to `most`. refresh() has returned true.
   [[nodiscard]] std::vector<boot_template> of_machines(const std::string& path, std::size_t most) const;
+  /// The paths that could not be rendered since the last call.
+  [[nodiscard]] path_failures take_failures() { return std::exchange(failures_, {}); }
 
 private:
   using input_counts = std::map<std::pair<std::string, std::string>, std::size_t>; ///< by prefix and key
@@ -52,6 +60,7 @@ private:
   std::map<std::string, owner, std::less<>> owners_; ///< by machine; the empty key is for unknown ones
   std::set<path_row> rows_;
   input_counts inputs_;
+  path_failures failures_;
   std::set<std::string> input_prefixes_;
   std::set<std::string> outdated_{""};
 };

@@ -111,7 +111,7 @@ std::string entry_json(session& scope, const template_entry& entry, bool is_task
 void render_path(session& scope, const json::value& entry) {
   const bool is_task = scope.owner().prefix == "tasks";
   const auto path = json::text_at(entry, "Path");
-  scope.used_mac = false;
+  scope.used_mac = scope.used_missing_address = false;
   scope.path = render_source(scope, json::string_at(entry, "Name") + " (Path)", path);
   // Without a path, the agent would run the contents instead of writing them.
   if (scope.path.empty() && !path.empty())
@@ -149,6 +149,33 @@ std::span<const json::value> boot_entries(const session& scope, const json::valu
   const auto own = json::array_at(env, "Templates");
   const bool boots_locally = own.empty() && !scope.asked().machine.empty() && images_of(env).empty();
   return boots_locally ? json::array_at(*local_boot, "Templates") : own;
+}
+
+/// False, with nothing added, if a limit was reached. That is the entry's own fault if it had the `whole_budget`.
+bool add_boot_paths(session& scope, const json::value& entry, std::uint32_t position, bool whole_budget,
+                    boot_paths& out) {
+  const auto before = out.paths.size();
+  const auto fail = [&](std::string_view cause) {
+    if (out.failure.empty())
+      out.failure = cause;
+  };
+  try {
+    each_path(scope, entry, [&] {
+      // Otherwise all machines without an address would claim one path, which anyone can guess.
+      if (!scope.used_missing_address && scope.path.find("<nil>") == std::string::npos)
+        out.paths.emplace_back(scope.path, boot_entry{position, static_cast<std::uint32_t>(scope.mac_index)});
+    });
+  } catch (const gt::error& failure) {
+    const bool at_limit = failure.kind() == gt::error_kind::limit;
+    if (!at_limit || whole_budget)
+      fail(failure.what());
+    if (at_limit)
+      out.paths.resize(before);
+    return !at_limit;
+  } catch (const api_error& failure) {
+    fail(failure.what());
+  }
+  return true;
 }
 
 std::string label_of(const object_name& owner) {
@@ -222,24 +249,26 @@ result single_template(const request& asked, std::string_view name, std::string_
 }
 
 boot_paths paths_of_boot_env(const request& asked) {
+  constexpr std::size_t most_runaway_entries = 3;
   boot_paths out;
   if (!asked.view.get(asked.subject.prefix, asked.subject.key))
     return out;
-  session scope(asked, asked.subject, false);
-  const auto entries = boot_entries(scope, scope.load(asked.subject.prefix, asked.subject.key));
-  for (std::uint32_t at = 0; at < entries.size(); ++at) {
-    // One broken entry must not take the others away. The preview reports its error.
-    try {
-      each_path(scope, entries[at], [&] {
-        out.paths.emplace_back(scope.path, boot_entry{at, static_cast<std::uint32_t>(scope.mac_index)});
-      });
-    } catch (const gt::error&) {
-      continue;
-    } catch (const api_error&) {
-      continue;
+  // A broken entry must not take the others away, so those behind one that reaches a limit get a new budget.
+  std::size_t runaways = 0;
+  for (std::uint32_t at = 0; runaways < most_runaway_entries;) {
+    session scope(asked, asked.subject, false);
+    const auto entries = boot_entries(scope, scope.load(asked.subject.prefix, asked.subject.key));
+    const auto first = at;
+    while (at < entries.size() && add_boot_paths(scope, entries[at], at, at == first, out))
+      ++at;
+    out.only_identity = out.only_identity && !scope.read_machine_state;
+    if (at >= entries.size())
+      break;
+    if (at == first) {
+      ++runaways;
+      ++at;
     }
   }
-  out.only_identity = !scope.read_machine_state;
   return out;
 }
 

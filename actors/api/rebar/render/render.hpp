@@ -62,6 +62,7 @@ struct boot_entry {
 struct boot_paths {
   std::vector<std::pair<std::string, boot_entry>> paths; ///< each begins with a slash
   bool only_identity = true; ///< of the machine, they depend on its identity_fields alone
+  std::string failure;       ///< of the first Path that could not be rendered
 };
 /// The fields of a machine that do not change while it runs jobs, or rarely.
 inline constexpr std::string_view identity_fields[] = {"Address", "Arch", "BootEnv",  "HardwareAddrs", "Name",

@@ -229,6 +229,7 @@ std::string machine_path(const record& machine) {
 
 gt::value hex_address(const record& machine, gt::arguments) {
   const auto number = ipv4_number(machine.text_at("Address"));
+  machine.scope.used_missing_address |= !number;
   return machine.scope.text(number ? fmt::format("{:08X}", *number) : "");
 }
 
@@ -241,6 +242,7 @@ gt::value mac_address(const record& machine, gt::arguments args) {
   // Boot loaders ask for the address in lower case, however it was stored.
   auto address =
       normal_hardware_address(scope.mac_index < all.size() ? json::text(all[scope.mac_index]) : "");
+  scope.used_missing_address |= address.empty();
   const auto format = args.empty() ? "" : args[0].as_string();
   if (format == "pxelinux" || format == "rpi4")
     std::ranges::replace(address, ':', '-');
