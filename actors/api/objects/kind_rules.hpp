@@ -29,6 +29,7 @@ struct needed_file {
   std::string path;
   /// Why the file, which exists, cannot be used; empty if it can. Adds the other objects that it reads to `relied`.
   std::function<std::string(const transaction_draft& draft, std::vector<reliance>& relied)> defect{};
+  bool may_be_absent = false;
 };
 
 struct kind_rules {

@@ -119,7 +119,9 @@ private:
         msg::work_meter::spend();
         const bool exists = draft_.exists(file.prefix, file.path);
         const bool reads_content = exists && file.defect;
-        const std::string defect = reads_content ? file.defect(draft_, out_.relied) : exists ? "" : "does not exist";
+        std::string defect = exists || file.may_be_absent ? "" : "does not exist";
+        if (reads_content)
+          defect = file.defect(draft_, out_.relied);
         if (!defect.empty()) {
           lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " " + defect);
           deletion_pending |= draft_.exists(revalidation_prefix, ref_head(file.prefix, file.path));
@@ -129,7 +131,9 @@ private:
       one_is_whole = one_is_whole || lacking.size() == lacked;
     }
     if (!one_is_whole)
-      for (auto& text : lacking) {
+      for (std::set<std::string> told; auto& text : lacking) {
+        if (!told.insert(text).second)
+          continue;
         if (!deletion_pending)
           out_.rule_violations.push_back(prefixed(key_, text));
         missing(std::move(text), true);

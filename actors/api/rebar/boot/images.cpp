@@ -133,14 +133,25 @@ std::optional<msg::file_record> find_unpacked(const transaction_draft& store, co
 
 std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
   std::vector<std::vector<needed_file>> sets;
-  for (auto& image : images_of(env)) {
-    if (image.files.empty())
-      continue;
+  auto images = images_of(env);
+  // An architecture without a kernel needs nothing, and must not make the others count as available.
+  if (const auto lacks_kernel = [](const boot_image& one) { return one.files.empty(); };
+      !std::ranges::all_of(images, lacks_kernel))
+    std::erase_if(images, lacks_kernel);
+  for (auto& image : images) {
     auto& uploads = sets.emplace_back();
     for (const auto& file : image.files)
       if (!is_on_other_server(file))
         uploads.push_back(uploaded_file(file));
-    if (image.iso.empty())
+    // Uploaded files can stand in for an ISO that is missing, but not for a wrong one.
+    if (!image.iso.empty() && !image.sha256.empty()) {
+      auto checksum = [image](const transaction_draft& store, std::vector<reliance>&) {
+        const auto status = status_of_iso(store, image);
+        return status.state == iso_state::wrong_checksum ? status.defect : "";
+      };
+      uploads.push_back({msg::isos_prefix, image.iso, std::move(checksum), true});
+    }
+    if (image.iso.empty() || image.files.empty())
       continue;
     needed_file iso{msg::isos_prefix, image.iso};
     iso.defect = [image = std::move(image)](const transaction_draft& store, std::vector<reliance>& relied) {

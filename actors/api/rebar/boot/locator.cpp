@@ -121,7 +121,7 @@ boot_location boot_locator::in_images(const std::string& path, std::string& defe
       if (iso.state == iso_state::pending)
         return pending_iso{image.iso};
       auto file = iso.state == iso_state::unpacked ? find_unpacked(store, iso, inner) : std::nullopt;
-      if (!file)
+      if (!file && iso.state != iso_state::wrong_checksum)
         file = find_uploaded(*view_, image, inner);
       if (file && found && file->content != found->first.content)
         refuse_boot_request(
