@@ -368,6 +368,8 @@ asio::awaitable<void> http_connection::linger() {
     co_return;
   idle_ = true;
   expire_in(leaving_ ? shared_->limits().stop_linger : shared_->limits().linger_time);
+  if (error_code ignored; stream_->is_cleartext()) // at once, because the client may read up to the end
+    stream_->next_layer().shutdown(tcp::socket::shutdown_send, ignored);
   if (watching_ && !co_await fill())
     co_return;
   shut_down_ = true;
