@@ -80,12 +80,14 @@ bool can_fail_over(api_instance* instance) {
 }
 
 net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
-                               browser_options browsers) {
-  return [slot = std::move(slot), browsers = std::move(browsers)](
+                               std::shared_ptr<std::vector<request_filter>> redirects, browser_options browsers) {
+  return [slot = std::move(slot), redirects = std::move(redirects), browsers = std::move(browsers)](
              std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
     if (connected_to_agent_proxy(exchange->head()))
       exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
+    for (auto redirect = redirects->begin(); !own && redirect != redirects->end(); ++redirect)
+      own = (*redirect)(exchange->head());
     if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
       own = preflight_answer(exchange->head());
       exchange = readable_by_portal(std::move(exchange));
@@ -127,7 +129,7 @@ net::http_response server_error(unsigned status, std::string_view message, const
 api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
                            net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
-      server_(std::move(executor), std::move(tls), make_handler(instance_, std::move(browsers)),
+      server_(std::move(executor), std::move(tls), make_handler(instance_, redirects_, std::move(browsers)),
               completed(std::move(options), instance_)) {}
 
 net::net_address api_listener::listen(const net::net_address& where) {

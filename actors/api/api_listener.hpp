@@ -17,6 +17,8 @@ struct browser_options {
   std::string portal{}; ///< the origin whose pages may call the API (web/portal.hpp); empty: none
 };
 
+using request_filter = std::function<std::optional<net::http_response>(const net::http_head&)>;
+
 class api_listener {
 public:
   api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
@@ -29,7 +31,11 @@ public:
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
   /// Another server, which listens on the same IP address. It moves, serves the virtual IPs and stops with the API.
-  void add_server(std::shared_ptr<net::http_server> server) { others_.push_back(std::move(server)); }
+  /// `redirect` may answer a request to the API's port before the API sees it.
+  void add_server(std::shared_ptr<net::http_server> server, request_filter redirect) {
+    others_.push_back(std::move(server));
+    redirects_->push_back(std::move(redirect));
+  }
 
   /// The API listens there too, whatever --listen says. Several are separated by spaces. Empty: none.
   void set_virtual_ip(const std::string& ip);
@@ -52,6 +58,7 @@ private:
   /// Shared with the server's coroutines, which may outlive this object by a turn of the loop.
   std::shared_ptr<std::shared_ptr<api_instance>> instance_ =
       std::make_shared<std::shared_ptr<api_instance>>();
+  std::shared_ptr<std::vector<request_filter>> redirects_ = std::make_shared<std::vector<request_filter>>();
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
   certificate_source certificates_;

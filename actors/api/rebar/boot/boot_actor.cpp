@@ -2,12 +2,23 @@
 
 #include "actors/runtime/task_actor.hpp"
 #include "messages/actors.hpp"
+#include "util/log_line.hpp"
 
 namespace holdfast::api {
 namespace {
 
 using boot_handle = caf::typed_actor<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>;
 using boot_life_ptr = std::shared_ptr<boot_listener::current_life>;
+
+void log_index_failure(const std::exception_ptr& thrown) {
+  try {
+    if (thrown)
+      std::rethrow_exception(thrown);
+  } catch (const std::exception& error) {
+    if (!runtime::is_cancellation(error))
+      msg::log_line("boot_index_failed").with("reason", error.what()).error();
+  }
+}
 
 class boot_impl final : public runtime::task_actor<boot_handle::base> {
 public:
@@ -19,10 +30,12 @@ public:
   behavior_type make_behavior() override {
     *life_ = {server_, tasks()};
     // A failure ends the actor, so that the supervisor starts one with a new index.
-    runtime::spawn(tasks()->executor(), server_->follow_store(),
-                   [server = server_, self = caf::actor_cast<caf::actor>(this)](const std::exception_ptr&) {
-                     caf::anon_send_exit(self, caf::exit_reason::unhandled_exception);
-                   });
+    runtime::spawn(
+        tasks()->executor(), server_->follow_store(),
+        [server = server_, self = caf::actor_cast<caf::actor>(this)](const std::exception_ptr& thrown) {
+          log_index_failure(thrown);
+          caf::anon_send_exit(self, caf::exit_reason::unhandled_exception);
+        });
     return {[this](msg::changes_atom, const msg::changes_ptr& batch) {
       if (!batch || batch->empty())
         server_->discard_index();

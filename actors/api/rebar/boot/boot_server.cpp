@@ -1,11 +1,13 @@
 #include "actors/api/rebar/boot/boot_server.hpp"
 
 #include "actors/api/files/send_file.hpp"
+#include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/system/node_client.hpp"
+#include "actors/api/system/system_json.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
@@ -43,6 +45,16 @@ std::string script_that_reports(std::string message) {
   };
   std::ranges::replace_if(message, is_special, ' ');
   return "#!ipxe\necho Holdfast: " + message + ".\nexit 1\n";
+}
+
+net::http_response redirect_to_boot_port(const net::http_head& head, std::string_view host,
+                                         std::uint16_t port) {
+  const auto query = head.target.find('?');
+  auto out = boot_error(temporary_redirect, "");
+  out.headers.emplace_back(
+      "Location", fmt::format("http://{}:{}{}{}", net::url_host(host), port, net::encode_path(head.path),
+                              query == std::string::npos ? "" : head.target.substr(query)));
+  return out;
 }
 
 net::http_response refused_range(download_plan plan) {
@@ -83,6 +95,12 @@ net::http_response boot_error(unsigned status, std::string_view message) {
   return out;
 }
 
+std::optional<net::http_response> redirect_from_api(const net::http_head& head, std::uint16_t port) {
+  if (!only_reads(head) || !(head.path.starts_with("/machines/") || head.path.starts_with("/files/")))
+    return std::nullopt;
+  return redirect_to_boot_port(head, as_reached({}, head).address, port);
+}
+
 boot_locator& boot_server::locator() {
   if (discard_.exchange(false))
     locator_ = boot_locator(closed_);
@@ -93,10 +111,20 @@ runtime::task boot_server::follow_store() {
   constexpr auto slice = std::chrono::milliseconds(50);
   for (;;) {
     auto read = co_await parts_.store->read(msg::consistency::local);
-    auto prepare = [this, slice, view = std::move(read.view)] {
-      return !view || locator().prepare(view, slice);
+    path_failures failures;
+    auto prepare = [this, slice, &failures, view = std::move(read.view)] {
+      const bool complete = !view || locator().prepare(view, slice);
+      failures = locator().take_failures();
+      return complete;
     };
     const bool done = co_await runtime::offload(lookup_thread_.get_executor(), std::move(prepare));
+    for (const auto& [boot_env, failure] : failures)
+      if (failures_.allow(boot_env, runtime::clock::now()))
+        msg::log_line("boot_path_failed")
+            .with("bootenv", boot_env)
+            .with("machine", failure.machine)
+            .with("reason", failure.reason)
+            .warn();
     co_await runtime::sleep_for(done ? 20 * slice : slice);
   }
 }
@@ -279,13 +307,7 @@ std::optional<net::http_response> boot_server::refusal_for_role(const net::http_
   const auto active = place->passive ? net::parse_url(place->active_url, port, why) : std::nullopt;
   if (!active)
     return boot_error(http_status::service_unavailable, "The pair has no active node; run holdfast doctor");
-  const auto query = head.target.find('?');
-  auto out = boot_error(temporary_redirect, "This node is a standby");
-  out.headers.emplace_back("Location",
-                           fmt::format("http://{}:{}{}{}", net::url_host(active->host), port,
-                                       net::encode_path(head.path),
-                                       query == std::string::npos ? "" : head.target.substr(query)));
-  return out;
+  return redirect_to_boot_port(head, active->host, port);
 }
 
 void boot_server::log_failure(const net::http_head& head, const error_body& error) {

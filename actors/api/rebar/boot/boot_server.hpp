@@ -25,6 +25,11 @@ struct boot_parts {
 /// A refusal in plain text.
 [[nodiscard]] net::http_response boot_error(unsigned status, std::string_view message);
 
+/// Digital Rebar also serves boot files on its API port, and its discovery scripts fetch them there. A redirect lets
+/// them work, and shows nothing to a client that a firewall keeps from the boot port.
+[[nodiscard]] std::optional<net::http_response> redirect_from_api(const net::http_head& head,
+                                                                  std::uint16_t port);
+
 class boot_server {
 public:
   explicit boot_server(boot_parts parts) : parts_(std::move(parts)) {}
