@@ -3,6 +3,7 @@
     boot_isos.py DAEMON CLI [TEST...]
 """
 import gzip
+import select
 import sys
 
 import _paths  # noqa: F401
@@ -83,6 +84,28 @@ def test_checksums(server, _):
     contains(server.errors(env), "sum.iso")
     server.refuses("sum/boot/vmlinuz", 404)
     server.wait_unavailable(key_of(machine), "sum")
+
+
+def test_checksum_is_never_bypassed(server, _):
+    server.upload("isos/wrong.tar", tar_image({"same-name": b"in the ISO"}))
+    server.upload("files/same-name", b"uploaded")
+    for name, kernel in (("with-upload", "same-name"), ("without-kernel", "")):
+        server.bootenv(name=name, OS={"Name": name, "IsoFile": "wrong.tar", "IsoSha256": "0" * 64}, Kernel=kernel)
+        contains(server.errors("bootenvs/" + name), "0" * 64)
+        server.refuses(name + "/same-name", 404)
+
+
+def test_requests_wait_for_unpacking(server, _):
+    server.upload("isos/pending.iso", tar_image(linux("pending")))
+    server.call("POST", "system/actors/transfer/suspend")
+    equal(server.errors(os_env(server, "pending")), "")
+    client = server.client()
+    client.connect()
+    client.connection.request("GET", "/pending/boot/vmlinuz")
+    equal(server.text(server.machine_file("not held up")[1]), "not held up")
+    equal(select.select([client.connection.sock], [], [], 0.3)[0], [])
+    server.call("POST", "system/actors/transfer/resume")
+    equal(client.connection.getresponse().read(), linux("pending")["boot/vmlinuz"])
 
 
 def test_unusable_images(server, _):
@@ -214,6 +237,7 @@ def test_hidden_folder(server, _):
 
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
-        run_tests((test_formats_and_order, test_checksums, test_unusable_images, test_architectures, test_shared_names,
-                   test_install_repositories, test_uploaded_kernel, test_hidden_folder),
+        run_tests((test_formats_and_order, test_checksums, test_checksum_is_never_bypassed, test_requests_wait_for_unpacking,
+                   test_unusable_images, test_architectures, test_shared_names, test_install_repositories, test_uploaded_kernel,
+                   test_hidden_folder),
                   start_server(place), Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

@@ -12,7 +12,7 @@ from cluster_tools import expect, quietly, run_tests, select_tests
 from harness import Workplace, wait_for
 from input_tools import equal
 from pair_tools import by_commands, options, start_pair, wait_whole
-from recovery_tools import content
+from recovery_tools import blob_of, content
 from timing import sized
 
 
@@ -156,10 +156,12 @@ def wait_served(server, path):
 
 def test_failover_while_unpacking(cluster):
     active, *others = servers_of(cluster)
-    files = {f"pool/{number}": content(number, 2000) for number in range(sized(150, 5000))} | {"vmlinuz": content("failover", 3 << 20)}
+    files = {f"pool/{number}": content(number, 2000) for number in range(sized(150, 5000))}
+    files = {"vmlinuz": content("failover", 3 << 20), **files}
     active.upload("isos/failover.tar", tar_image(files))
     _, path = active.machine_file("rendered")
     env = active.bootenv(OS={"Name": "failover", "IsoFile": "failover.tar"}, Kernel="vmlinuz")
+    wait_for(blob_of(active.node, files["vmlinuz"]).exists, 20, "the first file to be extracted", step=0.002)
     active.node.kill()
     for server in others:
         equal(wait_served(server, path), b"rendered")

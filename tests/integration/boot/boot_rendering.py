@@ -80,6 +80,7 @@ def test_failing_templates(server, _):
     env = server.bootenv({'by-param/{{.Param "late"}}': "found", MACHINE_FILE: "other"})
     lacking, _ = server.machine(env), server.machine(env, Params={"late": "one"})
     equal((server.text(key_of(lacking) + "/file"), server.text("by-param/one")), ("other", "found"))
+    wait_for(lambda: any("boot_path_failed" in line and env in line for line in server.node.log_text().splitlines()), 10, "the log line")
     server.change(key_of(lacking), Params={"late": "two"})
     equal(server.text("by-param/two"), "found")
 
