@@ -12,7 +12,7 @@ from examples import TESTS
 from real_programs import database_and_application
 from service_site import ServiceServer
 
-PACKAGES = {"dhcp": "dnsmasq-base", "lb": "haproxy", "http": "nginx", "db": "postgresql"}
+PACKAGES = {"dhcp": "dnsmasq-base ipxe", "lb": "haproxy", "http": "nginx", "db": "postgresql"}
 
 
 class SystemdServices(SystemdServer, ServiceServer):

@@ -2,17 +2,21 @@
 
     dhcp_protocol.py DAEMON CLI [TEST...]
 """
+import contextlib
 import itertools
 import json
+import pathlib
+import re
 import socket
 import struct
+import subprocess
 import sys
 import time
 
 import _paths  # noqa: F401
 from cluster_tools import expect, run_tests
-from harness import need_program, wait_for
-from service_site import EXAMPLES, service_site
+from harness import need_program, skip, wait_for
+from service_site import EXAMPLES, fetch, service_site
 from timing import DEADLINE
 from vip_rig import sh
 
@@ -23,6 +27,9 @@ PROBE = 0xff  # a client with a reservation
 IPXE = {77: b"iPXE", 93: b"\0\7"}
 BIOS, UEFI, UEFI_9, ARM = ({93: bytes([0, number])} for number in (0, 7, 9, 11))
 TEMPLATE = '{{if (eq (index . 77) "iPXE") }}default.ipxe{{else if (eq (index . 93) "0")}}ipxe.pxe{{else}}ipxe.efi{{end}}'
+LOADERS = pathlib.Path("/usr/lib/ipxe")
+TFTP_NOT_FOUND, TFTP_DENIED = 68, 69  # exit statuses of curl
+UPLOADS = {"bios": "files/undionly.kpxe", "uefi": "files/ipxe.efi", "ipxe": "files/boot.ipxe"}
 packed = socket.inet_aton
 
 
@@ -68,12 +75,13 @@ class Lab:
                 self.server.ask(f"{kind} destroy {one[key]}")
 
     def start(self, example=False, **settings):
-        """Starts the service without any files of its earlier runs, as on a successor."""
+        """Starts the service without any files of its earlier runs, as on a successor. `example` adds to the shipped file."""
         self.stop()
         sh(f"rm -rf {self.server.system}/var/lib/holdfast-run/dhcp {self.server.system}/run/holdfast-run/dhcp")
         no_ping = ["--no-ping"]  # a ping takes three seconds, and would hide an address that is given away
         if example:
-            (self.server.definitions / "dhcp.yaml").write_text(f"{(EXAMPLES / 'dhcp.yaml').read_text()}  arguments: {no_ping}\n")
+            added = "".join(f"  {name}: {value}\n" for name, value in {"arguments": no_ping, **settings}.items())
+            (self.server.definitions / "dhcp.yaml").write_text((EXAMPLES / "dhcp.yaml").read_text() + added)
             self.server.start_runner("dhcp")
         else:
             self.server.define("dhcp", where="active", dnsmasq={"arguments": no_ping, **settings})
@@ -82,6 +90,35 @@ class Lab:
 
     def warning(self):
         return self.server.service("dhcp").get("ConfigError", "")
+
+    def set_boot_port(self, port):
+        """Restarts the daemon, but not the runner. None turns the port off."""
+        if self.server.options.get("RS_BOOT_PORT") != port:
+            self.server.options.pop("RS_BOOT_PORT", None)
+            self.server.options |= {"RS_BOOT_PORT": port} if port else {}
+            self.server.node.process.terminate()
+            self.server.node.process.wait(DEADLINE)
+            self.server.start()
+            wait_for(lambda: f" {self.vip}/" in self.server.net("ip -4 addr"), 20, "the virtual IP")
+
+    def wait_script(self, url):
+        """dnsmasq may be restarting, so a request can be lost."""
+        def offered():
+            with contextlib.suppress(TimeoutError):
+                return self.offer(LAN, 1, IPXE)["file"] == url
+        self.sockets[LAN].settimeout(1)
+        wait_for(offered, 20, f"iPXE to be offered {url}", step=0.2)
+        self.sockets[LAN].settimeout(DEADLINE)
+
+    def files(self, network, client):
+        return [self.offer(network, client, kind)["file"] for kind in (BIOS, UEFI, UEFI_9, IPXE, ARM)]
+
+    def tftp(self, name):
+        """The content, or None if dnsmasq refuses the name."""
+        done = subprocess.run(["curl", "-s", "--noproxy", "*", "--path-as-is", "--tftp-blksize", "1400", f"tftp://{self.vip}/{name}"],
+                              capture_output=True, timeout=DEADLINE)
+        expect(done.returncode in (0, TFTP_NOT_FOUND, TFTP_DENIED), f"curl exited with {done.returncode} for {name}")
+        return None if done.returncode else done.stdout
 
     def send(self, network, client, kind, options, own="0.0.0.0"):
         number, relayed = next(self.ids), network == VLAN
@@ -229,15 +266,15 @@ def client_ids(lab):
 
 
 def boot_files(lab):
-    def files(network, client):
-        return [lab.offer(network, client, kind)["file"] for kind in (BIOS, UEFI, UEFI_9, IPXE, ARM)]
-
+    """A service file without `loaders` sends names as they are, and serves the file root."""
+    files = lab.files
+    lab.set_boot_port("8091")
     lab.subnet(LAN)
     lab.subnet(VLAN, {67: "files/boot.ipxe"}, Unmanaged=True, NextServer=f"{VLAN}.9")
     lab.reserve(2, f"{LAN}.52", {67: "files/own.ipxe"}, NextServer=f"{LAN}.9")
     lab.reserve(3, f"{LAN}.53", {67: "files/pxelinux.0"})
     lab.reserve(4, f"{LAN}.54", {67: TEMPLATE})
-    lab.start(example=True)
+    lab.start(tftp=True, boot=UPLOADS)
     loaders = ["files/undionly.kpxe", "files/ipxe.efi", "files/ipxe.efi"]
     equal(files(LAN, 1), [*loaders, "files/boot.ipxe", ""])
     equal(files(LAN, 2), [*loaders, "files/own.ipxe", "files/own.ipxe"])
@@ -246,14 +283,110 @@ def boot_files(lab):
     equal(files(VLAN, 1), [""] * 5)
     equal([lab.offer(network, client, UEFI)["next"] for network, client in ((LAN, 1), (LAN, 2), (VLAN, 1))], [lab.vip, f"{LAN}.9", lab.vip])
     wait_for(lambda: "missing boot files files/boot.ipxe, files/ipxe.efi, files/undionly.kpxe" in lab.warning(), 20, "a warning")
-    expect("names default.ipxe, ipxe.efi, ipxe.pxe" in lab.warning(), lab.warning())
+    expect("names default.ipxe, ipxe.efi, ipxe.pxe" in lab.warning() and "set `loaders`" in lab.warning(), lab.warning())
     for address in (52, 53, 54):
         lab.server.ask(f"reservations destroy {LAN}.{address}")
     for name in ("boot.ipxe", "ipxe.efi", "undionly.kpxe"):
         lab.server.ask(f"files upload {lab.server.put_file(name, name)} as {name}")
     wait_for(lambda: not lab.warning(), 20, "the warning to end")
+    equal([lab.tftp(name) for name in ("files/ipxe.efi", f"{lab.server.root}/tftpboot/files/ipxe.efi".replace("/", "%2F"), "ipxe.efi")],
+          [b"ipxe.efi", b"ipxe.efi", None])
     lab.start(tftp=True)
     expect(f"no boot file for subnet net{LAN}: set `boot`" in lab.warning(), lab.warning())
+
+
+def chain_to_boot_port(lab):
+    lab.set_boot_port("8091")
+    lab.subnet(LAN)
+    lab.subnet(VLAN, {67: TEMPLATE})
+    lab.reserve(2, f"{LAN}.52", {67: "default.ipxe"})
+    lab.reserve(3, f"{LAN}.53", {67: "files/own.ipxe"})
+    lab.start(example=True)
+    loaders, port = ["undionly.kpxe", "ipxe.efi", "ipxe.efi"], f"http://{lab.vip}:8091"
+    equal(lab.files(LAN, 1), [*loaders, f"{port}/holdfast.ipxe", ""])
+    equal(lab.files(VLAN, 1), ["ipxe.pxe", "ipxe.efi", "ipxe.efi", f"{port}/default.ipxe", "ipxe.efi"])
+    equal(lab.files(LAN, 2)[:4], [*loaders, f"{port}/default.ipxe"])
+    equal(lab.files(LAN, 3)[:4], [*loaders, "files/own.ipxe"])
+    equal([lab.offer(network, 1, BIOS)["next"] for network in (LAN, VLAN)], [lab.vip] * 2)
+    for network in (LAN, VLAN):
+        script = fetch(lab.offer(network, 1, IPXE)["file"])
+        expect((script or "").startswith("#!ipxe"), script)
+    equal(lab.warning(), "")
+    for name in ("undionly.kpxe", "ipxe.pxe", "ipxe.efi"):
+        expect(lab.tftp(name) == (LOADERS / name).read_bytes(), f"{name} over TFTP")
+    for kind in ("files", "isos"):
+        lab.server.ask(f"{kind} upload {lab.server.put_file('upload', kind)} as upload")
+        wait_for(lambda k=kind: lab.tftp(f"{k}/upload") == k.encode(), 20, f"{kind} over TFTP")
+    equal([lab.tftp(name) for name in ("ipxe.iso", "qemu/pxe-e1000.rom", "../status.json", "files/../files/upload")], [None] * 4)
+    lab.reserve(4, f"{LAN}.54", {67: '{{if (eq (index . 60) "x")}}ipxe.efi{{end}}'})
+    wait_for(lambda: f"left out: option 67 of reservation {LAN}.54" in lab.warning(), 20, "a warning")
+
+
+def boot_servers(lab):
+    """Which address iPXE gets, with several addresses and with NextServer."""
+    def script(network, client):
+        reply = lab.offer(network, client, IPXE)
+        return reply["next"], reply["file"]
+
+    lab.set_boot_port("8091")
+    other, member = f"{LAN}.9", f"{LAN}.11"
+    lab.subnet(LAN)
+    lab.subnet(VLAN, {67: TEMPLATE}, NextServer=other)
+    lab.reserve(2, f"{LAN}.52", NextServer=other)
+    lab.reserve(3, f"{VLAN}.53", NextServer=member)
+    lab.start(example=True, listen=["10.88.0.11", f"{LAN}.201", lab.vip, member])  # this host lacks the second
+    equal(script(LAN, 1)[1], f"http://{lab.vip}:8091/holdfast.ipxe")
+    equal(script(LAN, 2), (other, f"http://{lab.vip}:8091/holdfast.ipxe"))
+    equal(script(VLAN, 1), (other, "default.ipxe"))
+    equal(script(VLAN, 3), (member, f"http://{member}:8091/default.ipxe"))
+    equal(lab.warning(), "")
+
+
+def second_virtual_ip(lab):
+    lab.set_boot_port("8091")
+    second = f"{VLAN}.200"
+    for network in (LAN, VLAN):
+        lab.subnet(network)
+    lab.server.net(f"ip addr add {VLAN}.11/24 dev c0")
+    lab.server.ask(f"ha address --add {second}/24@c0")
+    wait_for(lambda: f" {second}/" in lab.server.net("ip -4 addr"), 20, "the second virtual IP")
+    lab.start(example=True)
+    urls = [lab.offer(network, 1, IPXE)["file"] for network in (LAN, VLAN)]
+    equal(urls, [f"http://{address}:8091/holdfast.ipxe" for address in (lab.vip, second)])
+    wait_for(lambda: (fetch(urls[1]) or "").startswith("#!ipxe"), 20, "the script at the second virtual IP")
+    lab.server.ask(f"ha address --remove {second}")
+    lab.server.net(f"ip addr del {VLAN}.11/24 dev c0")
+
+
+def boot_port_changes(lab):
+    lab.set_boot_port(None)
+    lab.subnet(LAN)
+    lab.start(example=True)
+    equal(lab.offer(LAN, 1, IPXE)["file"], "holdfast.ipxe")
+    wait_for(lambda: "the boot port is off" in lab.server.run("doctor").stdout, 20, "the finding", step=0.3)
+    for port in (re.search(r"add RS_BOOT_PORT=(\d+)", lab.warning())[1], "8081"):
+        lab.set_boot_port(port)
+        lab.wait_script(f"http://{lab.vip}:{port}/holdfast.ipxe")
+        wait_for(lambda: not lab.warning(), 20, "the warning to end")
+
+
+def missing_loaders(lab):
+    """They are installed while dnsmasq runs, one as a link into another directory."""
+    lab.set_boot_port("8091")
+    loaders, boot = lab.server.system / "ipxe", lab.server.system / "boot"
+    lab.subnet(LAN)
+    lab.start(tftp=True, loaders=loaders, boot={"bios": "undionly.kpxe", "uefi": "ipxe.efi"})
+    expect(f"{loaders} lacks ipxe.efi, undionly.kpxe: run `apt-get install ipxe`" in lab.warning(), lab.warning())
+    loaders.mkdir()
+    boot.mkdir(mode=0o700)
+    (loaders / "undionly.kpxe").write_text("bios")
+    (boot / "ipxe.efi").write_text("uefi")
+    (loaders / "ipxe.efi").symlink_to(boot / "ipxe.efi")
+    wait_for(lambda: lab.warning().startswith(f"the service's user cannot read ipxe.efi in {loaders}"), 20, "another warning")
+    equal([lab.tftp("undionly.kpxe"), lab.tftp("ipxe.efi")], [b"bios", None])
+    boot.chmod(0o755)
+    wait_for(lambda: not lab.warning(), 20, "the warning to end")
+    equal(lab.tftp("ipxe.efi"), b"uefi")
 
 
 def wrong_listen_address(lab):
@@ -273,8 +406,11 @@ def main():
 
     for program in ("dnsmasq", "ss"):
         need_program(program)
+    if not (LOADERS / "undionly.kpxe").exists():
+        skip("needs the package ipxe")
     with service_site(*sys.argv[1:3], count=1) as site:
-        tests = (neighbor, notations, two_subnets, client_ids, boot_files, wrong_listen_address)
+        tests = (neighbor, notations, two_subnets, client_ids, wrong_listen_address, boot_port_changes, boot_files,
+                 chain_to_boot_port, boot_servers, missing_loaders, second_virtual_ip)
         run_tests([on_empty_cluster(test) for test in tests], Lab(site), chosen=sys.argv[3:])
 
 

@@ -78,6 +78,39 @@ TEST_CASE("dnsmasq: a boot template is converted whole or not at all") {
   }
 }
 
+TEST_CASE("dnsmasq: the boot port is named by the address that fits the subnet") {
+  auto wanted = listening();
+  wanted.listen = {"10.0.9.9", "10.0.0.8", "10.0.0.9"};
+  wanted.boot["ipxe"] = "holdfast.ipxe";
+  dhcp_state state;
+  state.boot_port = 81;
+  const auto names = [&](const std::string& fields, const std::string& address) {
+    const auto subnets =
+        parse_json(fmt::format(R"([{{{},"Enabled":true,"OnlyReservations":true}}])", fields), "subnets");
+    return render_dnsmasq(subnets, parse_json("[]", "reservations"), wanted, state)
+               .files["options"]
+               .find("http://" + address + ":81/holdfast.ipxe") != std::string::npos;
+  };
+  CHECK(names(R"("Subnet":"10.0.0.0/24")", "10.0.0.8"));
+  CHECK(names(R"("Subnet":"10.0.5.0/24")", "10.0.9.9"));
+  CHECK(names(R"("Subnet":"10.0.5.0/24","NextServer":"10.0.0.9")", "10.0.0.9"));
+  CHECK(names(R"("Subnet":"10.0.0.0/24","NextServer":"10.0.0.77")", "10.0.0.8"));
+  state.absent_addresses = {require_ipv4("10.0.0.8")};
+  CHECK(names(R"("Subnet":"10.0.0.0/24")", "10.0.0.9"));
+}
+
+TEST_CASE("dnsmasq: loaders need TFTP and a full path") {
+  const auto parse = [](const std::string& fields) {
+    return parse_service_definition("{where: active, dnsmasq: {" + fields + "}}", "dhcp.yaml");
+  };
+  CHECK(parse("tftp: true, loaders: /ipxe").dnsmasq.value_or(dnsmasq_settings()).loaders == "/ipxe");
+  for (const std::string fields :
+       {"loaders: /ipxe", "tftp: true, loaders: ipxe", "tftp: true, loaders: ''"}) {
+    INFO(fields);
+    CHECK_THROWS_AS(static_cast<void>(parse(fields)), failure);
+  }
+}
+
 TEST_CASE("dnsmasq: a lease stays held after the client's other lease is gone") {
   const auto subnets = parse_json(R"([{"Subnet":"10.0.0.0/24"},{"Subnet":"10.0.1.0/24"}])", "subnets");
   const auto networks = networks_of(subnets);

@@ -65,8 +65,8 @@ config_source key_source(std::string prefix) {
   };
 }
 
-config_source dnsmasq_source(dnsmasq_settings wanted) {
-  return [wanted = std::move(wanted), poller = dhcp_state_poller(),
+config_source dnsmasq_source(dnsmasq_settings wanted, const service_account& account) {
+  return [wanted = std::move(wanted), poller = dhcp_state_poller(account),
           known = std::string()](member_client& client, bool always) mutable -> std::optional<config_set> {
     if (!always)
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -81,6 +81,8 @@ config_source dnsmasq_source(dnsmasq_settings wanted) {
     const auto& state = poller.poll(client, wanted, revisions[0]);
     auto version = fmt::format("{} {} {}", fmt::join(revisions, " "), fmt::join(used.listen, " "),
                                fmt::join(state.missing_files, " "));
+    version += fmt::format(" {} {};{}", state.boot_port, fmt::join(state.loaders.missing, " "),
+                           fmt::join(state.loaders.unreadable, " "));
     for (const auto& [address, lease] : state.held)
       version += fmt::format(" {}={}", address, lease.mac);
     for (const auto& [name, addresses] : state.links)

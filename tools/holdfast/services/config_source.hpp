@@ -19,7 +19,7 @@ struct config_set {
 using config_source = std::function<std::optional<config_set>(member_client& client, bool always)>;
 
 [[nodiscard]] config_source key_source(std::string prefix);
-[[nodiscard]] config_source dnsmasq_source(dnsmasq_settings wanted);
+[[nodiscard]] config_source dnsmasq_source(dnsmasq_settings wanted, const service_account& account);
 
 /// Masks each word of `message` that occurs in a secret: validators quote the lines that they reject. Pure.
 [[nodiscard]] std::string redact_secrets(std::string_view message, const std::vector<std::string>& secrets);

@@ -2,6 +2,7 @@
 
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/services/dhcp/boot_files.hpp"
+#include "tools/holdfast/services/dhcp/boot_warnings.hpp"
 #include "tools/holdfast/services/dhcp/option_values.hpp"
 
 #include <fmt/format.h>
@@ -43,7 +44,7 @@ bool is_in_active_range(const value& subnet, std::uint32_t address) {
 class dnsmasq_renderer {
 public:
   dnsmasq_renderer(const value& subnets, const dnsmasq_settings& wanted, const dhcp_state& state)
-      : wanted_(wanted), state_(state), networks_(networks_of(subnets)) {}
+      : wanted_(wanted), state_(state), networks_(networks_of(subnets)), boot_warnings_(wanted, state) {}
 
   config_set render(const value& subnets, const value& reservations) {
     add_settings();
@@ -69,7 +70,8 @@ private:
     try {
       add(label);
     } catch (const failure& error) {
-      left_out_.push_back(fmt::format("{} ({})", label, error.what()));
+      if (auto entry = fmt::format("{} ({})", label, error.what()); left_out_once_.insert(entry).second)
+        left_out_.push_back(std::move(entry));
     }
   }
 
@@ -100,38 +102,57 @@ private:
     }
   }
 
-  /// `object` is the subnet itself or one of its reservations.
-  void add_boot_files(const value& object, const value& subnet, const std::string& tag,
-                      const std::string& label) {
-    const auto stored = stored_option(object, boot_file_option);
-    const bool served_here = wanted_.tftp && next_server_of(object) == 0 && next_server_of(subnet) == 0;
+  /// The address of this service for clients in the subnet; 0 if it has none.
+  [[nodiscard]] std::uint32_t own_address_for(const value& subnet) const {
+    const auto network = network_of(subnet).value_or(dhcp_network());
+    const auto rank = [&](const std::string& one) {
+      const auto address = require_ipv4(one);
+      return std::pair(!state_.absent_addresses.contains(address),
+                       (address & network.mask) == network.address);
+    };
+    return wanted_.listen.empty() ? 0 : require_ipv4(*std::ranges::max_element(wanted_.listen, {}, rank));
+  }
+
+  [[nodiscard]] bool is_own_address(std::uint32_t address) const {
+    return std::ranges::count(wanted_.listen, std::optional(address), parse_ipv4) > 0;
+  }
+
+  /// `stored` is the value of option 67, and `object` the subnet itself or one of its reservations.
+  void add_boot_files(const std::string& stored, const value& object, const value& subnet,
+                      const std::string& tag, const std::string& label) {
+    const auto next_server = next_server_of(object) != 0 ? next_server_of(object) : next_server_of(subnet);
+    const bool served_here = next_server == 0 || is_own_address(next_server);
+    const auto own_address = is_own_address(next_server) ? next_server : own_address_for(subnet);
     attempt("option 67 of " + label, [&](const std::string& name) {
       const auto choice = choose_boot_files(stored, wanted_.boot);
       std::string lines;
-      for (const auto& rule : choice.rules)
-        lines += fmt::format("tag:{},{}67,{}\n", tag, rule.tags,
-                             convert_option(boot_file_option, rule.file).value);
+      for (auto [tags, file] : choice.rules) {
+        // Another server may have a default.ipxe of its own.
+        if (file == entry_script || (file == rebar_entry_script && served_here && !wanted_.loaders.empty())) {
+          boot_warnings_.check_script(file);
+          // Without the port, the bare name fails to load. Without a rule, the client could get another rule's file.
+          if (state_.boot_port != 0)
+            file = fmt::format("http://{}:{}/{}", dotted(own_address), state_.boot_port, file);
+        } else if (served_here && wanted_.tftp) {
+          boot_warnings_.check_tftp_file(file, stored.find("{{") != std::string::npos ? name : "");
+        }
+        lines += fmt::format("tag:{},{}67,{}\n", tag, tags, convert_option(boot_file_option, file).value);
+      }
       options_ += lines;
       tag_directives_.insert(choice.directives.begin(), choice.directives.end());
-      if (served_here)
-        check_boot_files(choice, stored.find("{{") != std::string::npos, name);
     });
   }
 
-  void check_boot_files(const boot_choice& choice, bool from_template, const std::string& name) {
-    std::set<std::string> outside;
-    for (const auto& rule : choice.rules) {
-      if (state_.missing_files.contains(rule.file))
-        missing_files_.insert(rule.file);
-      // Digital Rebar puts its boot loaders at the top of the TFTP directory, where no upload can.
-      if (from_template && rule.file.find('/') == std::string::npos)
-        outside.insert(rule.file);
+  void add_reserved_boot_files(const value& reservation, const value& subnet, const std::string& tag,
+                               const std::string& label) {
+    if (const auto own = stored_option(reservation, boot_file_option); !own.empty()) {
+      add_boot_files(own, reservation, subnet, tag, label);
+      without_boot_file_.erase(text(subnet, "Name"));
+    } else if (next_server_of(reservation) != 0 && !wanted_.loaders.empty()) {
+      // The subnet's rules name the boot port according to the subnet's NextServer.
+      add_boot_files(stored_option(subnet, boot_file_option), reservation, subnet, tag,
+                     "subnet " + text(subnet, "Name"));
     }
-    if (!outside.empty())
-      remarks_.push_back(
-          fmt::format("{} names {}, but uploaded files are below files/: upload them and write "
-                      "files/NAME in the option, or remove it and use `boot` in the service file",
-                      name, fmt::join(outside, ", ")));
   }
 
   void add_subnet(const value& subnet, const std::string& label) {
@@ -153,7 +174,7 @@ private:
     add_options(subnet, tag, label, !flag(subnet, "Unmanaged"));
     if (flag(subnet, "Unmanaged"))
       return;
-    add_boot_files(subnet, subnet, tag, label);
+    add_boot_files(stored_option(subnet, boot_file_option), subnet, subnet, tag, label);
     if (stored_option(subnet, boot_file_option).empty() && wanted_.boot.empty() &&
         !wanted_.boot_in_arguments && (wanted_.tftp || next_server_of(subnet) != 0))
       without_boot_file_.insert(text(subnet, "Name"));
@@ -165,7 +186,7 @@ private:
     const auto* home = find_network(networks_, address);
     if (mac.empty() || home == nullptr)
       throw failure{mac.empty() ? "its Token is not a MAC address" : "it is in no subnet"};
-    if (std::ranges::count(wanted_.listen, std::optional(address), parse_ipv4) > 0)
+    if (is_own_address(address))
       throw failure{"the DHCP server itself has this address"};
     const auto& subnet = *home->subnet;
     if (const auto [entry, added] = reserved_.try_emplace(std::pair(mac, home->address), address); !added)
@@ -174,10 +195,8 @@ private:
     const auto tag = fmt::format("host{:08x}", address);
     const auto options_before = options_.size();
     add_options(reservation, tag, label, !flag(subnet, "Unmanaged"));
-    if (!flag(subnet, "Unmanaged") && !stored_option(reservation, boot_file_option).empty()) {
-      add_boot_files(reservation, subnet, tag, label);
-      without_boot_file_.erase(text(subnet, "Name"));
-    }
+    if (!flag(subnet, "Unmanaged"))
+      add_reserved_boot_files(reservation, subnet, tag, label);
     const auto seconds =
         lease_seconds(reservation, "Duration", lease_seconds(subnet, "ReservedLeaseTime", 7200));
     // dnsmasq 2.90 can crash when it reloads a host that sets a tag, so those go into the file that it reads only once.
@@ -236,12 +255,7 @@ private:
           fmt::format("no boot file for subnet {}: set `boot` below `dnsmasq` in the service file, as "
                       "the shipped dhcp.yaml does, or set option 67 or Unmanaged in the subnet",
                       fmt::join(without_boot_file_, ", ")));
-    if (!missing_files_.empty())
-      parts.push_back(
-          fmt::format("missing boot files {}: run `holdfast files upload FILE as NAME` for each (the "
-                      "package ipxe has loaders in /usr/lib/ipxe), or set Unmanaged in subnets that "
-                      "do not boot",
-                      fmt::join(missing_files_, ", ")));
+    std::ranges::move(boot_warnings_.messages(), std::back_inserter(parts));
     return fmt::format("{}", fmt::join(parts, "; "));
   }
 
@@ -258,9 +272,10 @@ private:
   std::string options_ = "option:router\n"; ///< otherwise dnsmasq names itself
 
   std::vector<std::string> left_out_;
+  std::set<std::string> left_out_once_; ///< reservations repeat the boot rules of their subnet
   std::vector<std::string> remarks_;
   std::set<std::string> without_boot_file_; ///< names of subnets
-  std::set<std::string> missing_files_;
+  boot_warnings boot_warnings_;
 };
 
 } // namespace

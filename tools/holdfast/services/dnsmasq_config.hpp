@@ -4,6 +4,7 @@
 
 #include "tools/holdfast/services/config_source.hpp"
 #include "tools/holdfast/services/dhcp/held_leases.hpp"
+#include "tools/holdfast/services/dhcp/tftp_root.hpp"
 
 namespace holdfast::cli {
 
@@ -11,6 +12,9 @@ struct dhcp_state {
   link_addresses links;
   lease_table held;
   std::set<std::string> missing_files; ///< those of dnsmasq_settings::boot that have not been uploaded
+  loader_problems loaders;
+  std::uint64_t boot_port = 0;              ///< of this member; 0: off
+  std::set<std::uint32_t> absent_addresses; ///< those of `listen` in the service file that this host lacks
 };
 
 /// The files dnsmasq.conf, hosts and options. What cannot be expressed is left out and named in the warning.

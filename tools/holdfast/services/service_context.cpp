@@ -30,6 +30,8 @@ fence_options service_context::command(std::vector<std::string> words, const std
     boost::replace_all(word, "{config}", config);
     boost::replace_all(word, "{runtime}", out.directory);
     boost::replace_all(word, "{files}", file_root);
+    if (serves_loaders())
+      boost::replace_all(word, "{tftp}", tftp_root().string());
   };
   std::ranges::for_each(std::span(words).subspan(1), expand);
   auto variables = definition.environment;

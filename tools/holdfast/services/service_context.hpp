@@ -18,9 +18,13 @@ struct service_context : loaded_service {
   /// The only directory of the runner that the program can write.
   [[nodiscard]] std::filesystem::path work_directory() const { return paths.runtime(name) / "work"; }
   [[nodiscard]] std::filesystem::path config_link() const { return paths.state(name) / "config"; }
+  [[nodiscard]] bool serves_loaders() const {
+    return definition.dnsmasq && !definition.dnsmasq->loaders.empty();
+  }
+  [[nodiscard]] std::filesystem::path tftp_root() const { return paths.runtime(name) / "tftp"; }
 
-  /// Replaces {config}, {runtime} and {files}. Nothing is inherited from the runner's environment, which may hold credentials.
-  /// Throws failure if another user could have replaced the program.
+  /// Replaces {config}, {runtime}, {files} and, with loaders, {tftp}. Nothing is inherited from the runner's environment, which
+  /// may hold credentials. Throws failure if another user could have replaced the program.
   [[nodiscard]] fence_options command(std::vector<std::string> words, const std::string& config) const;
   void log(const std::string& line) const;
   /// Sets a text of the status, and logs it if it is new.

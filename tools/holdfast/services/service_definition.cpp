@@ -167,6 +167,13 @@ void require_consistent(const service_definition& service) {
     throw failure{"validate, reload and {config} need `config`, a key prefix"};
 }
 
+std::string loader_directory_of(const value& field) {
+  auto out = scalar_of(field);
+  if (!out.starts_with('/'))
+    throw failure{"expected the full path of a directory, such as /usr/lib/ipxe"};
+  return out;
+}
+
 void apply_dnsmasq(const value& field, service_definition& out) {
   if (!out.active_only || !out.run.empty() || !out.validate.empty() || !out.config_prefix.empty() ||
       out.reload_signal != 0)
@@ -211,6 +218,7 @@ void apply_dnsmasq(const value& field, service_definition& out) {
                            {"authoritative", boolean(wanted.authoritative)},
                            {"client_ids", boolean(wanted.client_ids)},
                            {"boot", boot},
+                           {"loaders", [&](const value& one) { wanted.loaders = loader_directory_of(one); }},
                            {"listen", [&](const value& one) { wanted.listen = scalars_of(one); }},
                            {"arguments", arguments},
                        });
@@ -218,8 +226,11 @@ void apply_dnsmasq(const value& field, service_definition& out) {
         return net::is_ip(ip) && net::same_family(ip, "0.0.0.0");
       }))
     throw failure{"listen: expected IPv4 addresses"};
+  if (!wanted.loaders.empty() && !wanted.tftp)
+    throw failure{"loaders: they are served over TFTP, so add `tftp: true` or remove `loaders`"};
   if (wanted.tftp)
-    out.run.insert(out.run.end(), {"--enable-tftp", "--tftp-root={files}"});
+    out.run.insert(out.run.end(),
+                   {"--enable-tftp", wanted.loaders.empty() ? "--tftp-root={files}" : "--tftp-root={tftp}"});
   out.validate = out.run;
   out.validate.emplace_back("--test");
   out.reload_signal = SIGHUP;

@@ -20,6 +20,7 @@ struct dnsmasq_settings {
   bool client_ids = false;
   std::vector<std::string> listen;         ///< IPv4 addresses; empty: the virtual IPs
   std::map<std::string, std::string> boot; ///< boot files by kind of client: bios, uefi, arm64, ipxe
+  std::string loaders;                     ///< the directory of iPXE's loaders; empty: none are served
   bool boot_in_arguments = false;          ///< the user's own dnsmasq options may name a boot file
   bool ranges_in_arguments = false;        ///< they may add ranges, or join networks to one link
 };

@@ -1,5 +1,6 @@
 #include "tools/holdfast/services/service_runner.hpp"
 
+#include "tools/holdfast/services/dhcp/tftp_root.hpp"
 #include "tools/holdfast/services/service_supervisor.hpp"
 #include "tools/holdfast/services/signal_queue.hpp"
 
@@ -32,6 +33,8 @@ void supervise_service(service_context& service) {
     throw failure{"only root can run a service with another user or with capabilities"};
   make_directory(service.paths.state(service.name), ::geteuid(), ::getegid(), 0711);
   make_directory(service.work_directory(), service.account.uid, service.account.gid, 0700);
+  if (service.serves_loaders())
+    create_tftp_root(service.tftp_root(), service.definition.dnsmasq->loaders, service.file_root);
   service.status.update([&service](auto& status) {
     status.name = service.name;
     status.state = "waiting";

@@ -1,11 +1,13 @@
-# DHCP and TFTP at the virtual IP, from the cluster's subnets, reservations, leases and files. Needs the package dnsmasq-base.
+# DHCP and TFTP at the virtual IP, from the cluster's subnets, reservations, leases and files. Needs the packages dnsmasq-base
+# and ipxe, and holdfastd's boot port (RS_BOOT_PORT in /etc/default/holdfast).
 where: active
 dnsmasq:
   tftp: true
-  # Firmware loads iPXE, which then runs your script. Upload all three; the package ipxe has the loaders in /usr/lib/ipxe.
+  loaders: /usr/lib/ipxe
+  # Firmware loads iPXE over TFTP. iPXE then loads holdfast.ipxe from the boot port, which selects the machine's boot environment.
   boot:
-    bios: files/undionly.kpxe
-    uefi: files/ipxe.efi
-    ipxe: files/boot.ipxe
+    bios: undionly.kpxe
+    uefi: ipxe.efi
+    ipxe: holdfast.ipxe
   # Only where no other DHCP server serves these networks:
   # authoritative: true

@@ -26,7 +26,8 @@ config_delivery::config_delivery(service_context& service)
     stored.good.clear();
   state_.set(
       {{std::move(stored), directories_.linked(), !definition.active_only, definition.start_timeout}, {}});
-  source_ = definition.dnsmasq ? dnsmasq_source(*definition.dnsmasq) : key_source(definition.config_prefix);
+  source_ = definition.dnsmasq ? dnsmasq_source(*definition.dnsmasq, service.account)
+                               : key_source(definition.config_prefix);
   thread_ = periodic_thread([this] { return poll(); });
 }
 

@@ -19,7 +19,7 @@ const dhcp_state& dhcp_state_poller::poll(member_client& client, const dnsmasq_s
                                           std::uint64_t subnets_revision) {
   poll_leases(client, subnets_revision);
   poll_boot_files(client, wanted);
-  state_.links = several_subnets_ ? local_links() : link_addresses();
+  poll_addresses(wanted);
   const auto now_s = std::time(nullptr);
   std::erase_if(state_.held, [now_s](const auto& entry) { return entry.second.expires_s <= now_s; });
   return state_;
@@ -47,11 +47,31 @@ void dhcp_state_poller::poll_leases(member_client& client, std::uint64_t subnets
   list_leases_at_ = began + std::min<std::chrono::nanoseconds>(lease_list_share * took, lease_list_limit);
 }
 
+void dhcp_state_poller::poll_addresses(const dnsmasq_settings& wanted) {
+  state_.links = several_subnets_ || wanted.listen.size() > 1 ? local_links() : link_addresses();
+  state_.absent_addresses.clear();
+  for (const auto& one : wanted.listen) {
+    const auto address = require_ipv4(one);
+    const auto has_it = [address](const auto& link) { return link.second.contains(address); };
+    if (wanted.listen.size() > 1 && std::ranges::none_of(state_.links, has_it))
+      state_.absent_addresses.insert(address);
+  }
+}
+
 void dhcp_state_poller::poll_boot_files(member_client& client, const dnsmasq_settings& wanted) {
   const auto now = std::chrono::steady_clock::now();
-  if (!wanted.tftp || now < check_files_at_)
+  if (now < check_files_at_)
     return;
+  // Only the member on this host responds to this request, and clients reach its port while dnsmasq runs here.
+  state_.boot_port = number(client.get("info"), "file_port");
   check_files_at_ = now + boot_file_interval;
+  if (!wanted.loaders.empty())
+    state_.loaders = check_loaders(wanted.loaders, account_);
+  if (wanted.tftp)
+    poll_uploads(client, wanted);
+}
+
+void dhcp_state_poller::poll_uploads(member_client& client, const dnsmasq_settings& wanted) {
   for (const auto& entry : wanted.boot) {
     const auto& file = entry.second;
     if (!file.starts_with("files/"))
