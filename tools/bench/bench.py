@@ -97,7 +97,7 @@ def main():
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if "vip" in chosen else []
     # The rows of the excepted sections need no peer, or say what is missing.
-    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", "rendering", *GENERATED} else []
+    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", "rendering", "boot-files", "boot-storm", *GENERATED} else []
     for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")

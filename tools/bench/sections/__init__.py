@@ -1,5 +1,6 @@
 """The sections of the bench, in the order they run."""
 from sections.backup import backup
+from sections.boot import boot_files, boot_storm
 from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
 from sections.console import console, recorder
@@ -36,5 +37,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-narrow": files_narrow, "files-resume": files_resume, "files-many": files_many, "files-join": files_join,
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
-            "fleet": fleet, "rendering": rendering, "presets": presets, "lan-load": lan_load,
-            "large-entries": large_entries, **GENERATED, "targets": targets}
+            "fleet": fleet, "rendering": rendering, "boot-files": boot_files, "boot-storm": boot_storm,
+            "presets": presets, "lan-load": lan_load, "large-entries": large_entries, **GENERATED, "targets": targets}
