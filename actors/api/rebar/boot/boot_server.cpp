@@ -29,9 +29,10 @@ constexpr std::size_t longest_boot_path = 2048;
 constexpr unsigned temporary_redirect = 307;
 
 constexpr std::string_view entry_path = "/holdfast.ipxe";
+/// Debian 12's iPXE takes the text before any colon of a relative URL for its scheme, so the address has hyphens.
 /// UEFI tries the next boot device only if iPXE reports a failure.
 constexpr std::string_view entry_chain =
-    "#!ipxe\nchain holdfast.ipxe?mac=${netX/mac}&ip=${netX/ip} ||\nexit 1\n";
+    "#!ipxe\nchain holdfast.ipxe?mac=${netX/mac:hexhyp}&ip=${netX/ip} ||\nexit 1\n";
 
 std::string joined_messages(const error_body& error) {
   return fmt::format("{}", fmt::join(error.messages, "\n"));
