@@ -60,6 +60,7 @@ struct http_server::state : std::enable_shared_from_this<http_server::state> {
   void accept_after_removal(steady_clock::time_point latest);
   void take(tcp::socket socket);
   asio::awaitable<void> accept_loop(tcp::acceptor& acceptor);
+  void take_queued(tcp::acceptor& acceptor, std::size_t most);
   void take_waiting();
   asio::awaitable<void> wait_for_nobody(steady_clock::time_point end);
   asio::awaitable<void> send_away_in_turn();
@@ -193,6 +194,9 @@ asio::awaitable<void> http_server::state::accept_loop(tcp::acceptor& acceptor) {
       if (std::exchange(failing, false))
         msg::resolve_error("http_accept_failed");
       take(std::move(socket));
+      // Without handshakes, connections are cheap, and one a turn would leave a crowd waiting behind the downloads.
+      if (!shared->tls)
+        take_queued(acceptor, 256);
       continue;
     }
     if (ec == asio::error::connection_aborted)
@@ -205,17 +209,21 @@ asio::awaitable<void> http_server::state::accept_loop(tcp::acceptor& acceptor) {
   }
 }
 
+void http_server::state::take_queued(tcp::acceptor& acceptor, std::size_t most) {
+  error_code ec;
+  for (acceptor.non_blocking(true, ec); !ec && most > 0; --most) {
+    tcp::socket socket(shared->executor);
+    acceptor.accept(socket, ec);
+    if (!ec)
+      take(std::move(socket));
+  }
+}
+
 /// Takes the connections that the kernel has accepted already. Closing the acceptor would reset them.
 void http_server::state::take_waiting() {
   for (auto& acceptor : acceptors) {
+    take_queued(acceptor, SIZE_MAX);
     error_code ec;
-    acceptor.non_blocking(true, ec);
-    while (!ec) {
-      tcp::socket socket(shared->executor);
-      acceptor.accept(socket, ec);
-      if (!ec)
-        take(std::move(socket));
-    }
     acceptor.close(ec);
   }
 }

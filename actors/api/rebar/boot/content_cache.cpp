@@ -15,6 +15,8 @@ namespace holdfast::api {
 namespace {
 
 constexpr std::uint64_t chunk_bytes = std::uint64_t{1} << 20U;
+constexpr std::uint64_t bytes_a_turn = 128 * chunk_bytes;
+constexpr std::uint64_t least_part_bytes = chunk_bytes / 16;
 /// Each takes a file descriptor too.
 constexpr std::size_t most_chunks = 128;
 
@@ -57,7 +59,9 @@ content_cache::download::~download() {
 
 boost::asio::awaitable<net::body_part> content_cache::download::next() {
   const auto within = at_ % chunk_bytes;
-  const auto most = std::min(end_ - at_, chunk_bytes - within);
+  // Every download sends one part in a turn of the loop, and other requests wait for that turn.
+  const auto share = std::max(least_part_bytes, bytes_a_turn / cache_.downloads_);
+  const auto most = std::min({end_ - at_, chunk_bytes - within, share});
   std::shared_ptr<chunk> shared;
   if (is_long_ && cache_.readers_[content_.id] > 1)
     shared = co_await cache_.chunk_at(content_, *source_, at_ - within);
