@@ -191,7 +191,7 @@ void unpacker::take(const frames::unpack& order) {
 awaitable<void> unpacker::follow(msg::blob archive) {
   ++following_;
   const std::shared_ptr<void> over(nullptr, [this](void*) { --following_; });
-  const bool here = co_await arrives(archive.id);
+  const bool here = co_await arrives(archive);
   if (!here) {
     followed_.erase(archive.id); // a repeated order is taken again
     co_return;
@@ -204,10 +204,15 @@ awaitable<void> unpacker::follow(msg::blob archive) {
 }
 
 /// The archive is still on its way to those that were not needed for its majority.
-awaitable<bool> unpacker::arrives(msg::blob_id archive) {
+awaitable<bool> unpacker::arrives(msg::blob archive) {
   const auto until = steady::now() + archive_patience;
   while (!facts_.closed && steady::now() < until) {
-    auto look = [blobs = &blobs_, ids = std::vector{archive}] { return !blobs->hold(ids).empty(); };
+    // A small archive that came by the log would be synced only after a while.
+    if (archive.size <= msg::small_body) {
+      auto sync = [blobs = &blobs_] { return blobs->young().bytes == 0 || blobs->settle().ok(); };
+      co_await worker_.run(work_lane::bulk, std::move(sync));
+    }
+    auto look = [blobs = &blobs_, ids = std::vector{archive.id}] { return !blobs->hold(ids).empty(); };
     const bool here = co_await worker_.run(work_lane::urgent, std::move(look));
     if (here)
       co_return true;

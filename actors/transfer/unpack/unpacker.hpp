@@ -26,7 +26,7 @@ private:
 
   boost::asio::awaitable<msg::unpacked> take_apart(msg::blob archive, instant until);
   boost::asio::awaitable<void> follow(msg::blob archive);
-  boost::asio::awaitable<bool> arrives(msg::blob_id archive);
+  boost::asio::awaitable<bool> arrives(msg::blob archive);
   boost::asio::awaitable<void> note_held(const std::vector<msg::unpacked_file>& files);
   boost::asio::awaitable<void> rest(std::chrono::milliseconds span) const;
 

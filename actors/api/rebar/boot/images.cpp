@@ -157,7 +157,7 @@ std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
     iso.defect = [image = std::move(image)](const transaction_draft& store, std::vector<reliance>& relied) {
       return iso_defect(store, image, relied);
     };
-    sets.push_back({std::move(iso)});
+    sets.insert(std::prev(sets.end()), {std::move(iso)}); // its error is the one that users expect first
   }
   return sets;
 }

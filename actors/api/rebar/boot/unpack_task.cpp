@@ -52,6 +52,10 @@ private:
       return false;
     const std::array now{view.last_change("bootenvs"), view.last_change(msg::isos_prefix),
                          view.last_change(unpacked_prefix)};
+    if (now[1] != surveyed_[1]) // deleting an ISO may have made room
+      for (auto& [digest, state] : attempts_)
+        if (state.next != runtime::clock::time_point::max())
+          state.next = std::min(state.next, runtime::clock::now() + std::chrono::seconds(5));
     const auto due = [](const auto& row) { return row.second.next <= runtime::clock::now(); };
     return std::exchange(surveyed_, now) != now || std::ranges::any_of(attempts_, due);
   }
@@ -101,7 +105,8 @@ private:
         msg::log_line("iso_unpack")
             .with("iso", *iso.names.begin())
             .with("reason", failure.what())
-            .with("advice", "it is tried again; check free space and members with holdfast files status")
+            .with("advice",
+                  "it is tried again; holdfast files status shows each member's space and missing files")
             .raise();
     }
   }
@@ -122,7 +127,8 @@ private:
     msg::unpack_wish wish{iso.content, name};
     const auto content = co_await shared_.files->unpack(std::move(wish));
     const auto& why = content->why;
-    if (why && why.status != msg::outcome::invalid && why.status != msg::outcome::unsupported)
+    const bool lacks_space = why.status == msg::outcome::no_space;
+    if (why && !lacks_space && why.status != msg::outcome::invalid && why.status != msg::outcome::unsupported)
       throw std::runtime_error(why.text);
     std::vector<file_commit> commits;
     if (!why) {
@@ -131,11 +137,15 @@ private:
     }
     for (const auto& commit : commits)
       co_await publish(commit);
-    const auto error = why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
+    const auto error =
+        lacks_space ? std::string("there is no room for its contents. Delete files, or raise --files-limit")
+                    : why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
     std::function<msg::transaction(const msg::view_ptr&)> plan = [&](const msg::view_ptr& view) {
       return plan_unpack_outcome(view, iso.content, commits, error);
     };
     co_await write(std::move(plan));
+    if (lacks_space)
+      throw std::runtime_error(error);
     if (why)
       msg::log_line("iso_refused").with("iso", name).with("reason", error).warn();
     else
