@@ -1199,7 +1199,7 @@ paths:
       summary: "List stored objects that break a newer validation rule, one page at a time. Superusers only."
       parameters: [{name: from, in: query, description: "Next of the previous page.", schema: {type: string}}]
       responses:
-        "200": {description: "Defects (Model, Key, Message) and Next, which is empty on the last page.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        "200": {description: "Defects (Model, Key, Message), Boot (What, Remedy: what keeps machines from booting) and Next, which is empty on the last page.", content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/backup/key:
     put:

@@ -4,9 +4,10 @@
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/validation.hpp"
-#include "actors/api/rebar/boot/images.hpp"
+#include "actors/api/rebar/boot/boot_audit.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/system/node_client.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
 
@@ -20,9 +21,6 @@ namespace {
 std::vector<std::string> audit_object(const kind& desc, std::string_view key, const json::value& object,
                                       const transaction_draft& draft) {
   auto found = tolerated_defects(desc, key, object, draft);
-  // One usable architecture makes a bootenv available, and hides the defects of the others.
-  if (desc.name == "bootenvs" && found.empty() && json::flag_at(object, "Available"))
-    found = defects_of_isos(object, draft);
   if (json::flag_at(object, "ReadOnly")) // the remaining rules do not apply to content packs
     return found;
   if (desc.rules->audit)
@@ -39,7 +37,7 @@ std::vector<std::string> audit_object(const kind& desc, std::string_view key, co
 }
 
 /// `from` is "kind/key". A page ends after a share of the request's CPU time, so that a store of any size can be checked.
-std::string audit_page(const msg::view_ptr& view, std::string_view from) {
+std::string audit_page(const msg::view_ptr& view, std::string_view from, bool serves_boot_files) {
   constexpr std::size_t page_rows = 1000;
   const auto deadline = msg::thread_cpu_time() + std::chrono::milliseconds(100);
   const auto first_kind = from.substr(0, from.find('/'));
@@ -66,12 +64,21 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from) {
       return next.empty();
     });
   }
-  return msg::json_object().raw("Defects", msg::json_list(rows)).text("Next", next).take();
+  std::vector<std::string> boot;
+  if (from.empty() && serves_boot_files)
+    for (const auto& [what, remedy] : boot_problems(view))
+      boot.push_back(msg::json_object().text("What", what).text("Remedy", remedy).take());
+  return msg::json_object()
+      .raw("Defects", msg::json_list(rows))
+      .raw("Boot", msg::json_list(boot))
+      .text("Next", next)
+      .take();
 }
 
 boost::asio::awaitable<net::http_response> get_validation(request_context& ctx) {
   const auto view = co_await ctx.view();
-  auto audit = [&] { return audit_page(view, ctx.head().query_value("from").value_or("")); };
+  const bool boots = ctx.shared->node != nullptr && ctx.shared->node->facts().boot_port != 0;
+  auto audit = [&] { return audit_page(view, ctx.head().query_value("from").value_or(""), boots); };
   co_return json_response(co_await ctx.made(std::move(audit)));
 }
 

@@ -76,7 +76,7 @@ std::vector<examined_member> visit_all(context& c) {
   return members;
 }
 
-/// Adds the stored objects that break a newer rule. Earlier releases cannot list them, and only superusers may.
+/// Adds the stored objects that break a newer rule or keep machines from booting. Earlier releases cannot list them, and only superusers may.
 std::vector<finding> with_object_defects(context& c, std::vector<finding> found) {
   constexpr std::size_t most_listed = 200;
   std::vector<finding> defects;
@@ -99,6 +99,8 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
             {"object-invalid", findings::severity::warning, "",
              text(row, "Model") + "/" + text(row, "Key") + ": " + text(row, "Message"),
              "it stays usable, but could not be created like this now: correct it or delete it"});
+      for (const auto& row : json::array_at(page, "Boot"))
+        defects.push_back({"boot-blocked", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
       from = text(page, "Next");
     } while (!from.empty() && defects.size() < most_listed);
     if (!from.empty())

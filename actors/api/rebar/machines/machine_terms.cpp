@@ -89,4 +89,20 @@ std::set<std::string> machines_resembling(const msg::object_view& view, const js
   return keys;
 }
 
+std::map<std::string, std::pair<std::string, std::string>>
+shared_hardware_addresses(const msg::object_view& view, std::size_t most) {
+  auto all = term_range("MAC", "");
+  all.start.pop_back();
+  std::map<std::string, std::pair<std::string, std::string>> out;
+  std::string previous;
+  all.each_key(view, "", [&](std::string_view row) {
+    const auto end = row.find('\0');
+    if (end != 0 && previous.starts_with(row.substr(0, end + 1)))
+      out.try_emplace(std::string(row.substr(0, end)), previous.substr(end + 1), row.substr(end + 1));
+    previous = row;
+    return out.size() < most;
+  });
+  return out;
+}
+
 } // namespace holdfast::api

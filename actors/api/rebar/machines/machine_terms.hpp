@@ -20,4 +20,8 @@ inline constexpr std::array<std::string_view, 2> indexed_machine_fields{"Pool", 
                                                         const json::value& fingerprint,
                                                         const std::set<std::string>& mac_addresses);
 
+/// Up to `most` hardware addresses that several machines have, each with the keys of two of them.
+[[nodiscard]] std::map<std::string, std::pair<std::string, std::string>>
+shared_hardware_addresses(const msg::object_view& view, std::size_t most);
+
 } // namespace holdfast::api

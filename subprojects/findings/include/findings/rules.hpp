@@ -46,6 +46,7 @@ inline constexpr rule rule_table[] = {
     {"job-logs-full"},
     {"keys-full"},
     {"object-invalid"},
+    {"boot-blocked"},
     // A member.
     {"follower-behind", an_election, an_election},
     {"member-stalled", a_moment, an_election},
