@@ -7,7 +7,7 @@ import select
 import sys
 
 import _paths  # noqa: F401
-from boot_tools import MACHINE_FILE, iso_image, key_of, sha256, start_server, tar_image
+from boot_tools import MACHINE_FILE, boot_port, iso_image, key_of, port_option, sha256, start_server, tar_image
 from cluster_tools import Cli, expect, run_tests
 from harness import Workplace, wait_for
 from host_tools import subscribe
@@ -235,9 +235,25 @@ def test_hidden_folder(server, _):
     equal(keys - {"archive.tar"}, {"hidden.iso"})
 
 
+def test_no_room(server, _):
+    def restart(*options):
+        server.node.terminate()
+        server.node.extra = [*port_option(boot_port(server.node)), *options]
+        server.node.start()
+        server.api.close()
+    files = linux("full") | {"packages": content("packages", 3 << 20)}
+    server.upload("isos/full.iso", tar_image(files))
+    restart("--files-limit", "4MiB")
+    env = os_env(server, "full")
+    server.wait_unavailable(env, "--files-limit")
+    restart()
+    server.wait_available(env)
+    expect_files(server, "full", files)
+
+
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
         run_tests((test_formats_and_order, test_checksums, test_checksum_is_never_bypassed, test_requests_wait_for_unpacking,
                    test_unusable_images, test_architectures, test_shared_names, test_install_repositories, test_uploaded_kernel,
-                   test_hidden_folder),
+                   test_hidden_folder, test_no_room),
                   start_server(place), Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

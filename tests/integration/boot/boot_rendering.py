@@ -100,7 +100,7 @@ def test_links(server, _):
 
 
 def entry(server, mac, address=""):
-    """As iPXE asks, with encoded colons."""
+    """The second request of iPXE."""
     return server.text("holdfast.ipxe?" + urllib.parse.urlencode({"mac": mac, "ip": address}))
 
 
@@ -128,6 +128,7 @@ def test_entry_script(server, _):
     server.machine(by_address, HardwareAddrs=[mac(2)], Address="10.2.0.2")
     server.machine(by_address, HardwareAddrs=[], Address="10.2.0.3")
     for given, wanted in (((mac(1), "10.2.0.1"), "mac"), ((mac(10).upper(), "10.2.0.3"), "mac"), ((mac(2), "10.2.0.2"), "address"),
+                          ((mac(1).replace(":", "-"),), "mac"), ((mac(2).replace(":", "-"), "10.2.0.2"), "address"),
                           ((mac(99), "10.2.0.3"), "address"), ((mac(99), "10.2.0.2"), "unknown"), ((mac(99),), "unknown")):
         equal((given, entry(server, *given)), (given, "#!ipxe\n" + wanted))
     expect_exit(entry(server, mac(2), "10.2.0.77"))  # a known machine is not discovered again
