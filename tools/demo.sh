@@ -8,7 +8,7 @@
 # files of all three are equal byte for byte. No root is needed (but for installing packages). Everything lives
 # in a temporary folder and is gone afterwards; --keep leaves the nodes running and says how to talk to them.
 # --vip (root): three nodes and a client in network namespaces; the client writes through the virtual IP meanwhile.
-# --netboot (root): a QEMU guest boots through the virtual IP, before and after the active host loses power.
+# --netboot (root): BIOS and UEFI guests in QEMU boot Debian's installer, before and after the active host loses power.
 # HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 set -euo pipefail
 cd "$(dirname "$0")/.."

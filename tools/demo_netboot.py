@@ -1,97 +1,97 @@
 #!/usr/bin/env python3
-"""Boots a BIOS and a UEFI guest through the virtual IP, before and after a power loss. This is demo.sh --netboot. Needs root.
+"""Boots Debian's installer on BIOS and UEFI guests, before and after the active host loses power. This is demo.sh --netboot. Needs root.
 
     demo_netboot.py [DAEMON CLI]      without arguments, it installs what it needs and builds both
+
+The cluster is set up by the commands of docs/start/first-boot.md. The guests have no disk and no route beyond the demo's namespaces.
 """
-import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
+import time
 from typing import Any
 
 from demo_vip import ROOT, build, say
 
 # isort: split
+from boot_guide import PROOF, Guide
 from cluster_tools import expect
 from harness import wait_for
 from service_site import service_site
 from vip_rig import sh
 
-MACS = {"BIOS": "52:54:00:12:34:56", "UEFI": "52:54:00:12:34:57"}
 FIRMWARE: dict[str, list[str]] = {"BIOS": [], "UEFI": ["-bios", "/usr/share/ovmf/OVMF.fd"]}
-UPLOADS = {"undionly.kpxe": "/usr/lib/ipxe/undionly.kpxe", "ipxe.efi": "/usr/lib/ipxe/ipxe.efi",
-           # Small images in the formats of a Linux kernel and of a UEFI program, which stand in for an installer.
-           "kernel-pcbios": "/usr/lib/ipxe/ipxe.lkrn", "kernel-efi": "/usr/lib/ipxe/snponly.efi"}
-BOOT_SCRIPT = """#!ipxe
-kernel http://${next-server}:8091/files/kernel-${platform}
-echo booting ${platform} with ${ip} from ${dhcp-server} ok
-boot
-"""
-BOOTED = r"(?s)booting (\w+) with (\S+) from (\S+) ok.*iPXE initialising devices"  # the last words come from the started image
-SUBNET = {"Name": "lan", "Subnet": "10.77.0.0/24", "ActiveStart": "10.77.0.100", "ActiveEnd": "10.77.0.150", "ActiveLeaseTime": 3600,
-          "Strategy": "MAC", "Enabled": True}
+INSTALLERS = pathlib.Path("/usr/lib/debian-installer/images")
+GAVE_UP = "No bootable device|BdsDxe: failed to|Kernel panic"
+BOOT_SECONDS = 900  # the processor is emulated, and the host may be busy
 
 
-def show(server: Any, words: str) -> Any:
-    print(f"{server.name}$ holdfast {words}", flush=True)
-    return server.ask(words)
-
-
-def boot_guest(site: Any, firmware: str) -> str:
-    """Returns the address that the guest reports."""
+def run_guest(site: Any, firmware: str, mac: str, until: str) -> str:
+    """Returns the text on the guest's console once it matches `until`."""
     console = site.folder / "guest-console"
     # QEMU's BIOS boots with iPXE in the card's ROM. Without that ROM, UEFI uses its own PXE client, as most servers do.
-    card = f"virtio-net-pci,netdev=lan,mac={MACS[firmware]},bootindex=1" + (",romfile=" if firmware == "UEFI" else "")
-    command = ["nsenter", f"--net=/run/netns/{site.rig.prefix}-sw", "qemu-system-x86_64", "-accel", "tcg", "-m", "256", "-nographic",
-               *FIRMWARE[firmware], "-netdev", "tap,id=lan,ifname=guest,script=no,downscript=no", "-device", card]
+    card = f"virtio-net-pci,netdev=lan,mac={mac},bootindex=1" + (",romfile=" if firmware == "UEFI" else "")
+    command = ["nsenter", f"--net=/run/netns/{site.rig.prefix}-sw", "qemu-system-x86_64", "-accel", "tcg", "-m", "1024", "-nographic",
+               "-no-reboot", *FIRMWARE[firmware], "-netdev", "tap,id=lan,ifname=guest,script=no,downscript=no", "-device", card]
 
     def screen() -> str:
-        return re.sub(r"\x1b(\[[\d;?]*\w|c)", "", console.read_text(errors="replace"))
+        return re.sub(r"\x1b(\[[\d;?]*\w|[()]\w|c)", "", console.read_text(errors="replace"))
 
     with console.open("w") as out, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out) as guest:
         try:
-            wait_for(lambda: guest.poll() is not None or re.search(BOOTED, screen()), 180, f"the {firmware} guest to boot", step=0.2)
+            wait_for(lambda: guest.poll() is not None or re.search(f"{until}|{GAVE_UP}", screen()), BOOT_SECONDS, "the guest", step=0.5)
+            expect(re.search(until, screen()), f"the {firmware} guest did not boot")
+        except AssertionError:
+            print(f"The end of the guest's console:\n{screen()[-3000:]}")
+            raise
         finally:
             guest.kill()
-            for line in re.findall(r"^ *((?:NBP filename|net0: \d+\.|tftp:|http:|booting).*)", screen(), re.MULTILINE):
-                print(f"  {firmware} guest: {line}")
-    booted = re.findall(BOOTED, screen())
-    vip = site.rig.vip
-    expect(booted and booted[0][2] == vip and f"tftp://{vip}/" in screen() and f"http://{vip}:" in screen(), f"no boot through {vip}")
-    expect((booted[0][0] == "efi") == (firmware == "UEFI"), f"the {firmware} guest ran as {booted[0][0]}")
-    return str(booted[0][1])
+    return screen()
+
+
+def install(guide: Any, server: Any, firmware: str, number: int) -> tuple[str, str]:
+    """Adds a machine and boots it until its installer has loaded its preseed file. Returns its MAC and IP address."""
+    name, mac, vip = f"web{number}", f"52:54:00:12:34:{number:02x}", guide.site.rig.vip
+    say(f"{name} boots with {firmware}")
+    guide.run("Add the machine", server, name, mac)
+    uuid = server.ask(f"machines show Name:{name}")["Uuid"]
+    began = time.monotonic()
+    screen = run_guest(guide.site, firmware, mac, PROOF + r"[\da-f-]{36}")
+    for line in re.findall(rf"(?:NBP filename|net0: \d+\.|^tftp:|^http:).*|{PROOF}[\da-f-]{{36}}", screen, re.MULTILINE):
+        print(f"  {name}: {line}")
+    print(f"  after {time.monotonic() - began:.0f} s")
+    expect(PROOF + uuid in screen, f"{name} loaded the preseed file of another machine")
+    expect(set(re.findall(r"^http://([^:/]+)", screen, re.MULTILINE)) == {vip}, f"{name} did not boot through {vip}")
+    expect(("EFI stub:" in screen) == (firmware == "UEFI"), f"{name} did not start its kernel with {firmware}")
+    return mac, re.findall(r"net0: ([\d.]+)/", screen)[-1]
 
 
 def main(daemon: str, cli: str) -> None:
+    installer = max(INSTALLERS.glob("*/amd64/text/debian-installer/amd64"), default=None)
+    if not installer:
+        sys.exit("demo_netboot.py: Debian's netboot installer is missing; run ./tools/deps.sh netboot")
     say("Three servers in network namespaces form a cluster")
     with service_site(daemon, cli, default_timings=True) as site:
         sh(f"ip -n {site.rig.prefix}-sw tuntap add guest mode tap && ip -n {site.rig.prefix}-sw link set guest master brC up")
-        first = site.servers[0]
-        show(first, f"subnets create '{json.dumps(SUBNET)}'")
-        show(first, f"files upload {first.put_file('boot.ipxe', BOOT_SCRIPT)} as boot.ipxe")
-        for name, path in UPLOADS.items():
-            show(first, f"files upload {path} as {name}")
-        say("Each runs the shipped services dhcp (dnsmasq) and http (nginx)")
-        for server in site.servers:
-            server.enable_example("dhcp")
-            server.enable_example("http")
-        wait_for(lambda: sum(one["State"] == "running" for one in first.ask("services")) == 4, 30, "the services", step=0.3)
-        print(show(first, "services -F table"))
-        say("Two guests without disks boot")
-        addresses = {firmware: boot_guest(site, firmware) for firmware in FIRMWARE}
-        print(show(first, "leases list -F table -J Addr,Token,ExpireTime"))
+        say("They follow docs/start/first-boot.md; the demo stands in for apt and systemd")
+        guide = Guide(site, installer, echo=True)
+        guide.set_up()
         active = site.holder()
-        say(f"{active.name} is active and loses power; the guests boot again")
+        before = dict([install(guide, active, "BIOS", 1), install(guide, active, "UEFI", 2)])
+        active = site.holder()
+        say(f"{active.name} is active and loses power")
         active.power_off()
         successor = site.holder(other_than=active)
         successor.wait_service("dhcp", State="running")
-        # dnsmasq derives addresses from the MAC, so an equal address alone would not prove that the lease was replicated.
         leases = (successor.system / "run/holdfast-run/dhcp/leases").read_text()
-        for firmware, address in addresses.items():
-            expect(f"{MACS[firmware]} {address} " in leases, "the successor lacks a lease")
-            expect(boot_guest(site, firmware) == address, f"the {firmware} guest got another address")
-        say(f"{successor.name} served the same leases, {' and '.join(addresses.values())}")
+        expect(all(f"{mac} {address} " in leases for mac, address in before.items()), f"the successor lacks a lease of {before}")
+        print(f"{successor.name} took over, with the leases of {' and '.join(before.values())}")
+        after = dict([install(guide, successor, "BIOS", 3), install(guide, successor, "UEFI", 4)])
+        expect(len({*before.values(), *after.values()}) == 4, f"two guests got one address: {before}, {after}")
+        say("Four installers loaded their own preseed files, two of them after the power loss")
+        print(successor.ask("leases list -F table -J Addr,Token,ExpireTime"))
 
 
 if __name__ == "__main__":

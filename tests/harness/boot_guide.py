@@ -46,7 +46,7 @@ class Guide:
 
     def show(self, server, commands):
         if self.echo:
-            print(re.sub(r"^(?=[a-z]+ )", f"{server.name}$ ", commands.rstrip(), flags=re.M), flush=True)
+            print(re.sub(r"^(?=[a-z-]+ )", f"{server.name}$ ", commands.rstrip(), flags=re.M), flush=True)
 
     def shell(self, server, commands):
         *prefix, cli = server.command()

@@ -49,7 +49,9 @@ def boot_script(site, mac):
     entry = download(url).decode()
     chain = re.search(r"^chain (?:--\S+ )*(\S+)", entry, re.M)
     expect(entry.startswith("#!ipxe\n") and chain, entry)
-    target = re.sub(r"\$\{(?:\w+/)?(mac|ip)(?::\w+)?\}", lambda found: mac if found[1] == "mac" else given["ip"], chain[1])
+    settings = {"mac": mac, "mac:hexhyp": mac.replace(":", "-"), "ip": given["ip"]}
+    target = re.sub(r"\$\{(?:\w+/)?(.*?)\}", lambda found: settings[found[1]], chain[1])
+    expect(target.startswith("http://") or ":" not in target, f"Debian 12's iPXE takes all before the first colon for a scheme: {target}")
     script = download(urllib.parse.urljoin(url, target)).decode()
     expect(script.startswith("#!ipxe\n"), script)
     return script
