@@ -4,6 +4,7 @@
 """
 import sys
 import threading
+import time
 
 import _paths  # noqa: F401
 from boot_tools import MACHINE_FILE, Server, boot_cluster, boot_port, entries, iso_image, key_of, port_option, sha256, tar_image
@@ -13,7 +14,7 @@ from harness import Workplace, wait_for
 from input_tools import equal
 from pair_tools import by_commands, options, start_pair, wait_whole
 from recovery_tools import blob_of, content
-from timing import sized
+from timing import figure, sized
 
 
 def servers_of(cluster):
@@ -40,6 +41,16 @@ def test_every_member(cluster):
         rendered, token = server.text(path).split()
         equal(rendered, url)
         writer.with_token(token).call("GET", key_of(machine))
+
+
+def test_tiny_archive(cluster):
+    """It travels in the log, so no member has it as a file at first."""
+    active, *others = servers_of(cluster)
+    began = time.monotonic()
+    others[0].upload("isos/tiny.tar", tar_image({"vmlinuz": b"tiny"}))
+    active.bootenv(OS={"Name": "tiny", "IsoFile": "tiny.tar"}, Kernel="vmlinuz")
+    equal([server.fetch("tiny/vmlinuz") for server in others], [b"tiny"] * len(others))
+    figure("until a tiny ISO is served by all members", time.monotonic() - began, at_most=10)
 
 
 def test_changes_show_at_once(cluster):
@@ -210,8 +221,9 @@ def test_pair(cluster):
 
 
 if __name__ == "__main__":
-    tests = select_tests((test_every_member, test_changes_show_at_once, test_unknown_bootenv_changes, test_paths_move_under_load,
-                          test_actor_is_suspended_and_crashes, test_failover_while_unpacking, test_loss_of_quorum, test_pair), sys.argv[2:])
+    tests = select_tests((test_every_member, test_tiny_archive, test_changes_show_at_once, test_unknown_bootenv_changes,
+                          test_paths_move_under_load, test_actor_is_suspended_and_crashes, test_failover_while_unpacking,
+                          test_loss_of_quorum, test_pair), sys.argv[2:])
     with Workplace(sys.argv[1]) as place:
         members = boot_cluster(place)
         members.enroll(members.add_node().start(), Observer=True)

@@ -1,15 +1,16 @@
-"""--boot-port: off by default, its variable, ports that cannot be used, and where the port is reported.
+"""--boot-port: off by default, its variable, ports that cannot be used, where the port is reported, and what doctor finds.
 
     boot_options.py DAEMON CLI [TEST...]
 """
+import json
 import pathlib
 import socket
 import sys
 
 import _paths  # noqa: F401
-from boot_tools import BootClient, Server, key_of, port_option, start_server
+from boot_tools import BootClient, Server, key_of, port_option, start_server, tar_image
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect
+from cluster_tools import Cli, expect
 from harness import free_port, wait_for
 from host_tools import wait_finding
 from input_tools import contains, equal
@@ -118,6 +119,37 @@ def test_members_that_differ(place, cli):
     equal(server.text(server.machine_file("rendered")[1]), "rendered")
 
 
+def test_doctor(place, cli):
+    server, command = start_server(place), Cli(cli, place.path / "home")
+
+    def expect_blocked(*parts):
+        """One finding for each part."""
+        report = json.loads(command.run(server.node, "ha", "doctor")[1])
+        found = [one["What"] for one in report["Findings"] if one["Rule"] == "boot-blocked"]
+        expect(len(found) == len(parts) and all(any(part in text for text in found) for part in parts), f"{found}, expected {parts}")
+    for name in ("first", "second"):
+        server.upload(f"isos/{name}.tar", tar_image({name: b"kernel"}))
+    server.bootenv(name="lacking", Kernel="absent")
+    server.bootenv(name="first", OS={"Name": "common", "IsoFile": "first.tar"}, Kernel="first")
+    machine = server.machine("first", Name="twin-one")
+    expect_blocked()  # no machine uses the bootenv that lacks its kernel
+
+    server.call("POST", "prefs", {"unknownBootEnv": "lacking"})
+    twin = server.machine("local", Name="twin-two", HardwareAddrs=machine["HardwareAddrs"])
+    arm = {"arm64": {"IsoFile": "first.tar", "Sha256": "0" * 64}}
+    server.bootenv(name="second", OS={"Name": "common", "IsoFile": "second.tar", "SupportedArchitectures": arm}, Kernel="second")
+    equal(server.fetch("common/second"), b"kernel")
+    expect_blocked("lacking is made for known machines", "unknown machines is not available", machine["HardwareAddrs"][0], "0" * 64,
+                   "first and second have different ISOs")
+
+    server.call("POST", "prefs", {"unknownBootEnv": "ignore"})
+    for path in (key_of(twin), "bootenvs/second", "isos/first.tar"):
+        server.call("DELETE", path)
+    expect_blocked("1 machine(s) is not available")
+    server.call("DELETE", key_of(machine))
+    expect_blocked()
+
+
 if __name__ == "__main__":
     run_apart((test_off_by_default, test_port_is_reported, test_api_port_redirects, test_variable, test_unusable_ports,
-               test_members_that_differ), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])
+               test_members_that_differ, test_doctor), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])
