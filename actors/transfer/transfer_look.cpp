@@ -79,7 +79,11 @@ awaitable<void> transfer::look() {
   auto small = in_the_log(*facts_.view, table_.missing(bodies_a_turn));
   co_await keep_small_bodies(facts_.view, std::move(small));
   table_.count(facts_.status.own);
-  for (const auto& id : std::exchange(facts_.moved, {})) {
+  // An archive may hold the same content thousands of times, and each would list all of its names.
+  auto moved = std::exchange(facts_.moved, {});
+  std::ranges::sort(moved);
+  moved.erase(std::ranges::unique(moved).begin(), moved.end());
+  for (const auto& id : moved) {
     for (auto& name : table_.names_of(id))
       changed_.push_back(std::move(name));
   }
