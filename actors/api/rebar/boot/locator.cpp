@@ -30,14 +30,17 @@ std::vector<std::string> hardware_addresses(const msg::object_view& view, std::s
   return out;
 }
 
+std::optional<msg::file_record> find_needed(const msg::object_view& view, const needed_file& file) {
+  return find_file(view, msg::public_name(file.prefix), file.path);
+}
+
 /// `inner` begins with a slash.
 std::optional<msg::file_record> find_uploaded(const msg::object_view& view, const boot_image& image,
                                               std::string_view inner) {
   for (const auto& file : image.files) {
     if (file.size() > msg::longest_file_path || rendering::clean_path("/" + file) != inner)
       continue;
-    const auto uploaded = uploaded_file(file);
-    return find_file(view, msg::public_name(uploaded.prefix), uploaded.path);
+    return find_needed(view, uploaded_file(file));
   }
   return std::nullopt;
 }
@@ -64,9 +67,14 @@ void boot_locator::advance(const msg::view_ptr& view) {
       view_.get(), "bootenvs", [&changed](std::string_view, const auto*, const auto*) { changed = true; });
   if (changed) {
     images_.clear();
+    outside_roots_.clear();
     view->scan("bootenvs", "", [this](std::string_view, const msg::object_ref& stored) {
-      for (const auto& image : images_of(projection({"Name", "OS", "Kernel", "Initrds"}).parse(*stored)))
+      for (const auto& image : images_of(projection({"Name", "OS", "Kernel", "Initrds"}).parse(*stored))) {
         images_.emplace(image.root, image);
+        for (const auto& file : image.files)
+          if (file.starts_with("../") && image.root.size() + file.size() < msg::longest_file_path)
+            outside_roots_.try_emplace(rendering::clean_path(image.root + "/" + file), uploaded_file(file));
+      }
       return true;
     });
   }
@@ -138,6 +146,9 @@ boot_location boot_locator::in_images(const std::string& path, std::string& defe
     if (found)
       return found->first;
   }
+  if (const auto outside = outside_roots_.find(path); outside != outside_roots_.end())
+    if (const auto file = find_needed(*view_, outside->second))
+      return *file;
   return {};
 }
 

@@ -49,6 +49,7 @@ private:
   msg::view_ptr view_;
   path_index paths_;
   std::multimap<std::string, boot_image, std::less<>> images_; ///< by root
+  std::map<std::string, needed_file> outside_roots_; ///< kernels and initrds such as ../wimboot, by path
 };
 
 } // namespace holdfast::api

@@ -52,10 +52,6 @@ private:
       return false;
     const std::array now{view.last_change("bootenvs"), view.last_change(msg::isos_prefix),
                          view.last_change(unpacked_prefix)};
-    if (now[1] != surveyed_[1]) // deleting an ISO may have made room
-      for (auto& [digest, state] : attempts_)
-        if (state.next != runtime::clock::time_point::max())
-          state.next = std::min(state.next, runtime::clock::now() + std::chrono::seconds(5));
     const auto due = [](const auto& row) { return row.second.next <= runtime::clock::now(); };
     return std::exchange(surveyed_, now) != now || std::ranges::any_of(attempts_, due);
   }
@@ -137,9 +133,9 @@ private:
     }
     for (const auto& commit : commits)
       co_await publish(commit);
-    const auto error =
-        lacks_space ? std::string("there is no room for its contents. Delete files, or raise --files-limit")
-                    : why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
+    const auto error = lacks_space ? std::string("there is no room for its contents. Raise --files-limit, or "
+                                                 "delete files and wait up to 15 minutes")
+                                   : why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
     std::function<msg::transaction(const msg::view_ptr&)> plan = [&](const msg::view_ptr& view) {
       return plan_unpack_outcome(view, iso.content, commits, error);
     };
