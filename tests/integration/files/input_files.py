@@ -148,6 +148,23 @@ def test_exact_archives(place):
         equal(extracted(), wanted)
 
 
+def test_equal_files_are_unpacked_again(place):
+    """Each of n equal files once listed all n names on the request loop. The peak of memory shows that without a clock."""
+    node = place.node().start()
+    client = node.client()
+
+    def peak_kib():
+        with open(f"/proc/{node.process.pid}/status") as status:
+            return next(int(line.split()[1]) for line in status if line.startswith("VmHWM"))
+
+    peaks = []
+    for last in ("first", "second"):
+        client.call("POST", "files/archive?explode=true", tar_of(*((f"f{n}", b"") for n in range(1500)), (last, b"x")), RAW)
+        wait_for((node.root / "tftpboot/files" / last).exists, 30, f"the file {last}")
+        peaks.append(peak_kib())
+    equal(max(peaks[1] - peaks[0], 100_000), 100_000)
+
+
 def flipped(data, at):
     out = bytearray(data)
     out[at] ^= 1
@@ -173,5 +190,5 @@ def test_refused_archives(place):
 
 
 if __name__ == "__main__":
-    run_apart((test_forms, test_conditions, test_resumed_uploads, test_exact_archives, test_refused_archives), sys.argv[1],
-              chosen=sys.argv[2:])
+    run_apart((test_forms, test_conditions, test_resumed_uploads, test_exact_archives, test_refused_archives,
+               test_equal_files_are_unpacked_again), sys.argv[1], chosen=sys.argv[2:])
