@@ -63,10 +63,13 @@ void compare_options(const std::vector<examined_member>& members, std::vector<fi
       options[setting.option][setting.value].insert(member.id);
   }
   for (const auto& [option, seen] : options) {
+    const std::string effect = option == "--boot-port"
+                                   ? "boot files name each member's own port, and only an active member with "
+                                     "one unpacks ISOs"
+                                   : "the active member's value applies";
     if (seen.size() > 1)
       out.push_back({"settings-mixed", severity::warning, "", option + " is " + list_values(seen),
-                     "the active member's value applies, so set the same one on all members and restart "
-                     "those that you change"});
+                     effect + ", so set the same one on all members and restart those that you change"});
   }
 }
 
