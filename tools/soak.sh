@@ -25,7 +25,7 @@ pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
 services        40  306 faults around a fenced service, and the examples under systemd
 partial         45  every actor and resource fails on one, two and all members
-netboot         10  BIOS and UEFI guests boot the Debian installer before and after a failover
+netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
 presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
