@@ -168,6 +168,26 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
   }
 }
 
+// The pool starts its next piece of work from the loop, whose turns are long during many downloads. So cheap work
+// is done on the lookup thread, which takes one piece after another by itself.
+runtime::task boot_server::run_metered(exchange_ptr exchange, std::function<void()> work) {
+  auto attempt = [&work] {
+    try {
+      const msg::work_meter meter(std::chrono::microseconds(4 * msg::limit("loop-work")));
+      work();
+      return true;
+    } catch (const msg::work_exceeded&) {
+      return false;
+    }
+  };
+  const bool done = co_await runtime::offload(lookup_thread_.get_executor(), attempt);
+  if (done)
+    co_return;
+  std::chrono::nanoseconds spent{};
+  const auto client = net::address_owner(net::without_port(exchange->head().peer));
+  co_await workers_.run(client, exchange, spent, std::move(work));
+}
+
 boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchange_ptr exchange,
                                                                           std::string path, lookup find) {
   for (std::size_t links = 0; links <= most_boot_links; ++links) {
@@ -189,9 +209,7 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchan
                                    .subject = {"bootenvs", source->boot_env}};
     rendering::boot_file file;
     std::function<void()> render = [&] { file = rendering::render_boot_file(asked, source->entry); };
-    std::chrono::nanoseconds spent{};
-    const auto client = net::address_owner(net::without_port(exchange->head().peer));
-    co_await workers_.run(client, exchange, spent, std::move(render));
+    co_await run_metered(exchange, std::move(render));
     if (file.path != source->path)
       co_return std::monostate();
     if (file.link.empty())

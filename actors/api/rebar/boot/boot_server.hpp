@@ -1,5 +1,5 @@
 // Answers the requests of the boot port, for one life of the actor `boot`. Paths are looked up on a thread of its
-// own, and templates are rendered on workers. Event loop only.
+// own, and costly templates are rendered on workers. Event loop only.
 #pragma once
 
 #include "actors/api/files/download_rules.hpp"
@@ -54,6 +54,8 @@ private:
   boost::asio::awaitable<msg::view_ptr> current_view(const net::http_exchange& exchange);
   /// Waits while an ISO is pending, so it never returns that. Without `find`, it looks up `path`.
   boost::asio::awaitable<located> locate(exchange_ptr exchange, std::string path, lookup find);
+  /// `work` may be interrupted and begun again.
+  runtime::task run_metered(exchange_ptr exchange, std::function<void()> work);
   /// Renders templates and follows links.
   boost::asio::awaitable<boot_content> content_of(exchange_ptr exchange, std::string path, lookup find);
   boost::asio::awaitable<boot_content> entry_script(exchange_ptr exchange);
