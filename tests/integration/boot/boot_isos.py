@@ -208,6 +208,9 @@ def test_uploaded_kernel(server, _):
     equal(server.errors("bootenvs/" + env), "")
     expect_boots(server, server.machine(env), files)
     server.refuses("plain/plain/other", 404)
+    server.upload("files/wimboot", b"outside")
+    expect_boots(server, server.machine(server.bootenv({MACHINE_FILE: URLS}, "windows", Kernel="../wimboot", Initrds=["plain/initrd"])),
+                 {"wimboot": b"outside", "plain/initrd": files["plain/initrd"]})
 
 
 def test_hidden_folder(server, _):
