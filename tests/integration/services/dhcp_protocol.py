@@ -305,7 +305,7 @@ def chain_to_boot_port(lab):
     loaders, port = ["undionly.kpxe", "ipxe.efi", "ipxe.efi"], f"http://{lab.vip}:8091"
     equal(lab.files(LAN, 1), [*loaders, f"{port}/holdfast.ipxe", ""])
     equal(lab.files(VLAN, 1), ["ipxe.pxe", "ipxe.efi", "ipxe.efi", f"{port}/default.ipxe", "ipxe.efi"])
-    equal(lab.files(LAN, 2)[:4], [*loaders, f"{port}/default.ipxe"])
+    equal(lab.files(LAN, 2), [*loaders, f"{port}/default.ipxe", ""])  # Debian's installer would take the URL for a preseed file
     equal(lab.files(LAN, 3)[:4], [*loaders, "files/own.ipxe"])
     equal([lab.offer(network, 1, BIOS)["next"] for network in (LAN, VLAN)], [lab.vip] * 2)
     for network in (LAN, VLAN):

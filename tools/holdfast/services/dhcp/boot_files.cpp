@@ -88,12 +88,18 @@ boot_choice choose_boot_files(const std::string& stored, const std::map<std::str
   if (stored.find("{{") != std::string::npos)
     return choice_of_template(stored);
   boot_choice out;
-  if (!stored.empty())
+  const bool is_script = stored.substr(0, stored.find('?')).ends_with(".ipxe");
+  const bool is_url =
+      stored.find("://") != std::string::npos || stored == entry_script || stored == rebar_entry_script;
+  // Debian's installer would load the URL of a script as its preseed file.
+  if (is_script && is_url && defaults.size() > defaults.count("ipxe"))
+    out.rules.push_back({fmt::format("tag:{},", ipxe_tag(out)), stored});
+  else if (!stored.empty())
     out.rules.push_back({"", stored});
   else if (const auto script = defaults.find("ipxe"); script != defaults.end())
     out.rules.push_back({fmt::format("tag:{},", ipxe_tag(out)), script->second});
   // Firmware cannot run an iPXE script, so it loads iPXE first. iPXE then asks again, and must not be given itself.
-  if (stored.empty() || stored.substr(0, stored.find('?')).ends_with(".ipxe")) {
+  if (stored.empty() || is_script) {
     for (const auto& [firmware, type] : firmware_types) {
       if (const auto loader = defaults.find(firmware); loader != defaults.end())
         out.rules.push_back(
