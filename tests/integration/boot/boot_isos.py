@@ -165,6 +165,10 @@ def test_shared_names(server, _):
     server.bootenv(name="common-install", OS={"Name": "common", "IsoFile": "new.tar"}, Kernel="new/vmlinuz")
     for folder, files in (("common", old | new), ("alias", old), ("common/install", new)):
         expect_files(server, folder, files)
+    server.upload("isos/rival.tar", tar_image({"old/vmlinuz": b"rival"}))
+    server.bootenv(name="rival", OS={"Name": "common", "IsoFile": "rival.tar"}, Kernel="old/vmlinuz")
+    server.refuses("common/old/vmlinuz", 409, "old and rival")
+    server.call("DELETE", "bootenvs/rival")
     server.call("DELETE", "bootenvs/old")
     server.refuses("common/old/vmlinuz", 404)
     server.call("DELETE", "isos/new.tar")
