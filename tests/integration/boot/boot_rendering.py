@@ -150,6 +150,7 @@ def test_entry_script_errors(server, _):
     server.upload("files/other.ipxe", b"#!ipxe\nshell")
     for mac, address in (("files/other", "files/other"), ("x\nshell", "\nshell")):
         expect(b"\nshell" not in server.request("holdfast.ipxe?" + urllib.parse.urlencode({"mac": mac, "ip": address}))[2], mac)
+    server.refuses("holdfast.ipxe?mac=", 400)  # the entry script would chain to itself without end
 
 
 def test_secure_values(server, cli):

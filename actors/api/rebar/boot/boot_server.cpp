@@ -225,9 +225,10 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::entry_script(exch
   const auto& head = exchange->head();
   const auto mac = normal_hardware_address(head.query_value("mac").value_or(""));
   const std::string ip(head.query_value("ip").value_or(""));
-  if (mac.empty())
+  if (!head.query_value("mac"))
     co_return std::string(entry_chain);
-  if (mac.find_first_not_of("0123456789abcdef:") != std::string::npos || (!ip.empty() && !net::is_ip(ip)))
+  if (mac.empty() || mac.find_first_not_of("0123456789abcdef:") != std::string::npos ||
+      (!ip.empty() && !net::is_ip(ip)))
     refuse_boot_request(http_status::bad_request, "mac must be a hardware address, and ip an IP address");
   lookup find = [this, &mac, &ip](const msg::view_ptr& view) { return locator().script_for(view, mac, ip); };
   try {
