@@ -5,6 +5,8 @@ endforeach
 test('stored objects that break newer rules', python, args: [files('newer_rules.py'), holdfastd_exe, holdfast_exe],
   suite: 'integration', timeout: 150)
 test('templates stored without parsing', python, args: [files('old_templates.py'), holdfastd_exe], suite: 'integration', timeout: 150)
+test('bootenvs stored without reading their ISOs', python, args: [files('old_bootenvs.py'), holdfastd_exe], suite: 'integration',
+  timeout: 150)
 
 # Soak only: the first test that needs an earlier release builds it.
 foreach t : [
