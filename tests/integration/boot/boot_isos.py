@@ -217,6 +217,19 @@ def test_uploaded_kernel(server, _):
                  {"wimboot": b"outside", "plain/initrd": files["plain/initrd"]})
 
 
+def test_left_out_entries(server, _):
+    """These names fit into an archive, but not below the folder of unpacked ISOs."""
+    names = ["/".join(["d" * 200] * 4) + "/" + "f" * 150, "d/" * 59 + "deep"]
+    server.upload("isos/partial.iso", tar_image(linux("partial") | dict.fromkeys(names, b"x")))
+    os_env(server, "partial")
+    expect_files(server, "partial", linux("partial"))
+
+    def reported():
+        return [line for line in server.node.log_path.read_text().splitlines() if "iso_entry_left_out" in line and "partial.iso" in line]
+    wait_for(lambda: len(reported()) == len(names), 20, "a warning for each entry")
+    expect(all(name in "".join(reported()) for name in names), reported())
+
+
 def test_hidden_folder(server, _):
     image = tar_image(linux("hidden"))
     events = subscribe(server.node, "isos,files.*.*")
@@ -262,5 +275,5 @@ if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
         run_tests((test_formats_and_order, test_checksums, test_checksum_is_never_bypassed, test_requests_wait_for_unpacking,
                    test_unusable_images, test_architectures, test_shared_names, test_install_repositories, test_uploaded_kernel,
-                   test_hidden_folder, test_no_room),
+                   test_left_out_entries, test_hidden_folder, test_no_room),
                   start_server(place), Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

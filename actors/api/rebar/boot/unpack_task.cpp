@@ -12,6 +12,19 @@
 namespace holdfast::api {
 namespace {
 
+/// An installer may miss what was left out, so the log names the first few and their causes.
+void log_unpacked(const std::string& name, const msg::blob& iso, const msg::unpacked& content) {
+  constexpr std::size_t most_named = 5;
+  const auto directory = unpacked_directory_of(to_string(iso.id));
+  auto left_out = content.warnings;
+  for (const auto& file : content.files)
+    if (!file.path.ends_with('/') && !msg::path_defect(directory + file.path).empty())
+      left_out.push_back(file.path + " was left out: its path is too long or too deep");
+  msg::log_line("iso_unpacked").with("iso", name).with("left_out", left_out.size()).info();
+  for (std::size_t at = 0; at < std::min(left_out.size(), most_named); ++at)
+    msg::log_line("iso_entry_left_out").with("iso", name).with("reason", left_out[at]).warn();
+}
+
 class iso_unpacker {
 public:
   explicit iso_unpacker(std::shared_ptr<active_term> term) : term_(std::move(term)), shared_(term_->shared) {}
@@ -145,7 +158,7 @@ private:
     if (why)
       msg::log_line("iso_refused").with("iso", name).with("reason", error).warn();
     else
-      msg::log_line("iso_unpacked").with("iso", name).with("left_out", content->warnings.size()).info();
+      log_unpacked(name, iso.content, *content);
   }
 
   runtime::task publish(const file_commit& commit) {
