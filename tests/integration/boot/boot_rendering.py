@@ -88,13 +88,15 @@ def test_failing_templates(server, _):
 def test_links(server, _):
     server.upload("files/loader.efi", b"0123456789")
     links = {"stored": "files/loader.efi", "absolute": "/files/loader.efi", "rendered": MACHINE_FILE, "dangling": "files/absent",
-             "loop": "{{.Machine.Path}}/loop", "outside": "files/../../ha-state.json", "private": ".holdfast/blobs", "api": "api/v3/info"}
+             "loop": "{{.Machine.Path}}/loop", "outside": "files/../../ha-state.json", "private": ".holdfast/blobs", "api": "api/v3/info",
+             "url": "http://127.0.0.1:1/loader.efi"}
     env = server.bootenv({MACHINE_FILE: "target"} | {"{{.Machine.Path}}/" + name: {"Link": link} for name, link in links.items()})
     base = key_of(server.machine(env))
     equal([server.text(f"{base}/{name}") for name in ("stored", "absolute", "rendered")], ["0123456789", "0123456789", "target"])
     equal(server.request(base + "/stored", headers={"Range": "bytes=3-4"})[::2], (206, b"34"))
     for name in ("dangling", "loop", "outside", "private", "api"):
         contains((404, 422), server.status(f"{base}/{name}"))
+    server.refuses(base + "/url", 422, "its Link is a URL")
     server.serve_unknown({"loader.efi": {"Link": "files/loader.efi"}})
     equal(server.text("loader.efi"), "0123456789")
 

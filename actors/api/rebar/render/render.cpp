@@ -285,8 +285,12 @@ boot_file render_boot_file(const request& asked, boot_entry which) {
   return reporting(scope, "template " + name + " of " + label_of(asked.subject), [&]() -> boot_file {
     scope.mac_index = which.mac_index;
     render_path(scope, entry.fields);
-    if (const auto link = entry.text_at("Link"); !link.empty())
-      return {scope.path, {}, clean_path("/" + render_source(scope, name + " (Link)", link))};
+    if (const auto link = entry.text_at("Link"); !link.empty()) {
+      const auto target = render_source(scope, name + " (Link)", link);
+      if (target.find("://") != std::string::npos)
+        throw gt::error("its Link is a URL; upload that file, and link to files/NAME");
+      return {scope.path, {}, clean_path("/" + target)};
+    }
     const auto id = entry.text_at("ID");
     return {scope.path, render_source(scope, id.empty() ? name : id, entry.source), {}};
   });
