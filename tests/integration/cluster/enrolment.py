@@ -118,7 +118,7 @@ def candidate(cluster, node, introduction, **record):
     body["Record"] = {"ConsensusID": own_id(node), "RaftID": own_id(node), "Incarnation": 1, "DrpID": "server-x",
                       "ConsensusAddr": cluster.consensus_addr(node), "ApiUrl": url_of(node), "ApiFingerprint": "",
                       "VirtInterface": "", "VirtInterfaceScript": "", "Observer": False, "Version": "0.1.0",
-                      "OS": "linux", "Arch": own_arch(cluster), "Joined": 0, "Format": 3, **record}
+                      "OS": "linux", "Arch": own_arch(cluster), "Joined": 0, "Format": 4, **record}
     return body
 
 
@@ -140,6 +140,7 @@ def test_unfit_candidates(cluster, target):
     for record, texts in [
             ({"Protocol": 99, "Version": "9.9.9"}, ("member protocol 99", "install the cluster's version")),
             ({"Format": 1}, ("reads format 1", "install version")),
+            ({"Format": 3}, ("reads format 3", "install version")),
             ({"OS": "windows"}, ("same operating system and architecture",)),
             ({"Arch": "sparc"}, ("same operating system and architecture",)),
             ({"DrpID": "server-1"}, ("server-1", "its own --drp-id")),

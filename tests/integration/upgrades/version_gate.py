@@ -13,7 +13,7 @@ from harness import Workplace, wait_for
 from mixed_versions import Mixed, last_release
 
 DAMAGED = 71
-FORMAT = 3
+FORMAT = 4
 
 
 def finish(node):

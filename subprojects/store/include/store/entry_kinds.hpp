@@ -38,7 +38,8 @@ enum class entry_kind : std::uint8_t {
 ///   1  of release 0.1.0
 ///   2  secrets are sealed, and a member is known by its own key (store/trust_rules.hpp)
 ///   3  join tokens, advertised and changing addresses, several virtual IPs, priorities, keys
-inline constexpr std::uint32_t newest_format = 3;
+///   4  the etcd keyspace
+inline constexpr std::uint32_t newest_format = 4;
 inline constexpr std::uint32_t setup_format = 3;
 /// A pair uses nothing of later formats, so its standby may run release 0.2.0.
 inline constexpr std::uint32_t pair_format = 2;
