@@ -3,6 +3,8 @@ chaos_pure_lib = static_library('holdfast_chaos_pure',
   'workload/added.cpp', 'checks/files.cpp', 'cluster/frame_rule.cpp', 'checks/health.cpp', 'checks/holders.cpp', 'cluster/json_edit.cpp', 'checks/judge.cpp', 'checks/leader_log.cpp', 'faults/link_actions.cpp', 'checks/linearizability.cpp', 'client/outcome.cpp', 'scenario/plan.cpp', 'report/report_html.cpp', 'report/report_json.cpp',
   'report/report_text.cpp', 'scenario/scenario_lexer.cpp', 'scenario/scenario_parser.cpp', 'scenario/scenario_words.cpp', 'checks/secrets.cpp', 'checks/status_report.cpp', 'workload/timeline.cpp', 'workload/writers.cpp',
   'checks/administration.cpp', 'simulation/unsynced_writes.cpp',
+  'checks/etcd_leases.cpp', 'checks/etcd_model.cpp', 'checks/etcd_serializability.cpp', 'checks/etcd_watches.cpp',
+  'client/etcd_json.cpp', 'workload/etcd_requests.cpp',
   include_directories: root_inc, dependencies: util_dep)
 chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
@@ -13,7 +15,7 @@ chaos_exe = executable('holdfast-chaos',
   'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp',
   'runner.cpp', 'workload/file_clients.cpp', 'workload/key_registers.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
   'simulation/fingerprint.cpp', 'simulation/sandbox.cpp', 'simulation/scheduler.cpp', 'workload/admin_commands.cpp',
-  'workload/administrators.cpp', 'checks/logged_terms.cpp',
+  'workload/administrators.cpp', 'checks/logged_terms.cpp', 'client/etcd_gateway.cpp', 'workload/etcd_clients.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')

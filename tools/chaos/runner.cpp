@@ -6,6 +6,7 @@
 #include "tools/chaos/faults/nemesis.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 #include "tools/chaos/workload/administrators.hpp"
+#include "tools/chaos/workload/etcd_clients.hpp"
 #include "tools/chaos/workload/file_clients.hpp"
 #include "tools/chaos/workload/samplers.hpp"
 #include "tools/chaos/workload/status_sampler.hpp"
@@ -60,6 +61,7 @@ public:
         cluster_(io.get_executor(), config_of(what, options)), nemesis_(cluster_, options.seed),
         workload_(cluster_, what, out.record, options.seed),
         file_clients_(cluster_, what, out.record, options.seed),
+        etcd_clients_(io.get_executor(), cluster_, what, out.record, options.seed, [this](const tick& one) { workload_.note(one); }),
         samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }),
         status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder),
         admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }) {}
@@ -69,6 +71,7 @@ public:
     co_await cluster_.form();
     first_active_ = co_await workload_.prepare();
     co_await file_clients_.prepare();
+    co_await etcd_clients_.start();
     say("the cluster of " + std::to_string(what_.cluster.members) + " is formed");
     out_.record.load_from = now_ns();
     samplers_.start(io_.get_executor());
@@ -94,13 +97,14 @@ public:
       troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
+    co_await etcd_clients_.finish(30s);
     co_await settle();
     co_await samplers_.stop();
     troubles_.insert(troubles_.end(), samplers_.failures().begin(), samplers_.failures().end());
     out_.record.true_clocks = !moves_clocks(what_);
     note_errors();
     read_terms(cluster_, first_active_, out_.record);
-    for (const auto& failure : {workload_.failure(), file_clients_.failure()}) {
+    for (const auto& failure : {workload_.failure(), file_clients_.failure(), etcd_clients_.failure()}) {
       if (!failure.empty())
         troubles_.push_back("a client failed: " + failure);
     }
@@ -415,6 +419,7 @@ private:
   nemesis nemesis_;
   workload workload_;
   file_clients file_clients_;
+  etcd_clients etcd_clients_;
   samplers samplers_;
   status_sampler status_;
   administrators admins_;

@@ -1,5 +1,6 @@
 #include "tools/chaos/checks/judge.hpp"
 
+#include "tools/chaos/checks/etcd_checks.hpp"
 #include "tools/chaos/checks/linearizability.hpp"
 #include "tools/chaos/checks/secrets.hpp"
 #include "tools/chaos/client/api_password.hpp"
@@ -179,6 +180,19 @@ void judge_uploads(const run_record& run, const std::vector<member_state>& membe
   out.push_back(finish("whole-files", "on the disks as power cuts left them", check_whole_files(held)));
 }
 
+/// A history that is too short fails a check, but must not pass for the detection of a planted fault.
+void judge_etcd(const etcd_history& all, bool must_fail, std::vector<check_result>& out) {
+  const auto add = [&](const char* name, etcd_findings found) {
+    if (!must_fail)
+      append(found.violations, found.missing);
+    out.push_back(finish(name, std::move(found.summary), std::move(found.violations)));
+  };
+  const auto replay = check_etcd_serializable(all);
+  add("etcd-serializable", replay.findings);
+  add("etcd-leases", check_etcd_leases(all, replay.revisions));
+  add("etcd-watches", check_etcd_watches(all, replay.revisions));
+}
+
 constexpr milliseconds promised_address_gap{3000};
 
 std::int64_t longest_address_gap(const run_record& run) {
@@ -351,6 +365,8 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   }
   if (what.files.clients > 0)
     judge_uploads(run, members, out.checks);
+  if (what.cluster.etcd)
+    judge_etcd(run.etcd, !must_fail.empty(), out.checks);
   out.checks.push_back(finish("no-crash", "of any daemon", run.crashes));
   if (what.admin.clients > 0) {
     const auto done = std::ranges::count_if(run.administration, &admin_operation::succeeded);

@@ -91,6 +91,9 @@ cluster::cluster(asio::any_io_executor executor, cluster_config config)
     do
       consensus_port_ = free_port(prefix_ + "1");
     while (consensus_port_ == api_port_);
+    do
+      etcd_port_ = free_port(prefix_ + "1");
+    while (etcd_port_ == api_port_ || etcd_port_ == consensus_port_);
     if (config_.link_faults)
       make_proxy();
   }
@@ -222,6 +225,8 @@ void cluster::start(member& one) {
     *host = {.clock_offset = host->clock_offset}; // the other faults act on a process, as in a real run
   } else if (proxy_)
     what.command.insert(what.command.end(), {"--dial-map", dial_map()});
+  if (spec.etcd)
+    what.command.insert(what.command.end(), {"--etcd-port", std::to_string(etcd_port_)});
   if (config_.health_checks)
     what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
   if (spec.standby) {

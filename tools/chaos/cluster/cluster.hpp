@@ -133,6 +133,8 @@ public:
   /// The members that are enrolled and not removed.
   [[nodiscard]] std::vector<member*> enrolled();
   [[nodiscard]] place_of_api place(const member& one) const { return {one.address, api_port_}; }
+  [[nodiscard]] bool serves_etcd() const { return config_.spec.etcd; }
+  [[nodiscard]] std::uint16_t etcd_port() const { return etcd_port_; }
   /// Where it meets the other members.
   [[nodiscard]] place_of_api members_place(const member& one) const { return {one.address, consensus_port_}; }
   /// Null in a real run.
@@ -173,6 +175,7 @@ private:
   std::string prefix_; ///< of loopback addresses
   std::uint16_t api_port_ = 8092;
   std::uint16_t consensus_port_ = 8093;
+  std::uint16_t etcd_port_ = 2379;
   std::vector<std::unique_ptr<member>> members_;
 };
 

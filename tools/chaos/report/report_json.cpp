@@ -1,5 +1,7 @@
 #include "tools/chaos/report/report.hpp"
 
+#include "tools/chaos/checks/etcd_model.hpp"
+
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>
 
@@ -76,6 +78,28 @@ void add_files(lines& out, const std::vector<file_operation>& all, std::int64_t 
   }
 }
 
+void add_etcd(lines& out, const etcd_history& all, std::int64_t zero) {
+  const auto add = [&](const char* kind, std::int64_t at, const std::string& what) {
+    out.begin(kind);
+    out.number("at_ns", at - zero);
+    out.text("what", what);
+    out.end();
+  };
+  for (const auto& op : all.operations)
+    add("etcd_operation", op.call.called, describe(op));
+  for (const auto& op : all.leases)
+    add("etcd_lease", op.call.called, describe(op));
+  for (const auto& one : all.compactions)
+    add("etcd_compaction", one.call.called, "to revision " + std::to_string(one.revision) + " " + describe(one.call));
+  for (const auto& stream : all.streams) {
+    for (const auto& one : stream.responses) {
+      const auto notice = one.canceled ? "canceled, compacted at " + std::to_string(one.compact_revision)
+                                       : "progress to " + std::to_string(one.progress);
+      add("etcd_watch", one.received, describe(stream) + ": " + (one.events.empty() ? notice : describe(one.events)));
+    }
+  }
+}
+
 /// Who has the virtual address, each time that changes.
 void add_holders(lines& out, const std::vector<holder_sample>& samples, std::int64_t zero) {
   for (const auto& spell : spells_of(samples)) {
@@ -125,6 +149,7 @@ std::string json_lines(const run_outcome& run) {
   add_additions(out, "set", record.set, zero);
   add_additions(out, "list", record.appended, zero);
   add_files(out, record.files, zero);
+  add_etcd(out, record.etcd, zero);
   for (const auto& sample : record.roles) {
     out.begin("role");
     out.number("asked_ns", sample.asked - zero);

@@ -37,6 +37,7 @@ struct cluster_spec {
   milliseconds lease{400};
   std::string unsafe;       ///< fault of the `holdfastd-unsafe` build; empty: the real daemon
   bool several_ips = false; ///< also network::extra_ips
+  bool etcd = false;        ///< the members serve the etcd protocol
 };
 
 /// Operations on registers; the shares are relative weights.
@@ -61,6 +62,15 @@ struct files_spec {
   unsigned get = 0;
   unsigned remove = 0;
   unsigned largest_kib = 1024;
+};
+
+/// Clients of the etcd protocol.
+struct etcd_spec {
+  unsigned clients = 0; ///< of keys and transactions
+  unsigned keys = 4;
+  unsigned rate = 100; ///< requests a second over all of `clients`
+  unsigned leases = 3; ///< clients that each hold one lease at a time
+  unsigned watchers = 3;
 };
 
 /// Clients that add unique things, to a set or to the ends of lists.
@@ -232,6 +242,7 @@ struct scenario {
   std::vector<step> steps;
   std::vector<expectation> expectations;
   admin_spec admin{};
+  etcd_spec etcd{};
 };
 
 /// "file:line:column: expected X, found Y".

@@ -42,6 +42,8 @@ public:
     if (out_.story.empty())
       throw scenario_error(out_.file + ":1:1: expected a line: scenario \"its story\"");
     check_places(out_.steps);
+    if (out_.cluster.etcd && (forces_promotion(out_.steps) || std::ranges::count(out_.admin.commands, admin_command::promote) > 0))
+      refuse(1, "no 'promote … forced' and no 'admin … promote' with 'etcd', whose checkers allow no lost write");
     return std::move(out_);
   }
 
@@ -116,7 +118,8 @@ private:
         {"let", &parser::take_let},           {"at", &parser::take_at},
         {"wait", &parser::take_wait},         {"repeat", &parser::take_repeat},
         {"end", &parser::take_end},           {"swarm", &parser::take_swarm},
-        {"expect", &parser::take_expect},     {"admin", &parser::take_admin}};
+        {"expect", &parser::take_expect},     {"admin", &parser::take_admin},
+        {"etcd", &parser::take_etcd}};
     for (const auto& [word, take] : directives) {
       if (words.next_is(word)) {
         words.take_exactly(word);
@@ -161,7 +164,8 @@ private:
       else if (what == "unsafe")
         c.unsafe =
             words.take_one_of("skip-fsync|stale-read|lone-vote|endless-lease|address-stays|address-missing|"
-                              "skip-spread|skip-file-sync|sweep-at-once|wrong-active");
+                              "skip-spread|skip-file-sync|sweep-at-once|wrong-active|"
+                              "etcd-stale-read|etcd-early-expiry|etcd-lost-event");
       else
         take_disk(words);
     }
@@ -242,6 +246,21 @@ private:
     }
     if (f.small + f.large == 0)
       words.fail("a share of small or large uploads");
+  }
+
+  void take_etcd(line_reader& words) {
+    auto& etcd = out_.etcd;
+    out_.cluster.etcd = true;
+    etcd.clients = 4;
+    while (!words.done()) {
+      const auto what = words.take_one_of("clients|keys|rate|leases|watchers");
+      if (what == "rate")
+        etcd.rate = words.take_number(1, 10'000);
+      else if (what == "watchers")
+        etcd.watchers = words.take_number(2, 64); // they are compared with each other
+      else
+        (what == "clients" ? etcd.clients : what == "keys" ? etcd.keys : etcd.leases) = words.take_number(1, 64);
+    }
   }
 
   void take_admin(line_reader& words) {
@@ -364,7 +383,7 @@ private:
       words.take_exactly("of");
       fresh.word = words.take_one_of(
           "linearizable|no-lost-write|one-writer|one-leader|one-holder|no-holder|no-lost-file|"
-          "right-bytes|equal-trees|whole-files|any");
+          "right-bytes|equal-trees|whole-files|etcd-serializable|etcd-leases|etcd-watches|any");
     } else {
       fresh.kind = expectation_kind::no_failed;
     }

@@ -6,6 +6,7 @@
 #include "tools/chaos/checks/files.hpp"
 #include "tools/chaos/checks/holders.hpp"
 #include "tools/chaos/checks/status_report.hpp"
+#include "tools/chaos/client/etcd_history.hpp"
 #include "tools/chaos/client/history.hpp"
 #include "tools/chaos/workload/added.hpp"
 #include "tools/chaos/workload/writers.hpp"
@@ -61,6 +62,7 @@ struct run_record {
   bool unfenced_promotion = false; ///< by an administrator, while the other node of the pair may have been running
   std::vector<std::string> crashes;
   std::vector<std::string> internal_errors; ///< responses with the status 500
+  etcd_history etcd;
 };
 
 struct latency_summary {

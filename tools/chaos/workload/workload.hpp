@@ -32,6 +32,8 @@ public:
   [[nodiscard]] std::int64_t newest_acknowledged_call() const { return newest_acknowledged_call_; }
   /// The member that clients turn to when theirs does not answer.
   void hint(unsigned number) { hint_ = number; }
+  /// Also for the requests of other clients that count as load.
+  void note(const tick& one);
   [[nodiscard]] unsigned lists() const;
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
@@ -45,7 +47,6 @@ private:
   void record_list(const operation& asked, const std::string& body);
   void move_on(client& who);
   void note_writer(const acknowledgement& one, const std::string& answered_by);
-  void note(const tick& one);
 
   cluster& cluster_;
   const scenario& what_;
