@@ -24,6 +24,7 @@ operating       45  web UI, alerts with Prometheus, and packages under systemd
 pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
 services        40  306 faults around a fenced service, and the examples under systemd
+patroni         6   Patroni and PostgreSQL through failures of members and of the primary
 partial         45  every actor and resource fails on one, two and all members
 netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
 presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
@@ -176,6 +177,7 @@ run_part() {
     services)
       step python3 tests/chaos/service_copies.py "$daemon" "$cli" --rounds 34 --seed "$seed"
       step python3 tests/package/services.py "$build" ;;
+    patroni) step python3 tests/clients/patroni.py "$daemon" "$cli" ;;
     partial) step python3 tests/chaos/partial_failures.py "$daemon" "$cli" "$build/tests/chaos/sync_delay.so" --jobs 3 ;;
     presets)
       for preset in lan wan; do
