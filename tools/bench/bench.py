@@ -15,6 +15,7 @@ import json
 import os
 import pathlib
 import platform
+import re
 import resource
 import shutil
 import subprocess
@@ -58,14 +59,15 @@ class Bench:
         print(f"({name}: {time.monotonic() - began:.0f} s)", flush=True)
 
 
-def machine():
+def machine(further_etcd):
     """The class of this machine, for whoever compares figures."""
     model = next((line.split(":", 1)[1].strip() for line in pathlib.Path("/proc/cpuinfo").read_text().splitlines()
                   if line.startswith("model name")), platform.machine())
     memory = int(pathlib.Path("/proc/meminfo").read_text().split()[1]) / (1 << 20)
-    etcd = shutil.which("etcd") and subprocess.run(["etcd", "--version"], capture_output=True, text=True).stdout.splitlines()
+    etcds = [subprocess.run([program, "--version"], capture_output=True, text=True).stdout.partition("\n")[0]
+             for program in ("etcd", further_etcd) if program and shutil.which(program)]
     return {"cpu": model, "cores": os.cpu_count(), "memory_gb": round(memory), "kernel": platform.release(),
-            "etcd": etcd[0] if etcd else "", "load_before": os.getloadavg()[0]}
+            "etcd": ", --etcd: ".join(etcds), "load_before": os.getloadavg()[0]}
 
 
 def parse():
@@ -79,8 +81,9 @@ def parse():
     parser.add_argument("--seconds", type=int, help="length of one load run (3)")
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
     parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for console and the sections from hot-key on")
-    parser.add_argument("--etcd", metavar="PROGRAM", help="a further etcd for grpc and grpc-three, beside the installed one")
-    parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000)")
+    parser.add_argument("--etcd", metavar="PROGRAM",
+                        help="a further etcd for grpc and grpc-three, beside the installed one; etcd-port uses it instead")
+    parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000), and keys of etcd-port")
     parser.add_argument("--harm-seconds", type=int, help="length of the attack of harm (20)")
     parser.add_argument("--json", help="write the rows to this file")
     options = parser.parse_args()
@@ -106,8 +109,9 @@ def main():
     work = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))
     bench, failed = Bench(options, work), []
     size = f"HOLDFAST_BENCH_GIB={gib} " if (gib := os.environ.get("HOLDFAST_BENCH_GIB")) else ""
-    run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-           "command": (size + "tools/bench/bench.py BUILD " + " ".join(sys.argv[2:])).split(" --json")[0].strip(),
+    arguments = re.sub(r"--etcd[ =]\S+", "--etcd ETCD", " ".join(sys.argv[2:]))  # the manual shows the command
+    run = {"machine": machine(options.etcd), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
+           "command": (size + "tools/bench/bench.py BUILD " + arguments).split(" --json")[0].strip(),
            "version": subprocess.check_output([bench.daemon, "--version"], text=True).strip(),
            "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()

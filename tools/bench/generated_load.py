@@ -10,12 +10,13 @@ SOURCES = pathlib.Path(__file__).resolve().parent / "generator"
 PROGRAM = SOURCES.parents[2] / "build-bench" / "generator"
 DEFAULTS = {
     "mode": "put",  # put or get: a key at random, for `seconds`; create: each key from `first` on, once
+    # watch (gRPC): every client watches one key, and a request is a put and its delivery to all of them
     "keys": 1000, "first": 1,  # bench-1, bench-2, …
     "value": 64,  # bytes
     "connections": 64, "streams": 1,  # clients a connection: more than one with gRPC alone
     "rate": 0,  # requests a second; 0: closed loop
     "query": "",  # of Holdfast's list, instead of a get; {} stands for the key
-    "seconds": 1, "threads": 1, "authorization": BASIC_AUTH}
+    "seconds": 1, "threads": 1, "authorization": BASIC_AUTH, "token": ""}
 
 
 @functools.cache
@@ -51,6 +52,6 @@ def generate(system, cores=None, tolerated=(), **settings):
 
 def create(system, last, first=1, value=64):
     """Makes the objects bench-`first` to bench-`last`."""
-    many = {"connections": 4, "streams": 64} if system.name == "etcd" else {}
+    many = {"connections": 4, "streams": 64} if system.protocol == "grpc" else {}
     result = generate(system, mode="create", first=first, keys=last, value=value, **many)
     assert not result["refused"], f"objects were not made, by status: {result['refused']}"

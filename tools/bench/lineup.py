@@ -17,9 +17,9 @@ FAILURES = (AssertionError, EOFError, subprocess.SubprocessError, *TRANSPORT)
 class Lineup(contextlib.ExitStack):
     """Starts this build and the one of --baseline, each after prepare(system); ends all that it started."""
 
-    def __init__(self, bench, members=1, prepare=None):
+    def __init__(self, bench, members=1, prepare=None, kind=Holdfast):
         super().__init__()
-        self.bench, self.members, self.prepare = bench, members, prepare
+        self.bench, self.members, self.prepare, self.kind = bench, members, prepare, kind
         self.systems, self.absent = {}, {}  # by label: the system; why it takes no part
 
     def __enter__(self):
@@ -27,7 +27,7 @@ class Lineup(contextlib.ExitStack):
         try:
             for label, daemon in ((OURS, self.bench.daemon), (BEFORE, self.bench.baseline)):
                 if daemon:
-                    self.add(label, lambda folder: Holdfast(daemon, folder, self.members), self.prepare)
+                    self.add(label, lambda folder: self.kind(daemon, folder, self.members), self.prepare)
         except BaseException:
             self.close()
             raise

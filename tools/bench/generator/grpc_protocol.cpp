@@ -1,6 +1,7 @@
 // Calls of etcd over HTTP/2 by nghttp2. A message of gRPC is a byte 0, its length in 4 bytes (big-endian) and its
 // protobuf. PutRequest and RangeRequest have the key as field 1, PutRequest the value as field 2. Answers are not
-// decoded, as those of Holdfast are not: the trailer grpc-status tells how the call ended.
+// decoded, as those of Holdfast are not: the trailer grpc-status tells how the call ended. A WatchRequest has
+// a WatchCreateRequest as field 1, and that has the key as field 1.
 #include "protocol.hpp"
 
 #include <nghttp2/nghttp2.h>
@@ -8,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <utility>
 
 namespace holdfast::bench {
 namespace {
@@ -21,7 +23,22 @@ void append_bytes_field(std::string& out, unsigned number, std::string_view byte
   out += bytes;
 }
 
-/// Both texts must be literals: nghttp2 keeps the pointers.
+/// Returns the path of the method.
+std::string_view append_request(std::string& out, const request& one) {
+  if (one.what == operation::watch) {
+    std::string create;
+    append_bytes_field(create, 1, one.key);
+    append_bytes_field(out, 1, create);
+    return "/etcdserverpb.Watch/Watch";
+  }
+  append_bytes_field(out, 1, one.key);
+  if (one.what == operation::get)
+    return "/etcdserverpb.KV/Range";
+  append_bytes_field(out, 2, one.value);
+  return "/etcdserverpb.KV/Put";
+}
+
+/// Both texts must outlive the session: nghttp2 keeps the pointers.
 nghttp2_nv header(std::string_view name, std::string_view value) {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
@@ -38,10 +55,11 @@ ssize_t checked(ssize_t result) {
 
 class grpc final : public protocol {
 public:
-  grpc() {
+  explicit grpc(std::string token) : token_(std::move(token)) {
     nghttp2_session_callbacks* callbacks = nullptr;
     checked(nghttp2_session_callbacks_new(&callbacks));
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
     nghttp2_session* session = nullptr;
     const int made = nghttp2_session_client_new(&session, callbacks, this);
@@ -53,23 +71,23 @@ public:
   }
 
   void ask(const request& one, std::string& out) override {
-    const bool reads = one.what == operation::get;
     auto& made = calls_[one.client];
+    made.watches = one.what == operation::watch;
     made.result = {one.client, 500};
     made.unsent.assign(5, '\0');
-    append_bytes_field(made.unsent, 1, one.key);
-    if (!reads)
-      append_bytes_field(made.unsent, 2, one.value);
+    const auto path = append_request(made.unsent, one);
     for (std::size_t at = 4, size = made.unsent.size() - 5; at > 0; --at, size >>= 8U)
       made.unsent[at] = static_cast<char>(size);
     const std::array headers{header(":method", "POST"),
                              header(":scheme", "https"),
-                             header(":path", reads ? "/etcdserverpb.KV/Range" : "/etcdserverpb.KV/Put"),
+                             header(":path", path),
                              header(":authority", "bench"),
                              header("content-type", "application/grpc"),
-                             header("te", "trailers")};
+                             header("te", "trailers"),
+                             header("token", token_)};
+    const auto count = headers.size() - (token_.empty() ? 1 : 0);
     const nghttp2_data_provider body{{.ptr = &made}, on_read};
-    checked(nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(), &body, &made));
+    checked(nghttp2_submit_request(session_.get(), nullptr, headers.data(), count, &body, &made));
     send(out);
   }
 
@@ -84,7 +102,8 @@ public:
 private:
   struct call {
     answer result{};
-    std::string unsent;
+    std::string unsent, received;
+    bool watches = false;
   };
 
   void send(std::string& out) {
@@ -99,9 +118,12 @@ private:
 
   static ssize_t on_read(nghttp2_session*, std::int32_t, std::uint8_t* into, std::size_t room,
                          std::uint32_t* flags, nghttp2_data_source* source, void*) {
-    auto& unsent = static_cast<call*>(source->ptr)->unsent;
+    auto* made = static_cast<call*>(source->ptr);
+    auto& unsent = made->unsent;
+    if (made->watches && unsent.empty())
+      return NGHTTP2_ERR_DEFERRED; // the request stays open, as with etcd's own client
     const auto size = unsent.copy(reinterpret_cast<char*>(into), room);
-    if (unsent.erase(0, size).empty())
+    if (unsent.erase(0, size).empty() && !made->watches)
       *flags |= NGHTTP2_DATA_FLAG_EOF;
     return static_cast<ssize_t>(size);
   }
@@ -116,6 +138,25 @@ private:
     return 0;
   }
 
+  static int on_data(nghttp2_session* session, std::uint8_t, std::int32_t stream, const std::uint8_t* data,
+                     std::size_t data_size, void* self) {
+    auto* made = call_of(session, stream);
+    if (made == nullptr || !made->watches)
+      return 0;
+    auto& received = made->received;
+    received.append(reinterpret_cast<const char*>(data), data_size);
+    while (received.size() >= 5) {
+      std::size_t size = 0;
+      for (std::size_t at = 1; at < 5; ++at)
+        size = size << 8U | static_cast<unsigned char>(received[at]);
+      if (received.size() < 5 + size)
+        break;
+      static_cast<grpc*>(self)->answers_->push_back({made->result.client, 200, received.substr(5, size)});
+      received.erase(0, 5 + size);
+    }
+    return 0;
+  }
+
   static int on_close(nghttp2_session* session, std::int32_t stream, std::uint32_t, void* self) {
     auto* answers = static_cast<grpc*>(self)->answers_;
     if (const auto* made = call_of(session, stream); made != nullptr && answers != nullptr)
@@ -123,6 +164,7 @@ private:
     return 0;
   }
 
+  std::string token_;
   std::map<std::size_t, call> calls_; ///< by client
   std::vector<answer>* answers_ = nullptr;
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
@@ -130,8 +172,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol> make_grpc() {
-  return std::make_unique<grpc>();
+std::unique_ptr<protocol> make_grpc(std::string token) {
+  return std::make_unique<grpc>(std::move(token));
 }
 
 } // namespace holdfast::bench

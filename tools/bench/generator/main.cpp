@@ -7,6 +7,7 @@
 // the clock starts. Prints one line of JSON; exit 1 with the reason on stderr.
 #include "protocol.hpp"
 #include "tls_connection.hpp"
+#include "watchers.hpp"
 
 #include <sys/epoll.h>
 #include <sys/prctl.h>
@@ -60,7 +61,7 @@ public:
     const auto& kind = given.at("protocol");
     std::size_t unused = 0; // clients at the front of idle_
     for (auto number = part; number < std::stoul(given.at("connections")); number += parts) {
-      auto speech = kind == "grpc"    ? make_grpc()
+      auto speech = kind == "grpc"    ? make_grpc(given.at("token"))
                     : kind == "kv"    ? make_keys(given.at("authorization"))
                     : kind == "redis" ? make_redis()
                     : kind == "nats"  ? make_nats("inbox." + std::to_string(random_()))
@@ -203,6 +204,25 @@ void print(tally& all, const std::vector<double>& before, const std::vector<doub
   std::puts("]}");
 }
 
+/// Each request is a put, and lasts until all watchers have its event.
+void time_deliveries(const settings& given, SSL_CTX* context) {
+  watchers crowd(context, given.at("address"), static_cast<std::uint16_t>(std::stoul(given.at("port"))),
+                 given.at("token"));
+  for (auto count = std::stoul(given.at("connections")); count > 0; --count)
+    crowd.add_connection(std::stoul(given.at("streams")));
+  const auto size = std::stoul(given.at("value"));
+  crowd.deliver(size);
+  const auto before = read_clocks(given.at("pids"));
+  tally all;
+  for (double now = before[0], end = now + std::stod(given.at("seconds")); now < end;) {
+    crowd.deliver(size);
+    const double began = std::exchange(now, seconds_of(CLOCK_MONOTONIC));
+    all.seconds.push_back(now - began);
+    ++all.statuses[200];
+  }
+  print(all, before, read_clocks(given.at("pids")));
+}
+
 void generate(const settings& given) {
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()),
                                                                   SSL_CTX_free);
@@ -210,6 +230,8 @@ void generate(const settings& given) {
   if (given.at("protocol") == "grpc")
     SSL_CTX_set_alpn_protos(context.get(), reinterpret_cast<const unsigned char*>("\2h2"), 3);
   const auto& mode = given.at("mode");
+  if (mode == "watch")
+    return time_deliveries(given, context.get());
   const auto what = mode == "get" ? operation::get : mode == "create" ? operation::create : operation::put;
   const auto parts = std::min(std::stoul(given.at("threads")), std::stoul(given.at("connections")));
   const double rate = std::stod(given.at("rate"));

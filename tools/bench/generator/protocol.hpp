@@ -10,7 +10,7 @@
 
 namespace holdfast::bench {
 
-enum class operation { put, create, get };
+enum class operation { put, create, get, watch };
 
 struct request {
   std::size_t client; ///< comes back with the answer
@@ -21,7 +21,8 @@ struct request {
 
 struct answer {
   std::size_t client;
-  int status; ///< as in HTTP; the other protocols have 200 and 500
+  int status;            ///< as in HTTP; the other protocols have 200 and 500
+  std::string message{}; ///< of a watch, which has one answer for each message
 };
 
 /// The state of one connection. Throws std::runtime_error when the server says what it cannot follow.
@@ -41,8 +42,8 @@ public:
 /// Holdfast's keys.
 [[nodiscard]] std::unique_ptr<protocol> make_keys(std::string authorization);
 
-/// Put and linearizable Range of etcd's service KV.
-[[nodiscard]] std::unique_ptr<protocol> make_grpc();
+/// Put, linearizable Range and Watch of etcd. An empty `token` is not sent.
+[[nodiscard]] std::unique_ptr<protocol> make_grpc(std::string token);
 
 /// SET of Redis; it reads nothing.
 [[nodiscard]] std::unique_ptr<protocol> make_redis();

@@ -4,6 +4,7 @@ from sections.boot import boot_files, boot_storm
 from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
 from sections.console import console, recorder
+from sections.etcd_port import etcd_port
 from sections.failover import failover
 from sections.files import files, files_large
 from sections.files_copies import files_join, files_standby
@@ -30,7 +31,8 @@ from sections.watch import watch
 # These have the generator for their load, and measure the daemon of --baseline too.
 GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects": objects, "objects-etcd": objects_etcd,
              "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
-             "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light}
+             "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light,
+             "etcd-port": etcd_port}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,

@@ -16,11 +16,11 @@ def add_etcds(lineup):
 
 
 def best_of_both(lineup, **settings):
-    """etcd's own client sends all calls over one connection, its benchmark over many: etcd gets the better of the two."""
+    """etcd's own client sends all calls over one connection, its benchmark over many: gRPC gets the better of the two."""
     seconds = lineup.bench.options.seconds
 
     def work(system):
-        if system.name != "etcd":
+        if system.protocol != "grpc":
             return generate(system, seconds=seconds, **settings)
         return max((generate(system, seconds=seconds / 2, connections=count, streams=64 // count, **settings) for count in (1, 64)),
                    key=lambda run: run["rate"])
