@@ -19,8 +19,9 @@ watchers::watchers(SSL_CTX* context, std::string address, std::uint16_t port, st
       poll_(epoll_create1(0)) {}
 
 watchers::link& watchers::connect() {
-  auto& made = links_.emplace_back(std::make_unique<tls_connection>(context_, address_, port_, false),
-                                   make_grpc(token_));
+  auto& made = links_.emplace_back();
+  made.tls = std::make_unique<tls_connection>(context_, address_, port_, false);
+  made.calls = make_grpc(token_);
   epoll_event event{EPOLLIN, {.ptr = &made}};
   if (epoll_ctl(poll_.get(), EPOLL_CTL_ADD, made.tls->fd(), &event) != 0)
     throw std::system_error(errno, std::generic_category(), "epoll_ctl");

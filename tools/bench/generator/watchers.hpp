@@ -24,7 +24,7 @@ private:
   struct link {
     std::unique_ptr<tls_connection> tls;
     std::unique_ptr<protocol> calls;
-    std::string in{}, out{};
+    std::string in, out;
   };
 
   link& connect();
