@@ -1,4 +1,5 @@
 #include "tools/holdfast/services/config/config_archive.hpp"
+#include "tools/holdfast/services/fence.hpp"
 #include "tools/holdfast/services/restart_rules.hpp"
 #include "tools/holdfast/services/service_order.hpp"
 
@@ -212,6 +213,23 @@ TEST_CASE("configurations: a cut or altered copy is refused") {
   for (const auto& wrong :
        {bytes.substr(0, bytes.size() - 1), std::string(), std::string("../a\n0\n"), std::string("a\n-1\n")})
     CHECK_THROWS_AS(static_cast<void>(unpack_files(wrong)), failure);
+}
+
+TEST_CASE("fence: a check that starts at once joins the program's namespace, and does not end it") {
+  fence_options check;
+  check.arguments = {"/bin/true"};
+  if (const auto error = run_helper(check, 120s); !error.empty()) {
+    MESSAGE("skipped: " << error);
+    return;
+  }
+  fence_options options;
+  options.arguments = {"/bin/sleep", "1000"};
+  for (int round = 0; round < 200; ++round) {
+    fenced_process program(options);
+    check.joins = program.id();
+    REQUIRE(run_helper(check, 120s) == "");
+    REQUIRE_FALSE(program.wait(0ms));
+  }
 }
 
 } // namespace holdfast::cli::services_test

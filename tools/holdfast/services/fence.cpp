@@ -38,6 +38,16 @@ void send_order(const net::unique_fd& channel, fence_order order) {
   ::send(channel.get(), &order, sizeof order, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
+/// Returns when the fence has a child or has given up. Recent kernels let a process join a PID namespace that has no
+/// init yet. A helper that did so would become init, and its exit would end the namespace before the program starts.
+void await_start(const net::unique_fd& channel) {
+  char first = 0;
+  while (::recv(channel.get(), &first, 1, MSG_PEEK) < 0 && errno == EINTR) {
+  }
+  if (first == fence_started)
+    ::recv(channel.get(), &first, 1, 0);
+}
+
 } // namespace
 
 boot_time boot_now() {
@@ -51,7 +61,7 @@ fenced_process::fenced_process(const fence_options& options) {
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     throw std::system_error(errno, std::generic_category(), "cannot create a socket pair");
   channel_ = net::unique_fd(ends[0]);
-  const net::unique_fd other_end(ends[1]);
+  net::unique_fd other_end(ends[1]);
   const fence_launch launch{options,
                             other_end.get(),
                             c_strings(options.arguments),
@@ -72,6 +82,8 @@ fenced_process::fenced_process(const fence_options& options) {
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (fence_ < 0)
     throw std::system_error(error, std::generic_category(), "cannot fork");
+  other_end = {};
+  await_start(channel_);
 }
 
 fenced_process::~fenced_process() {

@@ -264,7 +264,6 @@ void create_namespace(const fence_launch& launch) {
              "create the PID namespace of the fence (run as root, or allow user namespaces)");
 }
 
-/// Fails until the other fence has created its namespace.
 void join_namespace(const fence_launch& launch) {
   const net::unique_fd pids(::open(launch.joined_pid_namespace.c_str(), O_RDONLY | O_CLOEXEC));
   const net::unique_fd users(::open(launch.joined_user_namespace.c_str(), O_RDONLY | O_CLOEXEC));
@@ -376,6 +375,7 @@ void become_fence(const fence_launch& launch) {
   check_call(init >= 0, "fork");
   if (init == 0)
     become_init(launch, self, own_pid);
+  ::send(launch.channel, &fence_started, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
   fence.supervise(init);
   int status = 0;
   require_or_die(::waitpid(init, &status, 0) == init); // returns only when the namespace is empty

@@ -5,6 +5,9 @@
 
 namespace holdfast::cli {
 
+/// From the fence to the caller, once it has forked its child.
+inline constexpr char fence_started = 's';
+
 /// From the caller to the fence. The fence sends one byte back when it expires.
 struct fence_order {
   enum class action : std::uint8_t { extend, signal, stop, expire };
