@@ -6,6 +6,7 @@
 #include "net/http/http_target.hpp"
 #include "net/http/websocket_session.hpp"
 #include "net/peer/peer_tls.hpp"
+#include "net/tls/client_authority.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>
@@ -66,6 +67,10 @@ http_connection::http_connection(std::shared_ptr<http_shared> shared, tcp::socke
   if (shared_->tls) {
     context_ = shared_->tls->get_at(local_ip_);
     stream_.emplace(std::move(socket), *context_);
+    if (shared_->options.http2)
+      offer_http2(stream_->native_handle());
+    if (shared_->options.client_ca)
+      client_authority::request_certificate(stream_->native_handle());
   } else {
     stream_.emplace(std::move(socket));
   }
@@ -134,8 +139,45 @@ void http_connection::mark_gone() {
 asio::awaitable<void> http_connection::run() {
   // g++ 12 miscompiles an await inside the branch of an if whose condition awaits: keep them apart.
   const bool ready = co_await handshake();
-  if (ready)
+  if (!ready)
+    co_return;
+  bool http2 = false;
+  if (shared_->options.http2)
+    http2 = co_await opens_http2();
+  if (http2)
+    co_await serve_http2();
+  else
     co_await serve();
+}
+
+/// The preface tells, because a cleartext connection has no ALPN.
+asio::awaitable<bool> http_connection::opens_http2() {
+  constexpr std::string_view preface = "PRI * ";
+  expire_in(shared_->limits().first_byte_time);
+  for (;;) {
+    const std::string_view received(static_cast<const char*>(in_.data().data()), in_.size());
+    if (received.size() >= preface.size() || !preface.starts_with(received))
+      co_return received.starts_with(preface);
+    const bool arrived = co_await fill();
+    if (!arrived)
+      co_return false;
+  }
+}
+
+asio::awaitable<void> http_connection::serve_http2() {
+  http_head origin;
+  origin.peer = peer_;
+  origin.local_ip = local_ip_;
+  origin.certificate = certificate_;
+  http2_ = shared_->options.http2(
+      {*stream_, std::move(origin), [this](const std::string& user) { return belongs_to(user); }});
+  idle_ = false;
+  no_deadline();
+  std::string received(static_cast<const char*>(in_.data().data()), in_.size());
+  in_ = {};
+  co_await http2_->run(std::move(received));
+  http2_.reset();
+  co_await linger();
 }
 
 asio::awaitable<bool> http_connection::handshake() {
@@ -151,6 +193,10 @@ asio::awaitable<bool> http_connection::handshake() {
     co_return false;
   }
   SSL* ssl = stream_->native_handle();
+  if (const auto& authority = shared_->options.client_ca) {
+    certificate_ = authority->verify(ssl);
+    co_return !gone_;
+  }
   // This context asks for a certificate: the caller wanted that for members by its name, so it must prove to be
   // one.
   if ((SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0) {
@@ -178,7 +224,7 @@ asio::awaitable<bool> http_connection::handshake() {
 asio::awaitable<void> http_connection::serve() {
   const auto& limits = shared_->limits();
   auto patience = limits.first_byte_time;
-  bool first = true;
+  bool first = in_.size() == 0;
   for (unsigned served = 1;; ++served) {
     if (in_.size() > 0) { // it came with the one before: other connections go first
       co_await asio::post(shared_->executor, use_awaitable);
@@ -245,6 +291,7 @@ asio::awaitable<bool> http_connection::read_head() {
     exchange_->head_.local_ip = local_ip_;
     exchange_->head_.peer_node = peer_node_;
     exchange_->head_.peer_key = peer_key_;
+    exchange_->head_.certificate = certificate_;
   }
   auto& head = exchange_->head_;
   parser_.emplace(head, limits.header_bytes, limits.header_count);

@@ -124,6 +124,8 @@ private:
 
   asio::awaitable<bool> handshake();
   asio::awaitable<void> serve();
+  asio::awaitable<bool> opens_http2();
+  asio::awaitable<void> serve_http2();
   asio::awaitable<bool> read_head();
   asio::awaitable<void> handle();
   asio::awaitable<bool> take_fast_path();
@@ -162,6 +164,8 @@ private:
   std::optional<request_parser> parser_;
   std::shared_ptr<class connection_exchange> exchange_;
   std::shared_ptr<fast_connection> fast_; ///< has the stream and the buffers meanwhile
+  std::shared_ptr<http2_session> http2_;  ///< has the stream meanwhile
+  client_certificate certificate_;
   std::string peer_;
   std::string peer_ip_;
   std::string local_ip_;

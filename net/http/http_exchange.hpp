@@ -22,6 +22,12 @@ namespace holdfast::net {
 
 enum class http_method : std::uint8_t { get, head, post, put, patch, del, other };
 
+/// Both are empty if the client has sent none, or the server has not asked.
+struct client_certificate {
+  std::string name{};  ///< the common name of a trusted certificate
+  std::string error{}; ///< why it is not trusted
+};
+
 /// The head of a request. `path` is percent-decoded and checked (no NUL, no "..", valid UTF-8) before any
 /// route sees it; `query` pairs are decoded too, in the order they came.
 struct http_head {
@@ -38,6 +44,7 @@ struct http_head {
   std::string peer_key; ///< the 32 bytes of the public key in that certificate
   std::optional<std::uint64_t> content_length;
   bool wants_websocket = false;
+  client_certificate certificate{};
 
   /// First header of that (lower case) name, or empty.
   [[nodiscard]] std::string_view header(std::string_view name) const;

@@ -396,6 +396,8 @@ asio::awaitable<void> http_server::stop(std::chrono::milliseconds drain) {
   const auto self = state_;
   auto& common = *self->shared;
   common.offers_fast_path = false;
+  if (common.options.on_stop)
+    common.options.on_stop();
   for (const auto& connection : common.open)
     connection->recall();
   co_await self->send_away_in_turn();

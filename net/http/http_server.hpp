@@ -19,6 +19,9 @@
 
 namespace holdfast::net {
 
+class client_authority;
+class tls_stream;
+
 /// Every bound of a server in one place. Sizes in bytes.
 struct http_limits {
   std::size_t header_bytes = 64 * 1024;                ///< request line and headers; beyond: 431 and close
@@ -57,11 +60,31 @@ struct http_limits {
 using error_maker =
     std::function<http_response(unsigned status, std::string_view message, const http_head* head)>;
 
+/// Takes over a connection that speaks HTTP/2. The server keeps the handshake, the connection limits and the close.
+class http2_session {
+public:
+  virtual ~http2_session() = default;
+  /// `received` begins with the client's preface. The stream is not used after this has returned.
+  virtual boost::asio::awaitable<void> run(std::string received) = 0;
+  /// Refuses new requests and ends those that have no end of their own, so that run() returns soon.
+  virtual void drain() = 0;
+};
+
+struct http2_connection {
+  tls_stream& stream;
+  http_head origin; ///< only the addresses and the client's certificate are set
+  std::function<bool(const std::string& user)> belongs_to; ///< as in http_exchange
+};
+using http2_factory = std::function<std::shared_ptr<http2_session>(http2_connection)>;
+
 struct http_server_options {
   http_limits limits;
   error_maker make_error;       ///< empty: plain text
   fast_session_maker fast_path; ///< empty: the handler gets every request
   int backlog = 1024;
+  http2_factory http2{};                                ///< empty: HTTP/1.1 only
+  std::shared_ptr<const client_authority> client_ca{};  ///< null: clients are not asked for certificates
+  std::function<void()> on_stop{};                      ///< called when stop() begins; may be empty
 };
 
 struct http_server_stats {

@@ -35,6 +35,10 @@ bool http_connection::wind_down(bool patient) {
   }
   if (gone_ || upgraded_)
     return true;
+  if (http2_) {
+    http2_->drain();
+    return false;
+  }
   if (fast_) {
     busy_since_ = shared_->now;
     recall();
@@ -48,7 +52,8 @@ bool http_connection::wind_down(bool patient) {
     leave();
   // Transfers and long polls would only delay the move. Their clients resume them.
   const bool long_running = !idle_ && exchange_ && exchange_->connection != nullptr &&
-                            (exchange_->head_.method == http_method::get || !body_done_) && !recent;
+                            (exchange_->head_.method == http_method::get || !body_done_ || answers_in_pieces_) &&
+                            !recent;
   if (long_running)
     reset();
   return long_running;

@@ -25,13 +25,21 @@ pem_pair::~pem_pair() {
 
 namespace {
 
-/// HTTP/1.1 is all we speak; a client that offers only something else may go on without ALPN (RFC 7301 §3.2
+/// The slot of a connection that is not null if it may speak HTTP/2.
+int http2_index() {
+  static const int index = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return index;
+}
+
+/// A client that offers none of our protocols may go on without ALPN (RFC 7301 §3.2
 /// would end the connection, but the existing client falls back by itself).
-int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
+int select_protocol(SSL* ssl, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
                     unsigned in_size, void*) {
-  static constexpr unsigned char ours[] = {8, 'h', 't', 't', 'p', '/', '1', '.', '1'};
+  static constexpr unsigned char ours[] = {2, 'h', '2', 8, 'h', 't', 't', 'p', '/', '1', '.', '1'};
+  const unsigned skipped = SSL_get_ex_data(ssl, http2_index()) == nullptr ? 3 : 0;
   unsigned char* picked = nullptr;
-  if (SSL_select_next_proto(&picked, out_size, ours, sizeof ours, in, in_size) != OPENSSL_NPN_NEGOTIATED)
+  if (SSL_select_next_proto(&picked, out_size, ours + skipped, unsigned{sizeof ours} - skipped, in, in_size) !=
+      OPENSSL_NPN_NEGOTIATED)
     return SSL_TLSEXT_ERR_NOACK;
   *out = picked;
   return SSL_TLSEXT_ERR_OK;
@@ -91,6 +99,10 @@ int select_context(SSL* ssl, int*, void*) {
 }
 
 } // namespace
+
+void offer_http2(SSL* ssl) {
+  SSL_set_ex_data(ssl, http2_index(), ssl);
+}
 
 tls_context_ptr make_api_context(const pem_pair& pem, std::shared_ptr<tls_slot> cluster,
                                  std::weak_ptr<tls_slot> own, bool tls13_only) {

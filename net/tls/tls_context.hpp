@@ -11,6 +11,8 @@
 #include <string>
 #include <string_view>
 
+struct ssl_st;
+
 namespace boost::asio::ssl {
 class context;
 }
@@ -81,5 +83,8 @@ private:
 [[nodiscard]] tls_context_ptr make_api_context(const pem_pair& pem,
                                                std::shared_ptr<tls_slot> cluster = nullptr,
                                                std::weak_ptr<tls_slot> own = {}, bool tls13_only = false);
+
+/// Lets one connection of such a context negotiate HTTP/2. Call it before the handshake.
+void offer_http2(ssl_st* ssl);
 
 } // namespace holdfast::net
