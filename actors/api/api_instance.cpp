@@ -83,6 +83,7 @@ api_instance::api_instance(instance_parts parts)
   add_system_routes(router_, system_);
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
+  parts_.add_routes(router_);
   add_all_routes(router_, events_, parts_.ring);
   add_event_relay_route(router_, events_);
   refuse_unlisted(router_);

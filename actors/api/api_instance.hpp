@@ -49,6 +49,7 @@ struct instance_parts {
   std::chrono::milliseconds purge_look{std::chrono::seconds(15)};
   crash_reports crashes{};
   certificate_source certificates = [] { return net::public_certificates{}; };
+  std::function<void(router&)> add_routes = [](router&) {}; ///< those of other actors
 };
 
 class api_instance : public std::enable_shared_from_this<api_instance> {

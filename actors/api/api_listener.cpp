@@ -80,13 +80,16 @@ bool can_fail_over(api_instance* instance) {
 }
 
 net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
-                               std::shared_ptr<std::vector<request_filter>> redirects, browser_options browsers) {
-  return [slot = std::move(slot), redirects = std::move(redirects), browsers = std::move(browsers)](
+                               std::shared_ptr<listener_extensions> extensions, browser_options browsers) {
+  return [slot = std::move(slot), extensions = std::move(extensions), browsers = std::move(browsers)](
              std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
+    if (const auto other = extensions->paths.find(exchange->head().path); other != extensions->paths.end())
+      co_return co_await other->second(std::move(exchange));
     if (connected_to_agent_proxy(exchange->head()))
       exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
-    for (auto redirect = redirects->begin(); !own && redirect != redirects->end(); ++redirect)
+    const auto& redirects = extensions->redirects;
+    for (auto redirect = redirects.begin(); !own && redirect != redirects.end(); ++redirect)
       own = (*redirect)(exchange->head());
     if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
       own = preflight_answer(exchange->head());
@@ -129,7 +132,7 @@ net::http_response server_error(unsigned status, std::string_view message, const
 api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
                            net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
-      server_(std::move(executor), std::move(tls), make_handler(instance_, redirects_, std::move(browsers)),
+      server_(std::move(executor), std::move(tls), make_handler(instance_, extensions_, std::move(browsers)),
               completed(std::move(options), instance_)) {}
 
 net::net_address api_listener::listen(const net::net_address& where) {
@@ -137,7 +140,9 @@ net::net_address api_listener::listen(const net::net_address& where) {
 }
 
 boost::asio::awaitable<void> api_listener::stop(std::chrono::milliseconds drain) {
-  return on_each(server_, others_, [drain](net::http_server& server) { return server.stop(drain); });
+  auto all = others_;
+  all.insert(all.end(), fixed_.begin(), fixed_.end());
+  return on_each(server_, std::move(all), [drain](net::http_server& server) { return server.stop(drain); });
 }
 
 void api_listener::move_to(const std::string& ip) {

@@ -6,6 +6,7 @@
 #include "actors/api/api_instance.hpp"
 #include "net/http/http_server.hpp"
 
+#include <map>
 #include <memory>
 #include <string>
 
@@ -18,6 +19,12 @@ struct browser_options {
 };
 
 using request_filter = std::function<std::optional<net::http_response>(const net::http_head&)>;
+
+/// What other actors serve on the API's port.
+struct listener_extensions {
+  std::vector<request_filter> redirects;
+  std::map<std::string, net::http_handler> paths;
+};
 
 class api_listener {
 public:
@@ -32,9 +39,16 @@ public:
 
   /// Another server, which listens on the same IP address. It moves, serves the virtual IPs and stops with the API.
   /// `redirect` may answer a request to the API's port before the API sees it.
-  void add_server(std::shared_ptr<net::http_server> server, request_filter redirect) {
+  void add_server(std::shared_ptr<net::http_server> server, request_filter redirect = {}) {
     others_.push_back(std::move(server));
-    redirects_->push_back(std::move(redirect));
+    if (redirect)
+      extensions_->redirects.push_back(std::move(redirect));
+  }
+  /// A server on an address of its own, which only stops with the API.
+  void stop_with(std::shared_ptr<net::http_server> server) { fixed_.push_back(std::move(server)); }
+  /// `handler` gets the requests for this path instead of the API, and authenticates them itself.
+  void add_path(std::string path, net::http_handler handler) {
+    extensions_->paths.emplace(std::move(path), std::move(handler));
   }
 
   /// The API listens there too, whatever --listen says. Several are separated by spaces. Empty: none.
@@ -58,12 +72,13 @@ private:
   /// Shared with the server's coroutines, which may outlive this object by a turn of the loop.
   std::shared_ptr<std::shared_ptr<api_instance>> instance_ =
       std::make_shared<std::shared_ptr<api_instance>>();
-  std::shared_ptr<std::vector<request_filter>> redirects_ = std::make_shared<std::vector<request_filter>>();
+  std::shared_ptr<listener_extensions> extensions_ = std::make_shared<listener_extensions>();
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
   certificate_source certificates_;
   net::http_server server_;
   std::vector<std::shared_ptr<net::http_server>> others_;
+  std::vector<std::shared_ptr<net::http_server>> fixed_;
   std::vector<std::string> virtual_ips_;
 };
 

@@ -117,8 +117,9 @@ asio::awaitable<void> work_pool::run(std::string_view user, std::shared_ptr<net:
                                      std::chrono::nanoseconds& spent, std::function<void()> work) {
   constexpr std::chrono::nanoseconds budget = std::chrono::milliseconds(msg::limit("worker-work"));
   place mine(*this, user, co_await asio::this_coro::executor);
-  const auto gone = std::make_shared<std::atomic<bool>>(client->gone());
-  client->on_gone([gone] { gone->store(true, std::memory_order_relaxed); });
+  const auto gone = std::make_shared<std::atomic<bool>>(client && client->gone());
+  if (client)
+    client->on_gone([gone] { gone->store(true, std::memory_order_relaxed); });
   begin_next();
   co_await mine.turn();
   ++pieces_;
