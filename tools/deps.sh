@@ -12,17 +12,19 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
-  libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev libbenchmark-dev)
+  libnghttp2-dev libprotobuf-dev protobuf-compiler libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev
+  libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
+  etcd-server etcd-client python3-grpcio python3-protobuf python3-h2
   "${service_packages[@]}" haproxy busybox 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}"
-  lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
-bench_packages=(etcd-server etcd-client keepalived wrk rsync syncthing postgresql
-  libnghttp2-dev nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)
+  patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
+bench_packages=(keepalived wrk rsync syncthing postgresql
+  nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)
 
 list=no
 if [ "${1:-}" = --list ]; then

@@ -11,12 +11,12 @@ import tempfile
 
 # Each library, and those that it may include.
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
-               "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": ""}
+               "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util"}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["text", "model"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
-               ["console", "fast", "keys", "rebar"]]
+               ["console", "etcd", "fast", "keys", "rebar"]]
 GENERIC_API = r"actors/api/(?!rebar/)"
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [

@@ -1,0 +1,22 @@
+// Copies the keys and leases of another etcd into an empty keyspace, in steps that may all be repeated.
+//
+// BEGIN saves the intent in the head, and clients are refused from then on. ADD stores keys, with their own revisions,
+// in the revision after the current one. FINISH moves the head past both that and the source's revision, and compacts.
+// After ABORT or a timeout, the copy is removed in the background.
+#pragma once
+
+#include "etcd/keyspace.hpp"
+#include "etcd_internal.pb.h"
+
+namespace holdfast::etcd {
+
+/// Throws status: failed_precondition if the keyspace is in the wrong state for the step.
+void run_import_step(keyspace& keys, const pb::ImportRequest& step);
+
+/// Removes a part of an abandoned copy. After the last part the keyspace is empty and open again.
+void discard_import_part(keyspace& keys);
+
+/// Throws status.
+void require_no_import(const head_record& head);
+
+} // namespace holdfast::etcd

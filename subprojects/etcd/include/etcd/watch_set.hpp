@@ -1,0 +1,73 @@
+// The watches of one client stream, and the responses that it is owed.
+#pragma once
+
+#include "etcd/access.hpp"
+#include "etcd/watch_index.hpp"
+
+#include <deque>
+
+namespace holdfast::etcd {
+
+struct watch : watch_cursor {
+  std::int64_t id = 0;
+  std::uint64_t cluster_id = 0; ///< at its creation, as the next
+  std::int64_t compacted = 0;   ///< events up to here have no previous version
+  bool puts = true;
+  bool deletions = true;
+  bool prev_kv = false;
+  bool fragment = false;
+  bool progress_notify = false;
+  bool idle = true; ///< it has had no event since the last round of progress notices
+};
+
+struct event_batch {
+  std::vector<pb::WatchResponse> responses; ///< several only for the fragments of one revision
+  std::int64_t next = 0;
+  bool cancelled = false;
+};
+/// The next events of a watch that is behind, in whole revisions up to `limit`. Changes nothing; any thread.
+[[nodiscard]] event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit,
+                                      std::uint64_t member_id);
+
+class watch_set {
+public:
+  /// `index` outlives this. `wake` is called when a watch falls behind.
+  watch_set(watch_index& index, std::uint64_t member_id, std::function<void()> wake);
+  ~watch_set();
+  watch_set(const watch_set&) = delete;
+  watch_set& operator=(const watch_set&) = delete;
+
+  /// `refusal`, unless empty, is a reason not to create it.
+  [[nodiscard]] pb::WatchResponse create(const keyspace& keys, const pb::WatchCreateRequest& request,
+                                         const permissions& who, std::string refusal = {});
+  /// Nothing if there is no such watch.
+  [[nodiscard]] std::optional<pb::WatchResponse> cancel(const keyspace& keys, std::int64_t id);
+  /// Cancels the watches that `who` may no longer read.
+  [[nodiscard]] std::vector<pb::WatchResponse> reauthorize(const keyspace& keys, const permissions& who);
+
+  /// The watch whose turn it is, or null if none is behind.
+  [[nodiscard]] const watch* next_behind();
+  /// The batch of next_behind() has been sent.
+  void advance(const event_batch& sent);
+
+  /// The response to a progress request. Nothing while some watch is not at the index's revision.
+  [[nodiscard]] std::optional<pb::WatchResponse> progress(const keyspace& keys) const;
+  /// One round of notices for the watches that have asked for them.
+  [[nodiscard]] std::vector<pb::WatchResponse> progress_notices(const keyspace& keys);
+
+  [[nodiscard]] std::size_t size() const { return watches_.size(); }
+
+private:
+  [[nodiscard]] pb::WatchResponse response_for(const keyspace& keys, std::int64_t id) const;
+  [[nodiscard]] bool is_current(const watch& one) const;
+  void erase(std::int64_t id);
+
+  watch_index& index_;
+  std::uint64_t member_id_;
+  std::function<void()> wake_;
+  std::map<std::int64_t, watch> watches_;
+  std::deque<std::int64_t> behind_; ///< IDs, in turn
+  std::int64_t next_id_ = 0;
+};
+
+} // namespace holdfast::etcd

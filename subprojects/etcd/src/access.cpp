@@ -1,0 +1,125 @@
+#include "etcd/access.hpp"
+
+#include "etcd/leases.hpp"
+#include "etcd/limits.hpp"
+#include "etcd/status.hpp"
+
+#include <algorithm>
+
+namespace holdfast::etcd {
+
+namespace {
+
+void require_permitted(bool permitted) {
+  if (!permitted)
+    throw status(errors::permission_denied);
+}
+
+class request_check {
+public:
+  request_check(const keyspace& keys, const permissions& who) : keys_(keys), who_(who) {}
+
+  void range(key_range range) const { require_permitted(may_read(who_, range)); }
+
+  void put(const pb::PutRequest& request) const {
+    require_permitted(who_.may("update", request.key()));
+    if (request.prev_kv())
+      range({request.key(), {}});
+    if (request.lease() != 0) // its holder might otherwise be unable to renew or revoke it
+      lease_keys(request.lease(), "update");
+  }
+
+  void delete_range(const pb::DeleteRangeRequest& request) const {
+    require_permitted(who_.may("delete", specific_of(range_of(request))));
+    if (request.prev_kv())
+      range(range_of(request));
+  }
+
+  void txn(const pb::TxnRequest& request) const {
+    for (const auto& compare : request.compare())
+      range(range_of(compare));
+    for (const auto* operations : {&request.success(), &request.failure()}) {
+      for (const auto& one : *operations) {
+        if (one.has_request_range())
+          range(range_of(one.request_range()));
+        else if (one.has_request_put())
+          put(one.request_put());
+        else if (one.has_request_delete_range())
+          delete_range(one.request_delete_range());
+        else
+          txn(one.request_txn());
+      }
+    }
+  }
+
+  void lease_keys(std::int64_t id, std::string_view action) const {
+    if (who_.may(action, "*"))
+      return;
+    const auto names = keys_of_lease(keys_, id);
+    // The first and the last name share the prefix of all, which one claim usually covers.
+    if (names.empty() || who_.may(action, specific_of({names.front(), names.back() + '\0'})))
+      return;
+    require_permitted(std::ranges::all_of(names, [&](const auto& name) { return who_.may(action, name); }));
+  }
+
+  /// Leases have no owner. Anyone who may write some key may use those whose keys he may change.
+  void lease(std::int64_t id, std::string_view action) const {
+    require_permitted(who_.may_some("update"));
+    lease_keys(id, action);
+  }
+
+private:
+  const keyspace& keys_;
+  const permissions& who_;
+};
+
+bool covers_one_key(key_range range) {
+  return range.is_single() || (range.end.size() == range.key.size() + 1 && range.end.back() == '\0' &&
+                               range.end.starts_with(range.key));
+}
+
+} // namespace
+
+std::string specific_of(key_range range) {
+  if (covers_one_key(range))
+    return std::string(range.key);
+  const auto prefix = range.common_prefix().substr(0, limits::key_name);
+  return std::string(prefix.substr(0, prefix.rfind('/') + 1)) + '*';
+}
+
+bool may_read(const permissions& who, key_range range) {
+  return who.may(covers_one_key(range) ? "get" : "list", specific_of(range));
+}
+
+void authorize(const keyspace& keys, const pb::Request& request, const permissions& who) {
+  const request_check check(keys, who);
+  switch (request.kind_case()) {
+  case pb::Request::kRange:
+    return check.range(range_of(request.range()));
+  case pb::Request::kPut:
+    return check.put(request.put());
+  case pb::Request::kDeleteRange:
+    return check.delete_range(request.delete_range());
+  case pb::Request::kTxn:
+    return check.txn(request.txn());
+  case pb::Request::kCompact:
+    return require_permitted(who.may("delete", "*"));
+  case pb::Request::kLeaseGrant:
+    return require_permitted(who.may_some("update"));
+  case pb::Request::kLeaseRevoke:
+    return check.lease(request.lease_revoke().id(), "delete");
+  case pb::Request::kLeaseKeepAlive:
+    return check.lease(request.lease_keep_alive().id(), "update");
+  case pb::Request::kLeaseTimeToLive:
+    require_permitted(who.may_some("get") || who.may_some("update"));
+    if (request.lease_time_to_live().keys())
+      check.lease_keys(request.lease_time_to_live().id(), "get");
+    return;
+  case pb::Request::kLeaseLeases:
+    return require_permitted(who.may("list", "*"));
+  default: // Holdfast's own requests
+    return require_permitted(who.may("*", "*"));
+  }
+}
+
+} // namespace holdfast::etcd

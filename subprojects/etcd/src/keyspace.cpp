@@ -1,0 +1,121 @@
+#include "etcd/keyspace.hpp"
+
+#include "etcd/limits.hpp"
+#include "etcd/status.hpp"
+#include "util/work_meter.hpp"
+
+namespace holdfast::etcd {
+
+namespace {
+
+constexpr std::size_t mutation_overhead = 24; ///< prefix and lengths
+constexpr std::uint64_t lookup_units = 30;
+
+std::string_view prefix_of(table which) {
+  return table_prefixes.at(static_cast<std::size_t>(which));
+}
+
+msg::revision head_revision_in(const msg::object_view& view) {
+  const auto stored = view.get(prefix_of(table::state), head_key);
+  return stored ? stored->rev : msg::revision{};
+}
+
+} // namespace
+
+head_record read_head(const msg::object_view& view) {
+  const auto stored = view.get(prefix_of(table::state), head_key);
+  return stored ? decode_head(stored->json) : head_record{};
+}
+
+keyspace::keyspace(msg::view_ptr view)
+    : head(read_head(*view)), view_(std::move(view)), stored_head_(head),
+      head_revision_(head_revision_in(*view_)) {}
+
+msg::object_ref keyspace::get(table which, std::string_view key) const {
+  msg::work_meter::spend(lookup_units);
+  const auto& changed = changes(which);
+  const auto found = changed.find(key);
+  return found != changed.end() ? found->second : view_->get(prefix_of(which), key);
+}
+
+void keyspace::scan(table which, std::string_view from, const visitor& visit) const {
+  const auto& changed = changes(which);
+  auto next = changed.lower_bound(from);
+  bool more = true;
+  const auto visit_changed = [&] {
+    more = !next->second || visit(next->first, next->second);
+    ++next;
+  };
+  view_->scan(prefix_of(which), from, [&](std::string_view key, const msg::object_ref& record) {
+    msg::work_meter::spend(4);
+    while (more && next != changed.end() && next->first < key)
+      visit_changed();
+    if (more && next != changed.end() && next->first == key)
+      visit_changed();
+    else if (more)
+      more = visit(key, record);
+    return more;
+  });
+  while (more && next != changed.end())
+    visit_changed();
+}
+
+void keyspace::put(table which, std::string_view key, std::string_view record) {
+  msg::work_meter::spend(record.size() / 16);
+  change(which, key, {record, {}});
+}
+
+void keyspace::erase(table which, std::string_view key) {
+  change(which, key, nullptr);
+}
+
+void keyspace::change(table which, std::string_view key, msg::object_ref record) {
+  msg::work_meter::spend(lookup_units);
+  auto& changed = changes_.at(static_cast<std::size_t>(which));
+  bytes_ += key.size() + (record ? record->json.size() : 0) + mutation_overhead;
+  if (bytes_ > limits::entry_bytes || undo_.size() >= limits::entry_mutations)
+    throw status(code::invalid_argument,
+                 "the request changes too many keys for one revision: split it into smaller ranges");
+  const auto [at, added] = changed.try_emplace(std::string(key));
+  undo_.push_back({which, at->first, added ? std::nullopt : std::optional(at->second)});
+  at->second = std::move(record);
+}
+
+void keyspace::roll_back(const savepoint& to) {
+  head = to.head;
+  bytes_ = to.bytes;
+  for (; undo_.size() > to.steps; undo_.pop_back()) {
+    auto& step = undo_.back();
+    auto& changed = changes_.at(static_cast<std::size_t>(step.which));
+    if (step.before)
+      changed[step.key] = std::move(*step.before);
+    else
+      changed.erase(step.key);
+  }
+}
+
+bool keyspace::batch_is_full() const {
+  return bytes_ >= limits::mib || undo_.size() >= 2048;
+}
+
+bool keyspace::is_current_in(const msg::object_view& later) const {
+  return head_revision_in(later) == head_revision_;
+}
+
+msg::transaction keyspace::to_transaction() const {
+  msg::transaction out;
+  const std::string state(prefix_of(table::state));
+  out.preconditions.push_back(
+      {state, std::string(head_key),
+       head_revision_.value == 0 ? msg::expectation::absent : msg::expectation::revision, head_revision_});
+  out.mutations.reserve(undo_.size() + 1);
+  for (std::size_t which = 0; which < changes_.size(); ++which) {
+    for (const auto& [key, record] : changes_.at(which))
+      out.mutations.push_back({std::string(table_prefixes.at(which)), key,
+                               record ? std::optional<std::string>(record->json) : std::nullopt});
+  }
+  out.mutations.push_back({state, std::string(head_key), encode_head(head)});
+  return out;
+}
+
+} // namespace holdfast::etcd

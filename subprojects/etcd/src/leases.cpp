@@ -1,0 +1,94 @@
+#include "etcd/leases.hpp"
+
+#include "etcd/limits.hpp"
+#include "etcd/status.hpp"
+#include "util/work_meter.hpp"
+
+namespace holdfast::etcd {
+
+std::optional<lease_record> find_lease(const keyspace& keys, std::int64_t id) {
+  const auto stored = keys.get(table::leases, encode_lease_id(id));
+  return stored ? std::optional(decode_lease(stored->json)) : std::nullopt;
+}
+
+std::vector<std::string> keys_of_lease(const keyspace& keys, std::int64_t id) {
+  const auto prefix = encode_lease_id(id);
+  std::vector<std::string> out;
+  keys.scan(table::lease_keys, prefix, [&](std::string_view key, const msg::object_ref&) {
+    if (key.starts_with(prefix))
+      out.emplace_back(key.substr(prefix.size()));
+    return key.starts_with(prefix);
+  });
+  return out;
+}
+
+std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s) {
+  if (ttl_s > limits::longest_ttl_s)
+    throw status(errors::ttl_too_large);
+  if (find_lease(keys, id))
+    throw status(errors::lease_exists);
+  if (keys.head.leases >= limits::leases)
+    throw status(code::resource_exhausted, "there are 100,000 leases: revoke some, or let them expire");
+  ttl_s = std::max(ttl_s, limits::shortest_ttl_s);
+  keys.put(table::leases, encode_lease_id(id), encode_lease({.ttl_s = ttl_s}));
+  ++keys.head.leases;
+  return ttl_s;
+}
+
+void revoke_lease(keyspace& keys, std::int64_t id) {
+  if (!find_lease(keys, id))
+    throw status(errors::lease_not_found);
+  keys.erase(table::leases, encode_lease_id(id));
+  --keys.head.leases;
+  revision_writer writer(keys);
+  for (const auto& name : keys_of_lease(keys, id))
+    writer.erase(name);
+}
+
+void lease_timers::start(std::int64_t id, std::int64_t ttl_s, time_point now) {
+  const std::chrono::seconds ttl(ttl_s);
+  const auto deadline =
+      std::max(ttl < time_point::max() - now ? now + ttl : time_point::max(), deadline_of(id).value_or(now));
+  forget(id);
+  deadlines_.emplace(id, deadline);
+  queue_.emplace(deadline, id);
+}
+
+void lease_timers::start_all(const keyspace& keys, time_point now) {
+  *this = {};
+  keys.scan(table::leases, {}, [&](std::string_view key, const msg::object_ref& record) {
+    msg::work_meter::spend(30);
+    start(decode_lease_id(key), decode_lease(record->json).ttl_s, now);
+    return true;
+  });
+}
+
+void lease_timers::follow(const keyspace& committed, time_point now) {
+  for (const auto& [key, record] : committed.changes(table::leases)) {
+    const auto id = decode_lease_id(key);
+    if (!record || granted_.contains(id))
+      forget(id);
+    if (record && !deadlines_.contains(id))
+      start(id, decode_lease(record->json).ttl_s, now);
+  }
+  granted_.clear();
+}
+
+std::optional<time_point> lease_timers::deadline_of(std::int64_t id) const {
+  const auto found = deadlines_.find(id);
+  return found == deadlines_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::vector<std::int64_t> lease_timers::due(time_point now, std::size_t most) const {
+  std::vector<std::int64_t> out;
+  for (auto at = queue_.begin(); at != queue_.end() && at->first <= now && out.size() < most; ++at)
+    out.push_back(at->second);
+  return out;
+}
+
+void lease_timers::forget(std::int64_t id) {
+  if (const auto found = deadlines_.extract(id))
+    queue_.erase({found.mapped(), id});
+}
+
+} // namespace holdfast::etcd

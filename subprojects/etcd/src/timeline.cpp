@@ -1,0 +1,78 @@
+#include "etcd/timeline.hpp"
+
+#include "store/cluster_records.hpp"
+#include "store/key_records.hpp"
+#include "store/standby_records.hpp"
+
+#include <algorithm>
+
+namespace holdfast::etcd {
+
+namespace {
+
+/// A fixed step would repeat revisions when one backup is restored twice. The time in microseconds does not, because
+/// revisions rise more slowly. The step is for a clock that is behind.
+std::int64_t revision_after_loss(std::int64_t revision, std::int64_t unix_us) {
+  constexpr std::int64_t step = std::int64_t{1} << 32U;
+  constexpr std::int64_t earliest_plausible_us = std::int64_t{1} << 48U;
+  return unix_us > std::max(revision, earliest_plausible_us) ? unix_us : revision + step;
+}
+
+} // namespace
+
+std::uint64_t stable_id(std::string_view text) {
+  std::uint64_t hash = 0xcbf29ce484222325U; // FNV-1a
+  for (const char byte : text)
+    hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;
+  return std::max<std::uint64_t>(hash, 1);
+}
+
+const store_marks& marks_reader::read(const msg::object_view& view) {
+  std::array records{view.get(msg::key_state_prefix, msg::timeline_key),
+                     view.get(msg::cluster_prefix, msg::global_key),
+                     view.get(msg::cluster_prefix, msg::fence_key)};
+  if (records == records_)
+    return marks_;
+  records_ = std::move(records);
+  const auto& [restore, global, fence] = records_;
+  marks_ = {};
+  if (restore)
+    marks_.line.restore = stable_id(restore->json);
+  if (msg::global_record cluster; global && msg::parse_record(global->json, cluster)) {
+    marks_.line.cluster = stable_id(cluster.cluster_id);
+    marks_.needs_upgrade = cluster.consensus_enabled && cluster.format < log_format;
+  }
+  if (const auto epochs = fence ? msg::parse_fence(fence->json) : std::nullopt) {
+    marks_.line.epoch = epochs->now.which.number;
+    marks_.forced = epochs->forced;
+  }
+  return marks_;
+}
+
+bool is_servable(const head_record& head, const store_marks& marks) {
+  const auto& before = head.line;
+  const auto& now = marks.line;
+  const bool recovered = before.cluster != 0 && now.cluster != 0 && before.cluster != now.cluster;
+  // Only the current epoch says whether it was forced.
+  const bool skipped_epoch = before.epoch != 0 && now.epoch != before.epoch + 1;
+  const bool forced = now.epoch != 0 && now.epoch != before.epoch && (marks.forced || skipped_epoch);
+  return head.cluster_id != 0 && before.restore == now.restore && !recovered && !forced;
+}
+
+void take_over(head_record& head, const store_marks& marks, std::uint64_t random, std::int64_t unix_us) {
+  if (!is_servable(head, marks)) {
+    // Clients may know revisions of a keyspace that was created after the backup.
+    if (head.cluster_id != 0 || marks.line.restore != 0) {
+      if (head.importing == import_state::running)
+        head.importing = import_state::discarding;
+      head.revision = revision_after_loss(head.revision, unix_us);
+      head.compacted = head.revision;
+      retain_from(head, head.revision);
+    }
+    head.cluster_id = std::max<std::uint64_t>(random, 1);
+  }
+  head.line = marks.line;
+  ++head.term;
+}
+
+} // namespace holdfast::etcd

@@ -1,0 +1,156 @@
+#include "etcd/versions.hpp"
+
+#include "etcd/limits.hpp"
+#include "etcd/status.hpp"
+#include "util/work_meter.hpp"
+
+#include <cassert>
+
+namespace holdfast::etcd {
+
+namespace {
+
+void attach_key(keyspace& keys, std::int64_t id, std::string_view name) {
+  const auto key = encode_lease_id(id);
+  const auto stored = keys.get(table::leases, key);
+  assert(stored);
+  auto lease = decode_lease(stored->json);
+  ++lease.keys;
+  lease.name_bytes += name.size();
+  if (lease.keys > limits::lease_keys || lease.name_bytes > limits::lease_key_names)
+    throw status(code::resource_exhausted,
+                 "a lease holds at most 10,000 keys and 1 MiB of key names: grant another lease");
+  keys.put(table::leases, key, encode_lease(lease));
+  keys.put(table::lease_keys, key + std::string(name), {});
+}
+
+void detach_key(keyspace& keys, std::int64_t id, std::string_view name) {
+  const auto key = encode_lease_id(id);
+  if (const auto stored = keys.get(table::leases, key)) { // a revocation erases the lease first
+    auto lease = decode_lease(stored->json);
+    --lease.keys;
+    lease.name_bytes -= name.size();
+    keys.put(table::leases, key, encode_lease(lease));
+  }
+  keys.erase(table::lease_keys, key + std::string(name));
+}
+
+/// Only growth is refused, so that clients can still renew, shrink and delete their keys at the quota.
+void require_space(const head_record& head, std::uint64_t removed, std::uint64_t added) {
+  const bool keys_exceed = added > removed && head.live_bytes - removed + added > head.quota;
+  const bool compaction_lags = added > 0 && head.bytes > 2 * head.quota + 16 * limits::mib;
+  if (keys_exceed || compaction_lags)
+    throw status(errors::no_space);
+}
+
+} // namespace
+
+std::optional<key_version> version_at(const keyspace& keys, position from, std::int64_t revision) {
+  while (from.revision != 0) {
+    auto record = keys.get(table::history, encode_position(from));
+    if (!record) // a deletion that has been compacted
+      break;
+    auto found = decode_version(from, std::move(record));
+    if (from.revision <= revision)
+      return found.is_deletion() ? std::nullopt : std::optional(std::move(found));
+    from = found.previous;
+  }
+  return std::nullopt;
+}
+
+std::optional<key_version> current_version(const keyspace& keys, std::string_view name) {
+  const auto entry = keys.get(table::keys, name);
+  return entry ? version_at(keys, decode_position(entry->json), newest_revision) : std::nullopt;
+}
+
+std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t revision, std::size_t most,
+                           std::vector<key_version>& out) {
+  std::int64_t count = 0;
+  const auto visit = [&](std::string_view name, const msg::object_ref& entry) {
+    if (!range.contains(name))
+      return false;
+    const auto newest = decode_position(entry->json);
+    if (newest.revision <= revision && (out.size() >= most || entry_is_deletion(entry->json))) {
+      count += entry_is_deletion(entry->json) ? 0 : 1;
+    } else if (auto found = version_at(keys, newest, revision)) {
+      ++count;
+      if (out.size() < most)
+        out.push_back(std::move(*found));
+    }
+    return true;
+  };
+  if (!range.is_single())
+    keys.scan(table::keys, range.key, visit);
+  else if (const auto entry = keys.get(table::keys, range.key))
+    visit(range.key, entry);
+  return count;
+}
+
+void append_version(keyspace& keys, key_version next) {
+  if (const auto entry = keys.get(table::keys, next.name))
+    next.previous = decode_position(entry->json);
+  assert(next.previous < next.at);
+  const auto before = version_at(keys, next.previous, newest_revision);
+  const auto removed = before ? before->cost() : 0;
+  const auto added = next.is_deletion() ? 0 : next.cost();
+  auto& head = keys.head;
+  require_space(head, removed, added);
+  head.bytes += next.cost();
+  head.live_bytes += added - removed;
+  head.keys += (next.is_deletion() ? 0U : 1U);
+  head.keys -= (before ? 1U : 0U);
+  if (const auto old_lease = before ? before->lease : 0; old_lease != next.lease) {
+    if (old_lease != 0)
+      detach_key(keys, old_lease, next.name);
+    if (next.lease != 0)
+      attach_key(keys, next.lease, next.name);
+  }
+  keys.put(table::history, encode_position(next.at), encode_version(next));
+  keys.put(table::keys, next.name, encode_key_entry(next));
+}
+
+void revision_writer::put(std::string_view name, std::string_view value, std::int64_t lease,
+                          const std::optional<key_version>& current) {
+  append({.create_revision = current ? current->create_revision : next_.revision,
+          .version = current ? current->version + 1 : 1,
+          .lease = lease,
+          .name = name,
+          .value = value});
+}
+
+void revision_writer::erase(std::string_view name) {
+  append({.name = name});
+}
+
+void revision_writer::append(key_version next) {
+  next.at = next_;
+  next.mod_revision = next_.revision;
+  append_version(keys_, std::move(next));
+  keys_.head.revision = next_.revision;
+  ++next_.ordinal;
+}
+
+void response_writer::copy(const key_version& from, pb::KeyValue& into, bool with_value) {
+  constexpr std::size_t overhead = 64;
+  const auto size = from.name.size() + (with_value ? from.value.size() : 0) + overhead;
+  msg::work_meter::spend(20 + size / 16);
+  bytes_ += size;
+  if (bytes_ > limits::response)
+    throw status(code::resource_exhausted, "the response would exceed 128 MiB: ask for fewer keys at a time");
+  into.set_key(from.name.data(), from.name.size());
+  into.set_create_revision(from.create_revision);
+  into.set_mod_revision(from.mod_revision);
+  into.set_version(from.version);
+  into.set_lease(from.lease);
+  if (with_value && !from.value.empty())
+    into.set_value(from.value.data(), from.value.size());
+}
+
+void set_header(const head_record& head, std::uint64_t member_id, pb::ResponseHeader& into) {
+  into.set_cluster_id(head.cluster_id);
+  into.set_member_id(member_id);
+  into.set_revision(head.revision);
+  into.set_raft_term(head.term);
+}
+
+} // namespace holdfast::etcd
