@@ -9,6 +9,7 @@ fuzz_targets = {
   'content_pack': [api_dep, messages_dep],
   'credentials': [api_dep],
   'entitlement': [cluster_dep],
+  'etcd_request': [etcd_dep, declare_dependency(include_directories: root_inc)],
   'event_registration': [api_dep],
   'file_commit': [api_dep],
   'file_path': [messages_dep],
@@ -47,7 +48,7 @@ foreach name, needs : fuzz_targets
   target = executable('fuzz_' + name, 'fuzz_' + name + '.cpp', dependencies: needs, link_whole: fuzz_driver,
     cpp_args: fuzz_arguments, link_args: fuzz_arguments)
   if not get_option('fuzz')
-    test('fuzz ' + name, target, suite: name in ['template', 'transaction', 'snapshot'] ? ['pure', 'sanitize'] : ['pure'],
+    test('fuzz ' + name, target, suite: name in ['etcd_request', 'template', 'transaction', 'snapshot'] ? ['pure', 'sanitize'] : ['pure'],
       timeout: 60)
   endif
 endforeach
