@@ -44,7 +44,7 @@ bool part_contains(const std::vector<std::string>& have, std::string_view want) 
 /// For keys, `app/*` also covers every name that begins with `app/`, narrower patterns included.
 bool specific_contains(const claim& have, std::string_view scope, std::string_view want) {
   return part_contains(have.specifics, want) ||
-         (scope == "kv" && std::ranges::any_of(have.specifics, [want](std::string_view one) {
+         ((scope == "kv" || scope == "etcd") && std::ranges::any_of(have.specifics, [want](std::string_view one) {
             return one.ends_with("/*") && want.starts_with(one.substr(0, one.size() - 1));
           }));
 }

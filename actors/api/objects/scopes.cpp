@@ -25,6 +25,7 @@ scope_map build_scopes() {
   out[std::string(installed_model().pack_scope)] = {"list", "get", "create", "update", "delete"};
   out["files"] = out["isos"] = {"list", "get", "post", "delete"};
   out["kv"] = {"list", "get", "update", "delete", "getSecure", "updateSecure"};
+  out["etcd"] = {"list", "get", "update", "delete"};
   out["interfaces"] = {"list", "get"};
   out["info"] = {"get"};
   out["objects"] = {"list"};
