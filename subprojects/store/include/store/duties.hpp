@@ -82,6 +82,7 @@ enum class part : std::uint8_t {
   state,    ///< the object store, which is faulty while its hash differs from the majority's
   services, ///< the services of this host and --health-check
   boot,     ///< exists only with --boot-port
+  etcd,     ///< exists only with --etcd-port or --etcd-local
 };
 using part_set = enum_set<part>;
 
@@ -120,6 +121,7 @@ inline constexpr std::array part_table{
     part_row{part::state, "state", false, api_duties},
     part_row{part::services, "services", false, {duty::run_services}},
     part_row{part::boot, "boot", true, {duty::serve_files}},
+    part_row{part::etcd, "etcd", true, {duty::run_services}},
 };
 static_assert(std::ranges::all_of(part_table, [](const part_row& row) {
   return &row == &part_table.at(static_cast<std::size_t>(row.id));

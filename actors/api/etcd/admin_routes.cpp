@@ -1,0 +1,98 @@
+#include "actors/api/etcd/admin_routes.hpp"
+
+#include "actors/api/etcd/etcd_actor.hpp"
+#include "actors/api/etcd/server.hpp"
+#include "util/json_text.hpp"
+
+namespace holdfast::api {
+
+namespace {
+
+using etcd_response = boost::asio::awaitable<net::http_response>;
+
+constexpr std::size_t longest_import_step = 4 * etcd::limits::mib;
+
+etcd_response get_etcd(request_context& ctx, std::shared_ptr<etcd_listener> listener) {
+  const auto view = co_await ctx.view();
+  const auto head = etcd::read_head(*view);
+  co_return json_response(msg::json_object()
+                              .flag("Enabled", listener != nullptr)
+                              .number("Port", listener ? listener->port : 0)
+                              .number("Revision", static_cast<std::uint64_t>(head.revision))
+                              .number("CompactedRevision", static_cast<std::uint64_t>(head.compacted))
+                              .number("Keys", head.keys)
+                              .number("Leases", head.leases)
+                              .number("Bytes", head.bytes)
+                              .number("LiveBytes", head.live_bytes)
+                              .number("Quota", head.quota)
+                              .flag("Importing", head.importing != etcd::import_state::none)
+                              .take());
+}
+
+error_body import_error(const etcd::status& error) {
+  if (error.message == etcd::errors::timed_out.text)
+    return outcome_unknown("POST");
+  auto message = error.message;
+  if (constexpr std::string_view own = "holdfast: "; message.starts_with(own))
+    message.erase(0, own.size());
+  if (message == etcd::errors::no_space.text)
+    message = "the keys exceed the quota: raise --etcd-quota on every member";
+  if (error.number == etcd::code::unavailable)
+    return unavailable("POST", message);
+  const bool conflict = error.number == etcd::code::failed_precondition;
+  return {"etcd",
+          "import",
+          "POST",
+          {message},
+          conflict ? http_status::conflict : http_status::unprocessable_content};
+}
+
+etcd_response post_etcd_import(request_context& ctx, std::shared_ptr<etcd_listener> listener) {
+  const auto body = co_await ctx.json_body(longest_import_step);
+  try {
+    if (!listener)
+      throw etcd::status(etcd::code::failed_precondition,
+                         "the active member does not serve etcd: set --etcd-port on every member");
+    etcd::pb::Request request;
+    const auto parse = [&] {
+      etcd::decode(body, etcd::encoding::json, *request.mutable_import_step());
+      return true;
+    };
+    co_await ctx.made(parse);
+    const auto server = listener->running_server();
+    if (!server)
+      throw etcd::status(etcd::code::unavailable, "the etcd actor is not running: try again");
+    co_await server->run_as_system(std::move(request));
+  } catch (const etcd::status& error) {
+    throw api_error(import_error(error));
+  } catch (const boost::system::system_error&) { // one of the two actors has ended
+    throw api_error(outcome_unknown("POST"));
+  }
+  co_return co_await get_etcd(ctx, listener);
+}
+
+} // namespace
+
+void add_etcd_routes(router& into, const std::shared_ptr<etcd_listener>& listener) {
+  into.add(net::http_method::get, "etcd", admit::part_of_right("etcd", "list"),
+           [listener](request_context& ctx) { return get_etcd(ctx, listener); });
+  into.add(net::http_method::post, "etcd/import", admit::superuser(),
+           [listener](request_context& ctx) { return post_etcd_import(ctx, listener); });
+}
+
+void write_etcd_metrics(text_writer& out, const msg::object_view& view, const etcd_listener& listener) {
+  const auto head = etcd::read_head(view);
+  out.single("holdfast_etcd_revision", "gauge", "Revision of the etcd keyspace on this member.",
+             static_cast<std::uint64_t>(head.revision));
+  out.single("holdfast_etcd_keys", "gauge", "Keys in the etcd keyspace.", head.keys);
+  out.single("holdfast_etcd_leases", "gauge", "Leases in the etcd keyspace.", head.leases);
+  out.single("holdfast_etcd_bytes", "gauge", "Size of the etcd keys with their history.", head.bytes);
+  out.single("holdfast_etcd_live_bytes", "gauge", "Used part of the etcd quota.", head.live_bytes);
+  out.single("holdfast_etcd_quota_bytes", "gauge", "The etcd quota of the active member.", head.quota);
+  out.single("holdfast_etcd_watches", "gauge", "Open etcd watches on this member.",
+             listener.budgets->watches.bytes());
+  out.single("holdfast_etcd_requests_total", "counter", "etcd calls that clients sent to this member.",
+             listener.requests);
+}
+
+} // namespace holdfast::api

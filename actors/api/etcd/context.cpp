@@ -1,0 +1,48 @@
+#include "actors/api/etcd/context.hpp"
+
+#include "crypto/random.hpp"
+
+#include <cstring>
+
+namespace holdfast::etcd {
+
+namespace {
+
+bool completes_on_loop(const std::function<void()>& work) {
+  try {
+    const msg::work_meter meter(std::chrono::microseconds(msg::limit("loop-work")));
+    work();
+    return true;
+  } catch (const msg::work_exceeded&) {
+    return false;
+  }
+}
+
+} // namespace
+
+runtime::task context::compute(const std::string& user, const std::function<void()>& work) {
+  if (completes_on_loop(work))
+    co_return;
+  try {
+    std::chrono::nanoseconds spent{0};
+    auto run = workers.run(user, nullptr, spent, work);
+    co_await std::move(run);
+  } catch (const msg::work_exceeded&) {
+    throw status(code::resource_exhausted, "the request needs more than 2 s of CPU time: use smaller ranges");
+  } catch (const api::api_error&) {
+    throw status(errors::too_many_requests);
+  }
+}
+
+runtime::task yield() {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  co_await boost::asio::post(executor, boost::asio::use_awaitable);
+}
+
+std::uint64_t random_number() {
+  std::uint64_t out = 0;
+  std::memcpy(&out, net::random_bytes(sizeof out).data(), sizeof out);
+  return out;
+}
+
+} // namespace holdfast::etcd

@@ -1,0 +1,54 @@
+// The actor `etcd`, which serves etcd's v3 API. Its listeners outlive it, and refuse calls as unavailable while it is
+// restarting or suspended.
+#pragma once
+
+#include "actors/api/etcd/etcd_parts.hpp"
+#include "actors/runtime/actor_directory.hpp"
+#include "net/http/http_server.hpp"
+
+namespace holdfast::etcd {
+class server;
+struct client_budgets;
+} // namespace holdfast::etcd
+
+namespace holdfast::api {
+
+/// On the API's port; see forwarder.hpp.
+inline constexpr std::string_view etcd_forward_path = "/etcd/forward";
+
+/// Event loop only.
+class etcd_listener : public std::enable_shared_from_this<etcd_listener> {
+public:
+  /// `tls_port` is 0 if there is only the cleartext port.
+  etcd_listener(boost::asio::any_io_executor loop, std::uint16_t tls_port);
+
+  /// For the TLS port. `client_ca` may be null.
+  [[nodiscard]] std::shared_ptr<net::http_server>
+  make_server(std::shared_ptr<net::tls_slot> tls, net::http_limits limits,
+              std::shared_ptr<const net::client_authority> client_ca);
+  /// For the cleartext port, whose clients act as `user`.
+  [[nodiscard]] std::shared_ptr<net::http_server> make_local_server(net::http_limits limits, std::string user,
+                                                                    std::uint16_t local_port);
+  /// The handler of etcd_forward_path.
+  [[nodiscard]] net::http_handler forward_handler();
+
+  /// Null while the actor is restarting or suspended.
+  [[nodiscard]] std::shared_ptr<etcd::server> running_server() const;
+
+  const boost::asio::any_io_executor executor;
+  const std::uint16_t port;
+  const std::shared_ptr<etcd::client_budgets> budgets;
+  std::shared_ptr<etcd::server> current; ///< set by the actor
+  std::uint64_t requests = 0;
+
+private:
+  [[nodiscard]] std::shared_ptr<net::http_server> make_port(std::shared_ptr<net::tls_slot> tls,
+                                                            net::http_server_options options,
+                                                            std::string user, std::uint16_t local_port);
+};
+
+/// Starts it on the listener's loop. The caller subscribes it to the change feed.
+[[nodiscard]] caf::actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
+                                    std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts);
+
+} // namespace holdfast::api

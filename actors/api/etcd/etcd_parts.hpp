@@ -1,0 +1,22 @@
+// What the daemon gives to the etcd actor. This header needs no protobuf.
+#pragma once
+
+#include "actors/api/http/request_context.hpp"
+#include "actors/runtime/watched_value.hpp"
+
+namespace holdfast::etcd {
+
+struct etcd_parts {
+  std::shared_ptr<api::store_client> store;
+  std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing;
+  std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place;
+  /// The API's check of a password, so that both ports share its limits. Throws api_error.
+  std::function<boost::asio::awaitable<api::identity_ptr>(net::http_head)> log_in;
+  std::string name;       ///< of this node
+  std::uint16_t port = 0; ///< 0: it has only the cleartext port
+  std::uint64_t quota = 0;
+  std::chrono::seconds history{0};
+  std::shared_ptr<void> life{}; ///< held as long as a task may wait for a worker
+};
+
+} // namespace holdfast::etcd

@@ -1,0 +1,34 @@
+#include "actors/api/etcd/member_role.hpp"
+
+#include "etcd/timeline.hpp"
+
+namespace holdfast::etcd {
+
+void member_role::update() {
+  routing_ = parts_.routing->get() ? parts_.routing->get() : std::make_shared<const msg::routing_view>();
+  const auto place = parts_.place->get();
+  paired_ = place && place->paired && !routing_->clustered;
+  active_ = routing_->active && (!paired_ || place->serves);
+  member_id_ = stable_id(routing_->self_id);
+  bool heard = !routing_->active_silent;
+  if (active_) {
+    active_id_ = routing_->self_id;
+  } else if (paired_) {
+    active_id_ = place->active_id;
+    heard = std::ranges::any_of(place->others,
+                                [this](const auto& one) { return one.id == active_id_ && one.reachable; });
+  } else {
+    active_id_ = routing_->active_id;
+  }
+  if (active_ || (heard && !active_id_.empty() && active_id_ != routing_->self_id))
+    leaderless_since_.reset();
+  else if (!leaderless_since_)
+    leaderless_since_ = runtime::clock::now();
+  changes.set(true);
+}
+
+bool member_role::has_lost_leader() const {
+  return leaderless_since_ && runtime::clock::now() - *leaderless_since_ >= std::chrono::seconds(2);
+}
+
+} // namespace holdfast::etcd

@@ -1,0 +1,48 @@
+// The calls that the etcd port serves, by their gRPC and gateway paths. Pure.
+#pragma once
+
+#include "etcd/codec.hpp"
+#include "etcd_internal.pb.h"
+
+namespace holdfast::etcd {
+
+enum class service : std::uint8_t {
+  keyspace, ///< one pb::Request
+  keep_alive,
+  watch,
+  member_status,
+  alarm,
+  // These need no login.
+  member_list,
+  authenticate,
+  version,
+  health,
+};
+
+struct method {
+  std::string_view grpc_path;    ///< below /etcdserverpb.
+  std::string_view gateway_path; ///< below /v3/
+  service handler;
+  int request_field = 0; ///< of pb::Request
+
+  [[nodiscard]] bool streams() const { return handler == service::keep_alive || handler == service::watch; }
+  [[nodiscard]] bool needs_login() const { return handler < service::member_list; }
+};
+
+/// Throws status.
+[[nodiscard]] const method& find_method(std::string_view verb, std::string_view path, encoding how);
+
+/// The headers of a request that matter.
+struct call_headers {
+  std::string verb;
+  std::string path;
+  std::string token;
+  encoding how = encoding::json;
+  bool from_browser = false;
+  bool requires_leader = false;
+
+  /// `name` is in lower case, and may be a pseudo-header of HTTP/2.
+  void take(std::string_view name, std::string_view value);
+};
+
+} // namespace holdfast::etcd

@@ -1,0 +1,135 @@
+// The server's life and background tasks. server_calls.cpp has the calls.
+#include "actors/api/etcd/server.hpp"
+
+#include "etcd/execute.hpp"
+#include "util/error_table.hpp"
+#include "util/log_line.hpp"
+
+#include <fmt/format.h>
+
+namespace holdfast::etcd {
+
+namespace {
+
+constexpr int batches_in_flight = 2;
+
+/// True if it was not the actor's end.
+bool log_task_failure(const std::exception_ptr& thrown) {
+  try {
+    std::rethrow_exception(thrown);
+  } catch (const std::exception& error) {
+    if (runtime::is_cancellation(error))
+      return false;
+    msg::log_line("etcd_task_failed").with("reason", error.what()).error();
+    return true;
+  }
+}
+
+void report_quota(const head_record& head) {
+  const auto report = [&head](const char* event, quota_level level) {
+    if (quota_level_of(head) != level)
+      return msg::resolve_error(event);
+    // Steps of 5 %, so that ordinary writes do not fill the log.
+    const auto reason = fmt::format("etcd keys use at least {} % of their quota of {:g} MiB",
+                                    head.live_bytes * 20 / head.quota * 5,
+                                    static_cast<double>(head.quota) / static_cast<double>(limits::mib));
+    if (msg::logged_errors().raise(
+            {event, reason, "delete etcd keys, or raise --etcd-quota on every member"}))
+      msg::log_line(event).with("reason", reason).warn();
+  };
+  report("etcd_quota_low", quota_level::low);
+  report("etcd_quota_full", quota_level::full);
+}
+
+} // namespace
+
+server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
+               std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure)
+    : tasks_(std::move(tasks)), executor_(tasks_->executor()), on_failure_(std::move(on_failure)),
+      shared_(std::move(parts), std::move(budgets),
+              [this](runtime::task work) { start_background(std::move(work)); }) {}
+
+void server::open() {
+  start_background(follow_role(*shared_.parts.routing));
+  start_background(follow_role(*shared_.parts.place));
+  start_background(sequencer_.run());
+  for (int flight = 0; flight < batches_in_flight; ++flight)
+    start_background(forwarder_.send_batches());
+  start_background(forwarder_.cancel_late_batches());
+  start_background(watches_.follow_store());
+  start_background(keep_house());
+}
+
+void server::start_background(runtime::task work) {
+  runtime::spawn(executor_, std::move(work), [self = shared_from_this()](const std::exception_ptr& thrown) {
+    if (thrown && log_task_failure(thrown))
+      self->on_failure_();
+  });
+}
+
+void server::start(const rpc_ptr& call) {
+  runtime::spawn(executor_, serve(call), [self = shared_from_this(), call](const std::exception_ptr& thrown) {
+    if (!thrown)
+      return;
+    log_task_failure(thrown);
+    call->finish(call->what->handler == service::keyspace ? errors::timed_out : errors::stopped);
+  });
+}
+
+template <class Value>
+runtime::task server::follow_role(runtime::watched_value<Value>& watched) {
+  for (;;) {
+    const auto seen = watched.version();
+    shared_.role.update();
+    queue_.changes.set(true);
+    co_await watched.changed(seen, runtime::clock::time_point::max());
+  }
+}
+
+/// Reports the quota, and publishes this member's port.
+runtime::task server::keep_house() {
+  for (;;) {
+    pb::Request request;
+    if (const auto state = co_await shared_.source.applied()) {
+      report_quota(state->keys.head);
+      const auto& routing = shared_.role.routing();
+      if (routing.known.size() > 1 && is_servable(state->keys.head, state->marks) &&
+          shared_.role.has_leader() && announced_port(state->keys, routing.self_id) != shared_.parts.port) {
+        request.mutable_announce()->set_consensus_id(routing.self_id);
+        request.mutable_announce()->set_port(shared_.parts.port);
+      }
+    }
+    try {
+      if (request.has_announce())
+        co_await submit_as_system(std::move(request));
+    } catch (const status&) {
+      // Clients hear the same reason. Until the next attempt, other members assume their own port.
+    }
+    co_await runtime::sleep_for(std::chrono::seconds(1));
+  }
+}
+
+runtime::task server::submit_as_system(pb::Request request) {
+  if (const auto state = co_await shared_.source.applied())
+    state->require_format();
+  const auto queued = std::make_shared<queued_call>();
+  *queued->call.mutable_request() = std::move(request);
+  queued->call.mutable_credentials()->set_system(true);
+  queue_.push(queued);
+  co_await call_queue::wait_for(queued);
+  queued->require_success();
+}
+
+runtime::task server::run_as_system(pb::Request request) {
+  const auto self = shared_from_this();
+  auto work = submit_as_system(std::move(request));
+  co_await runtime::run_on(executor_, std::move(work));
+}
+
+runtime::task server::receive_forwarded(std::shared_ptr<net::http_exchange> exchange) {
+  const auto self = shared_from_this();
+  auto work = forwarder_.receive(std::move(exchange));
+  co_await runtime::run_on(executor_, std::move(work));
+}
+
+} // namespace holdfast::etcd
