@@ -21,7 +21,8 @@ chaos_exe = executable('holdfast-chaos',
 if get_option('unsafe_faults')
   # The linker takes these files' symbols from here and leaves the sound ones in their libraries.
   holdfastd_unsafe_exe = executable('holdfastd-unsafe',
-    api_faulty_sources, raft_faulty_sources, replay_faulty_sources, transfer_faulty_sources, vip_faulty_sources, wal_faulty_sources,
+    api_faulty_sources, etcd_faulty_sources,
+    raft_faulty_sources, replay_faulty_sources, transfer_faulty_sources, vip_faulty_sources, wal_faulty_sources,
     '../holdfastd/start/recording_switch.cpp',
     objects: holdfastd_exe.extract_all_objects(recursive: false),
     cpp_args: '-DHOLDFAST_UNSAFE_FAULTS', include_directories: root_inc, dependencies: daemon_dep)

@@ -28,6 +28,7 @@
 
 namespace holdfast::api {
 struct boot_listener;
+class etcd_listener;
 }
 
 namespace holdfast::daemon {
@@ -48,6 +49,9 @@ private:
   [[nodiscard]] node::child_group boot_child();
   /// Throws std::runtime_error when it cannot listen.
   void listen_for_boot(const std::string& ip, const net::http_limits& limits);
+  [[nodiscard]] node::child_group etcd_child();
+  /// Throws std::runtime_error when it cannot listen or read --etcd-client-ca.
+  void listen_for_etcd(const std::string& ip, const net::http_limits& limits);
   [[nodiscard]] node::child_group links_child();
   [[nodiscard]] node::child_group cluster_child();
   [[nodiscard]] node::child_group vip_child();
@@ -160,6 +164,7 @@ private:
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port
+  std::shared_ptr<api::etcd_listener> etcd_listener_; ///< null unless etcd is served
   std::shared_ptr<api::listener_probe> probe_;
   std::shared_ptr<api::actor_node_client> node_client_;
   std::shared_ptr<void> instances_ =

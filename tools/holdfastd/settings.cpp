@@ -73,6 +73,21 @@ std::string timing_violation(const settings& all) {
   return text;
 }
 
+/// The optional ports must differ from each other and from the rest.
+std::string port_clash(const settings& all) {
+  const std::array ports{std::pair("--api-port", all.api_port), std::pair("--consensus-port", all.consensus_port),
+                         std::pair("--metrics-port", all.metrics_port), std::pair("--boot-port", all.boot_port),
+                         std::pair("--etcd-port", all.etcd_port)};
+  constexpr std::size_t first_optional = 3;
+  for (auto one = ports.begin() + first_optional; one != ports.end(); ++one) {
+    const auto other = std::find_if(ports.begin(), one, [&one](const auto& row) { return row.second == one->second; });
+    if (one->second != 0 && other != one)
+      return std::string(one->first) + " and " + other->first + " are both " + std::to_string(one->second) +
+             ": change one of them";
+  }
+  return {};
+}
+
 /// Rules between options. HA rules that need the state file or this host are in ha_state_store.hpp.
 std::string check_together(settings& all) {
   if (!all.ha_consensus_addr.empty() && net::is_ip(all.ha_consensus_addr))
@@ -82,10 +97,12 @@ std::string check_together(settings& all) {
            "': the server's id must differ from the cluster's";
   if (!all.ha_join_token_file.empty() && all.ha_enabled && all.ha_consensus_addr.empty())
     return "--ha-enabled starts a pair, and --ha-join-token-file joins a cluster: remove one of them";
-  for (const auto& [flag, port] : {std::pair("--api-port", all.api_port), std::pair("--consensus-port", all.consensus_port),
-                                   std::pair("--metrics-port", all.metrics_port)})
-    if (all.boot_port != 0 && all.boot_port == port)
-      return "--boot-port and " + std::string(flag) + " are both " + std::to_string(port) + ": change one of them";
+  if (auto clash = port_clash(all); !clash.empty())
+    return clash;
+  if ((all.etcd_local_port != 0) == all.etcd_local_user.empty())
+    return "--etcd-local and --etcd-local-user need each other: set both or neither";
+  if (!all.etcd_client_ca.empty() && all.etcd_port == 0)
+    return "--etcd-client-ca needs --etcd-port";
   if (all.lease > std::chrono::minutes(1))
     return "--lease is longer than a minute, the maximum that the virtual IP guard accepts";
   if (all.root_life < 2 * all.root_rotation)

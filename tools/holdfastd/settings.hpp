@@ -74,6 +74,15 @@ struct settings : cluster::ha_options {
   [[nodiscard]] std::string tls_key_path() const;
   [[nodiscard]] std::string tls_cert_path() const;
   std::string services_root = "/";
+
+  std::uint16_t etcd_port = 0; ///< 0: etcd is not served with TLS
+  std::string etcd_client_ca;  ///< a file; empty: clients are not asked for certificates
+  std::string etcd_local_ip;
+  std::uint16_t etcd_local_port = 0; ///< 0: etcd is not served without TLS
+  std::string etcd_local_user;
+  std::uint64_t etcd_quota = std::uint64_t{256} << 20; ///< bytes
+  std::chrono::seconds etcd_history = std::chrono::hours(1);
+  [[nodiscard]] bool serves_etcd() const { return etcd_port != 0 || etcd_local_port != 0; }
 };
 
 /// Looks an environment variable up; nothing when unset. An empty value counts as unset.

@@ -116,6 +116,15 @@ std::string take_large_size(settings& into, const std::string& value) {
   return {};
 }
 
+std::string take_etcd_local(settings& into, const std::string& value) {
+  const auto endpoint = net::parse_endpoint(value);
+  if (!endpoint || !net::is_loopback(endpoint->address))
+    return "a loopback address and a port, such as 127.0.0.1:23790";
+  into.etcd_local_ip = endpoint->address;
+  into.etcd_local_port = endpoint->port;
+  return {};
+}
+
 std::string take_level(settings& into, const std::string& value) {
   const auto word = util::equal_ignoring_case(value, "warning") ? "warn" : util::to_lower(value);
   for (const char* level : {"trace", "debug", "info", "warn", "error"}) {
@@ -246,6 +255,20 @@ constexpr auto rows = std::to_array<option_row>({
     {"--boot-port", "", "RS_BOOT_PORT", kind::text, "PORT", "", "Node",
      "serve boot files and all uploaded files on this port, without TLS or authentication",
      take_port<&settings::boot_port>},
+    {"--etcd-port", "", "RS_ETCD_PORT", kind::text, "PORT", "", "Node",
+     "serve etcd's v3 API on this port, with the addresses and certificates of the API", take_port<&settings::etcd_port>},
+    {"--etcd-client-ca", "", "RS_ETCD_CLIENT_CA", kind::text, "FILE", "", "Node",
+     "CAs of etcd clients' certificates, whose common name is the user; relative to the base root",
+     take_path<&settings::etcd_client_ca>},
+    {"--etcd-local", "", "RS_ETCD_LOCAL", kind::text, "IP:PORT", "", "Node",
+     "serve etcd's v3 API on this loopback address, without TLS or login", take_etcd_local},
+    {"--etcd-local-user", "", "RS_ETCD_LOCAL_USER", kind::text, "NAME", "", "Node",
+     "user whose permissions the clients of --etcd-local have", take_text<&settings::etcd_local_user>},
+    {"--etcd-quota", "", "RS_ETCD_QUOTA", kind::text, "SIZE", "256MiB", "Node",
+     "maximum size of the etcd keys, which every member holds in memory", take_size<&settings::etcd_quota>},
+    {"--etcd-history", "", "RS_ETCD_HISTORY", kind::text, "DURATION", "1h", "Node",
+     "age at which etcd revisions are compacted; sooner if the quota needs the space",
+     take_long_span<&settings::etcd_history>},
     {"--consensus-port", "", "RS_CONSENSUS_PORT", kind::text, "PORT", "8093", "Node",
      "default port for traffic between members", take_port<&settings::consensus_port>},
     {"--tls-key", "", "RS_TLS_KEY_FILE", kind::text, "FILE", "server.key", "Node",
