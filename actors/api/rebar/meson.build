@@ -16,7 +16,7 @@ render_sources = files('render/render.cpp', 'render/render_routes.cpp', 'render/
   'render/template_checks.cpp', 'render/text_forms.cpp')
 boot_sources = files('boot/boot_actor.cpp', 'boot/boot_audit.cpp', 'boot/boot_server.cpp', 'boot/content_cache.cpp', 'boot/images.cpp',
   'boot/locator.cpp', 'boot/path_index.cpp', 'boot/unpack_plans.cpp', 'boot/unpack_task.cpp')
-rebar_needs = [generic_api_dep, gotemplate_dep, dependency('yaml-0.1')]
+rebar_needs = [generic_api_dep, gotemplate_dep, etcd_dep, dependency('yaml-0.1')]
 render_objects = static_library('holdfast_render', render_sources, dependencies: rebar_needs).extract_all_objects(recursive: false)
 boot_objects = static_library('holdfast_boot', boot_sources, dependencies: rebar_needs).extract_all_objects(recursive: false)
 rebar_dep = declare_dependency(dependencies: rebar_needs,

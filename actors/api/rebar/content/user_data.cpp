@@ -4,6 +4,7 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "etcd/keyspace.hpp"
 #include "store/file_records.hpp"
 #include "store/key_records.hpp"
 
@@ -46,6 +47,8 @@ std::string kinds_with_user_data(const msg::object_view& view) {
     found.insert("contents");
   if (view.count(msg::keys_prefix) > 0)
     found.insert("keys");
+  if (const auto etcd_head = etcd::read_head(view); etcd_head.keys > 0 || etcd_head.leases > 0)
+    found.insert("etcd keys");
   return fmt::format("{}", fmt::join(found, ", "));
 }
 
