@@ -3,7 +3,7 @@
     every_actor.py DAEMON active|passive... [ACTOR...]
 
 No acknowledged object or file may be lost, a deleted user's token must not work, the console must show each step, and
-the member must recover or hand over. Afterwards, it must serve the current boot files.
+the member must recover or hand over. Afterwards, it must serve the current boot files and etcd keys.
 """
 import collections
 import pathlib
@@ -11,11 +11,12 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
-from boot_tools import Server, boot_cluster, key_of  # noqa: E402
-from cluster_harness import TRANSPORT  # noqa: E402
+from boot_tools import Server, key_of, port_option  # noqa: E402
+from cluster_harness import STEADY, TRANSPORT, Cluster  # noqa: E402
 from cluster_tools import expect, own_id, quietly, term_of  # noqa: E402
 from console_tools import Stream  # noqa: E402
-from harness import Workplace, wait_for  # noqa: E402
+from gateway_client import GatewayClient, token_from  # noqa: E402
+from harness import Workplace, free_port, wait_for  # noqa: E402
 from recovery_tools import content, download, upload  # noqa: E402
 from workload import Writers  # noqa: E402
 
@@ -32,6 +33,7 @@ ACTORS = {
     "health": Row(SERVES, {"health"}, True),
     "checkup": Row(SERVES, {"checkup"}, True),
     "boot": Row(SERVES, {"boot"}, True),
+    "etcd": Row(SERVES, {"etcd"}, True),
     "vip": Row(SERVES, {"vip"}, False),
     "links": Row(SERVES, {"links"}, False),  # its children, peer:NAME, restart with it
     "node": Row(SERVES, set(), False),  # the supervisor crashes only with the process
@@ -127,6 +129,14 @@ def expect_boot_file(node, machine, name):
     expect(status == 200, f"the boot file of {name} got {status}")
 
 
+def expect_etcd_keys(node, token, keys):
+    """Puts the last key through the member, and reads all of them there."""
+    client = GatewayClient(node.address, int(node.extra[node.extra.index("--etcd-port") + 1]), timeout=5, authorization=token)
+    eventually(lambda: client.put(keys[-1])[0] == 200, "an etcd put through the member")
+    found = eventually(lambda: (got := client.kv("range", key="/", range_end="0"))[0] == 200 and got[1], "an etcd read at the member")
+    expect(int(found.get("count", 0)) == len(keys), f"{keys} were acknowledged, but the member has {found}")
+
+
 def choose(cluster, role):
     """The member in that role, and a passive one to watch from."""
     active = cluster.active()
@@ -139,6 +149,7 @@ def run(cluster, role, actors):
     files = {f"files/{actor}": content(actor) for actor in actors}
     server = Server(cluster.active())
     machine = server.machine(server.bootenv({"by-name/{{.Machine.Name}}": "rendered"}))
+    token, keys = token_from(server.api), []
     with Writers(cluster.nodes, 1, pause=0.1, pinned=True) as writers:
         for actor, (path, data) in zip(actors, files.items(), strict=True):
             began, term = time.monotonic(), term_of(cluster.active())
@@ -148,6 +159,8 @@ def run(cluster, role, actors):
             credential.attempts()
             eventually(lambda n=node, p=path, d=data: upload(n, p, d) or True, "an upload through the member")
             expect_boot_file(node, machine, "after-" + actor.replace("_", "-"))
+            keys.append("/" + actor)
+            expect_etcd_keys(node, token, keys)
             writers.wait_more(3)
             expect(not ACTORS[actor].keeps_term or term_of(node) == term, f"{actor} caused an election")
             print(f"{actor} of the {role} member: {time.monotonic() - began:.1f} s", flush=True)
@@ -166,7 +179,8 @@ def main():
     expect(roles and set(roles) <= {"active", "passive"}, __doc__)
     for role in roles:
         with Workplace(daemon) as place:
-            run(boot_cluster(place), role, [word for word in words if word in ACTORS] or list(ACTORS))
+            cluster = Cluster(place, 3, extra=[*STEADY, *port_option(), "--etcd-port", str(free_port())]).form()
+            run(cluster, role, [word for word in words if word in ACTORS] or list(ACTORS))
 
 
 if __name__ == "__main__":

@@ -9,8 +9,9 @@ from boot_tools import BootClient
 from cluster_harness import TRANSPORT
 from cluster_tools import own_id, quietly
 from fleet_tools import uuid_of
+from gateway_client import GatewayClient, token_from
 from harness import wait_for
-from partial_site import BOOT_PORT
+from partial_site import BOOT_PORT, ETCD_PORT
 from partial_table import SERVICES, Offer
 from recovery_tools import content
 from vip_rig import Journal
@@ -21,7 +22,7 @@ TIMEOUT = 2.0  # s; it grows while a service fails, because the host may be busy
 FIRST = "first"  # the object and the file that every member has before the fault
 MAC = "52:54:00:00:00:01"  # of the machine whose boot file is fetched
 BINARY = {"Content-Type": "application/octet-stream"}
-INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75, "boot": 0.5}  # s between requests
+INTERVAL = {"read": 0.5, "write": 0.25, "download": 0.5, "upload": 0.75, "admin": 0.75, "boot": 0.5, "etcd": 0.5}  # s between requests
 
 
 class Refused(Exception):
@@ -41,9 +42,12 @@ class Clients(Workload):
         self.site = site
         self.offer = Offer()
         self.timeout = TIMEOUT
-        self.clients = [BootClient(site.rig.vip, BOOT_PORT) if service == "boot" else site.client(site.rig.vip) for service in SERVICES]
+        token = wait_for(lambda: quietly(lambda: token_from(site.client(site.rig.vip))), 20, "a token")
+        own_ports = {"boot": BootClient(site.rig.vip, BOOT_PORT), "etcd": GatewayClient(site.rig.vip, ETCD_PORT, authorization=token)}
+        self.clients = [own_ports.get(service) or site.client(site.rig.vip) for service in SERVICES]
         self.attempts = {service: [] for service in SERVICES}  # (end, error text or None)
         self.objects, self.files = [FIRST], [FIRST]  # acknowledged
+        self.etcd_key = None  # the last acknowledged one
         self.violations = []
         self.last_member = own_id(site.nodes[-1])
         client = site.client(site.rig.vip)
@@ -122,6 +126,18 @@ class Clients(Workload):
             self.violations.append(f"the machine was acknowledged, but {client.address} has no boot file for it")
         if status != 200:
             raise Refused(status, f"boot file: {data[:200].decode(errors='replace')}")
+
+    def etcd(self, client, count):
+        if self.etcd_key:
+            status, found = client.get(self.etcd_key)
+            if status != 200:
+                raise Refused(status, f"etcd read: {found}")
+            if not found.get("kvs"):
+                self.violations.append(f"the etcd key {self.etcd_key} was acknowledged, but {client.address} does not have it")
+        status, response = client.put(f"e{count}")
+        if status != 200:
+            raise Refused(status, f"etcd put: {response}")
+        self.etcd_key = f"e{count}"
 
     def errors(self, service, since):
         """Of each attempt that ended after that moment; None stands for a success."""

@@ -20,6 +20,7 @@ from workload import Workload
 
 PRIORITIES = {1: 200, 2: 150, 3: 100}  # member 1 is active, and member 2 is its preferred successor
 BOOT_PORT = 8090
+ETCD_PORT = 2379
 PASSWORD = "partial-failures"  # the default password is a finding
 AUTHORIZATION = "Basic " + base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
@@ -109,7 +110,7 @@ class Site(contextlib.ExitStack):
         self.place = self.enter_context(Workplace(self.daemon))
         self.watch = Watch(self.rig, self.place.path / "holders.jsonl")  # forks, so it precedes all threads
         self.callback(self.watch.stop)
-        cluster = VipCluster(self.rig, self.place, ["--supervised", "--boot-port", str(BOOT_PORT)])
+        cluster = VipCluster(self.rig, self.place, ["--supervised", "--boot-port", str(BOOT_PORT), "--etcd-port", str(ETCD_PORT)])
         self.nodes = cluster.nodes
         for node in self.nodes:
             self.equip(node)

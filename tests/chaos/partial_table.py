@@ -13,12 +13,13 @@ HOLD = "hold"  # hold the virtual IP
 STORE = "store"  # keep and deliver file content
 MANAGE = "manage"  # carry out administrative calls
 BOOT = "boot"  # respond on the boot port
-EVERYTHING = frozenset({VOTE, SERVE, HOLD, STORE, MANAGE, BOOT})
+ETCD = "etcd"  # respond on the etcd port
+EVERYTHING = frozenset({VOTE, SERVE, HOLD, STORE, MANAGE, BOOT, ETCD})
 
 MEMBERS = (1, 2, 3)
 MAJORITY = 2
 COLUMNS = {"active": (1,), "successor": (2,), "two": (1, 2), "all": MEMBERS}
-SERVICES = ("read", "write", "download", "upload", "admin", "boot")
+SERVICES = ("read", "write", "download", "upload", "admin", "boot", "etcd")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,6 +46,7 @@ ACTORS = {
     "health": set(),
     "checkup": set(),
     "boot": {BOOT},
+    "etcd": {ETCD},
 }
 
 
@@ -103,6 +105,7 @@ def offer(row, victims, down=()):
         "upload": files and sum(STORE in member for member in able) >= MAJORITY,
         "admin": any(MANAGE in member for member in candidates),
         "boot": any(BOOT in member for member in candidates),
+        "etcd": any(ETCD in member for member in candidates),
     }
     # A stalled actor may be repaired at any moment.
     tolerance = len(able) - MAJORITY if row.fault is faults.StalledActor else max(voters - MAJORITY, 0)

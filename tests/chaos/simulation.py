@@ -124,6 +124,19 @@ def finds_planted_bugs(tool):
         figure(f"seeds until {bug} is found", seed, at_most=200, unit="seeds")
 
 
+def etcd_across_snapshots(tool):
+    run = simulate(tool, HERE / "simulated/etcd-snapshots.chaos").passed()
+    installs = sum(run.log(member).count("event=snapshot_receiving") for member in (1, 2, 3))
+    expect(installs >= 2, f"only {installs} snapshots were sent")
+
+
+def finds_planted_etcd_bugs(tool):
+    """Each scenario names the checker that must fail."""
+    for name in ("a-stale-etcd-read", "an-early-expiry", "a-lost-event"):
+        runs = (simulate(tool, HERE / f"must-fail-{name}.chaos", seed) for seed in range(1, 6))
+        expect(any(run.status == 0 for run in runs), f"5 seeds do not reveal {name}")
+
+
 if __name__ == "__main__":
-    run_tests([repeats, replays_a_failure, refuses, faults_take_effect, finds_planted_bugs], os.path.abspath(sys.argv[1]),
-              chosen=sys.argv[2:])
+    run_tests([repeats, replays_a_failure, refuses, faults_take_effect, finds_planted_bugs, etcd_across_snapshots,
+               finds_planted_etcd_bugs], os.path.abspath(sys.argv[1]), chosen=sys.argv[2:])

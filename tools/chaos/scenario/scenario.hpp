@@ -71,6 +71,7 @@ struct etcd_spec {
   unsigned rate = 100; ///< requests a second over all of `clients`
   unsigned leases = 3; ///< clients that each hold one lease at a time
   unsigned watchers = 3;
+  unsigned ballast_kib = 0; ///< written to the log each second, so that members that were away need a snapshot
 };
 
 /// Clients that add unique things, to a set or to the ends of lists.

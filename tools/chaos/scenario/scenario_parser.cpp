@@ -253,9 +253,11 @@ private:
     out_.cluster.etcd = true;
     etcd.clients = 4;
     while (!words.done()) {
-      const auto what = words.take_one_of("clients|keys|rate|leases|watchers");
+      const auto what = words.take_one_of("clients|keys|rate|leases|watchers|ballast");
       if (what == "rate")
         etcd.rate = words.take_number(1, 10'000);
+      else if (what == "ballast")
+        etcd.ballast_kib = words.take_number(1, 1024, "KiB");
       else if (what == "watchers")
         etcd.watchers = words.take_number(2, 64); // they are compared with each other
       else

@@ -47,6 +47,8 @@ asio::awaitable<void> etcd_clients::start() {
   for (unsigned i = 0; i < spec_.leases; ++i)
     spawn(run_lease_holder(), writing_);
   spawn(run_compactor(), writing_);
+  if (spec_.ballast_kib > 0)
+    spawn(run_ballast(), writing_);
   for (unsigned i = 0; i < spec_.watchers; ++i)
     spawn(run_watcher(i), watching_);
   spawn(end_streams(), watching_);
@@ -119,6 +121,17 @@ asio::awaitable<void> etcd_clients::run_key_client() {
     // One request in four follows at once, to overtake the replication of the previous one.
     if (!op.call.ok() || dice_() % 4 != 0)
       co_await sleep_for(between(0, period_ms * 8 / 3));
+  }
+}
+
+/// Overwrites a native key. An etcd key's history would enlarge the snapshots too, and so make them rarer.
+asio::awaitable<void> etcd_clients::run_ballast() {
+  const std::string value(std::size_t{spec_.ballast_kib} * 1024 / 20, 'b');
+  while (!stop_writing_ && record_.load_until == 0) {
+    auto* active = co_await cluster_.find_active(0ms);
+    if (active != nullptr)
+      co_await cluster_.ask(*active, "PUT", "/api/v3/kv/chaos-ballast", value, 500ms);
+    co_await sleep_for(50ms);
   }
 }
 
@@ -208,18 +221,18 @@ asio::awaitable<void> etcd_clients::run_watcher(unsigned number) {
     const auto member = gateway_.choose_member();
     history_.streams.push_back(
         {.watcher = number, .member = member, .prefix = self.prefix, .from = self.next});
-    // The first watcher stays long enough to see its member fall behind and catch up. The second one falls behind
-    // the compactions.
-    const std::chrono::nanoseconds stay = number == 0 ? between(5000, 15000) : between(100, 2000);
+    // Of three watchers, the first stays long enough to see its member fall behind and catch up, the second
+    // falls behind the compactions, and the third has a narrower prefix.
+    const std::chrono::nanoseconds stay = number % 3 == 0 ? between(5000, 15000) : between(100, 2000);
     self.leaves_at = now_ns() + stay.count();
     self.cancel = std::make_shared<net::client_cancel>();
     auto request = encode_watch(history_.streams.back(), dice_() % 3 == 0);
-    const bool needs_leader = number != 0 && dice_() % 2 == 0;
+    const bool needs_leader = number % 3 != 0 && dice_() % 2 == 0;
     const std::function take = [this, stream](const gateway_reply& reply) {
       return take_response(stream, reply);
     };
     co_await gateway_.stream(member, std::move(request), needs_leader, self.cancel, take);
-    const auto away = between(20, number == 1 && !stop_writing_ ? 2500 : 200);
+    const auto away = between(20, number % 3 == 1 && !stop_writing_ ? 2500 : 200);
     co_await sleep_for(away);
   }
 }

@@ -41,6 +41,7 @@ private:
   asio::awaitable<etcd_operation> insist(etcd_request request, std::optional<unsigned> member,
                                          std::int64_t end);
   asio::awaitable<void> run_key_client();
+  asio::awaitable<void> run_ballast();
 
   asio::awaitable<lease_operation> call_lease(lease_verb verb, std::int64_t lease, std::int64_t ttl = 0);
   asio::awaitable<void> attach_keys(std::int64_t lease);
