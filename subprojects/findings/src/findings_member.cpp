@@ -230,7 +230,7 @@ private:
         continue; // the file root is the finding
       if ((event == "actor_stuck" || event == "actor_failed") && retries_itself())
         continue; // the faults name the actor, and end when it recovers
-      if (event.starts_with("key_quota_"))
+      if (event.starts_with("key_quota_") || event.starts_with("etcd_quota_"))
         continue; // a finding of the whole cluster
       if (event == "daemon_crashed")
         add("daemon-crashed", severity::warning, "its daemon crashed: " + reason,

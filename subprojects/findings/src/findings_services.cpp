@@ -27,6 +27,22 @@ void examine_key_quota(const std::vector<examined_member>& members, std::vector<
   }
 }
 
+/// Members report the same keyspace, but some may lag, so the most severe report counts.
+void examine_etcd_quota(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  for (const bool full : {true, false}) {
+    for (const auto& member : members) {
+      for (const auto& row : member.health.errors) {
+        if (!member.error.empty() || row.event != (full ? "etcd_quota_full" : "etcd_quota_low"))
+          continue;
+        out.push_back({"etcd-full", full ? severity::error : severity::warning, "",
+                       row.reason + (full ? "; writes that do not fit are refused" : ""),
+                       "delete etcd keys that are no longer needed, or raise --etcd-quota on every member"});
+        return;
+      }
+    }
+  }
+}
+
 constexpr const char* service_down_remedy =
     "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
     "locks/NAME` shows the holder";
@@ -87,6 +103,7 @@ void examine_active_services(const examined_member& active, const std::vector<ex
 
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out) {
   examine_key_quota(members, out);
+  examine_etcd_quota(members, out);
   std::set<std::string> all;
   for (const auto& member : members) {
     for (const auto& one : member.health.consensus.services)

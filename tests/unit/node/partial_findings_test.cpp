@@ -132,6 +132,15 @@ TEST_CASE("a crash of the daemon and a pause of the host are named") {
             "was paused 2 times") == "note");
 }
 
+TEST_CASE("a full etcd quota is one finding of the cluster, as severe as the worst report") {
+  const std::string low = R"({"Errors":[{"Event":"etcd_quota_low","Reason":"at 80 %"}]})";
+  const std::string full = R"({"Errors":[{"Event":"etcd_quota_full","Reason":"at 100 %"}]})";
+  CHECK(rules_of(all_with(low)) == "etcd-full: ");
+  CHECK(severity_of(all_with(low), "at 80 %") == "warning");
+  CHECK(mentions(only_finding(cluster(full, low)), "raise --etcd-quota on every member"));
+  CHECK(severity_of(cluster(full, low), "at 100 %") == "error");
+}
+
 TEST_CASE("a report of release 0.3.0 keeps every field through the codec") {
   const auto before = parse_json(R"json(
       {"ConsensusID":"a","Name":"server-1","TimeMs":1798614974441,"Version":"0.3.0","Protocol":2,

@@ -45,6 +45,7 @@ inline constexpr rule rule_table[] = {
     {"default-password"},
     {"job-logs-full"},
     {"keys-full"},
+    {"etcd-full"},
     {"object-invalid"},
     {"boot-blocked"},
     // A member.
