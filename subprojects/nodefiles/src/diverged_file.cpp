@@ -28,6 +28,22 @@ std::optional<std::uint64_t> revision_before(const msg::transaction& tx, const m
   return std::nullopt;
 }
 
+/// Its records are described in etcd/records.hpp. Only compaction removes one; a deleted key has a last byte of 1.
+constexpr std::string_view etcd_keys_prefix = "_etcd_keys";
+
+std::string escaped_etcd_key(std::string_view key) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string out;
+  for (const char one : key) {
+    const unsigned byte = static_cast<unsigned char>(one);
+    if (byte >= ' ' && byte <= '~' && byte != '\\')
+      out += one;
+    else
+      out += {'\\', 'x', digits[byte >> 4U], digits[byte & 0xfU]};
+  }
+  return out;
+}
+
 /// An object may be as deep as the store takes it; its line is one level more.
 bool read_line(std::string_view line, rapidjson::Document& out) {
   if (msg::nested_deeper(line, msg::own_text_depth + 1))
@@ -72,16 +88,21 @@ std::string to_lines(std::uint64_t index, const msg::transaction& change, std::u
   for (const auto& one : change.mutations) {
     const bool is_users_file = !one.key.ends_with('/') && !msg::is_unpacked_name(one.prefix, one.key);
     const auto file_kind = is_users_file ? msg::public_name(one.prefix) : std::string_view();
-    if (file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
+    const bool is_etcd_key = one.prefix == etcd_keys_prefix && one.json;
+    if (!is_etcd_key && file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
       ++hidden;
       continue;
     }
     msg::json_object line;
     line.number("Index", index)
         .number("Time", static_cast<std::uint64_t>(std::max<std::int64_t>(0, change.time.ms)))
-        .text("Principal", change.principal)
-        .text("Prefix", file_kind.empty() ? std::string_view(one.prefix) : file_kind)
-        .text("Key", one.key);
+        .text("Principal", change.principal);
+    if (is_etcd_key) {
+      line.text("Prefix", diverged_etcd_prefix).text("Key", escaped_etcd_key(one.key));
+      out += line.raw("Object", one.json->ends_with('\1') ? "null" : "{}").take() + '\n';
+      continue;
+    }
+    line.text("Prefix", file_kind.empty() ? std::string_view(one.prefix) : file_kind).text("Key", one.key);
     if (!file_kind.empty())
       line.number("Format", file_line_format);
     if (const auto replaced = revision_before(change, one))

@@ -183,8 +183,11 @@ void apply_changes(const standby::diverged_text& text, const std::string& conten
   for (const auto& lost : last_states(text)) {
     std::string result;
     try {
-      result = lost.is_file ? upload_again(c.server(), lost, text.head.from, content_folder)
-                            : write_again(c.server(), lost, text.head.from);
+      if (lost.prefix == standby::diverged_etcd_prefix)
+        result = "lost: etcd writes cannot be reapplied";
+      else
+        result = lost.is_file ? upload_again(c.server(), lost, text.head.from, content_folder)
+                              : write_again(c.server(), lost, text.head.from);
     } catch (const no_answer&) {
       throw;
     } catch (const failure& refused) {
@@ -220,6 +223,10 @@ void add_diverged_command(CLI::App& ha, context& c) {
     if (words->file.empty())
       return c.print(list_files(words->root));
     const auto text = read_diverged(words->file);
+    if (const auto lost = std::ranges::count(text.changes, standby::diverged_etcd_prefix,
+                                             &standby::diverged_change::prefix))
+      c.warnings()(std::to_string(lost) + " change(s) of etcd keys were lost and cannot be reapplied: check those "
+                                          "keys with etcdctl, or have their clients write them again");
     if (words->apply)
       apply_changes(text, (std::filesystem::path(words->file).parent_path() / "content").string(), c);
     else

@@ -3,6 +3,7 @@
 // {"Index","Time","Principal","Prefix","Key","Replaced","Object"}; Replaced: the revision that stood there before, 0 for none,
 // missing where the writer did not look; Object null: deleted. Hidden prefixes are counted in the last line {"Hidden":n}, not
 // shown. A line with "Format":2 is a file, ISO or plugin provider; its content is diverged/content/<SHA-256>. Pure.
+// A line with the prefix `etcd` names a changed etcd key, with \xNN for other bytes than printable ASCII; its value is not saved.
 // Requirements: C-11.
 #pragma once
 
@@ -16,6 +17,8 @@
 #include <vector>
 
 namespace holdfast::standby {
+
+inline constexpr std::string_view diverged_etcd_prefix = "etcd";
 
 struct diverged_head {
   msg::epoch epoch;       ///< in which the changes were made
