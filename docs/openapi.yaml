@@ -45,6 +45,29 @@ components:
           from: {type: string}
           value: {}
     Any: {description: "Any JSON."}
+    EtcdStatus:
+      type: object
+      properties:
+        Enabled: {type: boolean, description: "The member that responds serves etcd."}
+        Port: {type: integer, description: "Its --etcd-port, or 0."}
+        Revision: {type: integer}
+        CompactedRevision: {type: integer}
+        Keys: {type: integer}
+        Leases: {type: integer}
+        Bytes: {type: integer, description: "With history."}
+        LiveBytes: {type: integer, description: "Without history."}
+        Quota: {type: integer}
+        Importing: {type: boolean}
+    EtcdImport:
+      type: object
+      description: "In protobuf's JSON mapping; at most 4 MiB. An import is discarded after 30 s without a step."
+      required: [id, step]
+      properties:
+        id: {type: string, format: int64, description: "A random positive number, the same in all steps."}
+        step: {type: string, enum: [BEGIN, ADD, FINISH, ABORT]}
+        leases: {type: array, items: {type: object, properties: {ID: {type: string, format: int64}, TTL: {type: string, format: int64}}}}
+        kvs: {type: array, items: {type: object}, description: "etcd's KeyValue; at most 2,000 with the leases. A lease comes with or before its keys."}
+        revision: {type: string, format: int64, description: "For FINISH: the revision of the source."}
     Faults:
       type: array
       items: {type: object, properties: {Part: {type: string}, Rule: {type: string}, Reason: {type: string}}}
@@ -705,6 +728,21 @@ paths:
         - {$ref: "#/components/parameters/idempotency"}
       responses:
         "200": {description: The write is durable., content: {application/json: {schema: {$ref: "#/components/schemas/KeyWrite"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/etcd:
+    get:
+      summary: "Describe the etcd keyspace."
+      parameters:
+        - {$ref: "#/components/parameters/consistency"}
+      responses:
+        "200": {description: The keyspace., content: {application/json: {schema: {$ref: "#/components/schemas/EtcdStatus"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/etcd/import:
+    post:
+      summary: "One step of an import into the empty etcd keyspace, for superusers. Every step may be repeated."
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/EtcdImport"}}}}
+      responses:
+        "200": {description: The step is durable., content: {application/json: {schema: {$ref: "#/components/schemas/EtcdStatus"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/isos:
     get:

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/api/api_instance.hpp"
+#include "actors/api/etcd/admin_routes.hpp"
 #include "parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
@@ -227,6 +228,7 @@ struct system_world {
     parts.files = std::move(files);
     parts.forwarding.routing = std::move(routing);
     parts.store = store;
+    parts.add_routes = [](router& routes) { add_etcd_routes(routes, nullptr); };
     parts.node = node;
     parts.now = [this] { return msg::log_time{now_ms}; };
     parts.purge_look = std::chrono::milliseconds(5);
