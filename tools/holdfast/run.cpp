@@ -4,6 +4,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
+#include "tools/holdfast/etcd/etcd_commands.hpp"
 #include "tools/holdfast/templates/render_command.hpp"
 #include "tools/holdfast/templates/upload_command.hpp"
 #include "tools/version/version.hpp"
@@ -51,6 +52,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_content_commands(app, c);
   add_file_commands(app, c);
   add_key_commands(app, c);
+  add_etcd_commands(app, c);
   add_lock_command(app, c, arguments);
   add_service_commands(app, c);
   add_event_commands(app, c);

@@ -20,7 +20,7 @@ struct help_section {
 constexpr help_section help_sections[] = {
     {"Cluster", "status doctor console ha journal vip trace actors support"},
     {"Data", "files isos contents backup restore prefs"},
-    {"Services", "kv lock services run"},
+    {"Services", "kv etcd lock services run"},
     {"Server", "info logs events system objects wal completion"},
 };
 
@@ -67,6 +67,7 @@ constexpr const char* help_examples[] = {
     "kv list app/ -F table",
     "kv export app/",
     "kv delete app/db/host",
+    "etcd status",
     "lock nightly -- date",
     "services -F table",
     "run myapp",

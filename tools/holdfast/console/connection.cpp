@@ -13,6 +13,7 @@ namespace holdfast::cli::console {
 namespace {
 
 constexpr std::chrono::seconds change_limit{15};
+constexpr std::chrono::milliseconds optional_read_limit{500};
 /// Between the lines of one answer.
 constexpr std::chrono::milliseconds quiet_enough{250};
 constexpr std::chrono::milliseconds hasty_patience{1500};
@@ -101,6 +102,19 @@ void cluster_connection::gather(const model& seen, const std::function<void(cons
     const auto allowed = !in_haste ? full_patience : rest_is_silent ? quiet_enough : hasty_patience;
     if (!seen.members().empty() && feed_->now() - heard.value_or(began) > allowed)
       return;
+  }
+}
+
+document cluster_connection::read_if_possible(const std::string& path) {
+  request what;
+  what.path = path;
+  if (!server_.config().read_locally)
+    what.parameters = {{"consistency", "local"}};
+  what.limit = optional_read_limit;
+  try {
+    return parse_json(server_.call(std::move(what)).body, "the response");
+  } catch (const failure&) {
+    return {};
   }
 }
 

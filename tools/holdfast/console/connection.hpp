@@ -32,6 +32,8 @@ public:
   /// while keeps a screen within `looking_limit`, and a member that `seen` knows to be silent is not waited for.
   void gather(const model& seen, const std::function<void(const received&)>& take, bool in_haste);
 
+  /// A document from one member's own copy. Null if it is refused, unknown to that release, or slow to arrive.
+  [[nodiscard]] document read_if_possible(const std::string& path);
   /// Sends a request that changes something to the member that relays. Any status comes back. Throws failure.
   reply change(request what);
   /// Commits a write that changes nothing, on a connection that is open already. Throws failure.

@@ -5,6 +5,7 @@
 #include "tools/holdfast/console/keys.hpp"
 #include "tools/holdfast/console/live.hpp"
 #include "tools/holdfast/console/runs.hpp"
+#include "tools/holdfast/etcd/etcd_summary.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -190,7 +191,8 @@ int run_status(const surroundings& around) {
   cluster->gather(
       seen, [&seen](const received& one) { seen.apply(one.told); }, true);
   seen.stop_waiting();
-  around.out << plain_text(draw_status(seen, around.width()), around.ascii());
+  const auto etcd = etcd_summary(cluster->read_if_possible("etcd"));
+  around.out << plain_text(draw_status(seen, around.width(), etcd), around.ascii());
   return judge(seen).exit_code();
 }
 

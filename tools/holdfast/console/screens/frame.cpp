@@ -204,7 +204,7 @@ screen draw_whole(const model& seen, const console_state& state, int width) {
   return fitted(std::move(out), width);
 }
 
-screen draw_status(const model& seen, int width) {
+screen draw_status(const model& seen, int width, std::string_view etcd) {
   constexpr int entries = 5;
   const scene now{seen, judge(seen), width};
   const auto list = cluster_view.list(now);
@@ -217,6 +217,10 @@ screen draw_status(const model& seen, int width) {
   if (const auto& state = seen.hello().text("LifeCycle"); !state.empty() && state != "member") {
     out.emplace_back();
     append(out, labelled(now, "this node", state, state == "removed" ? tone::bad : tone::plain));
+  }
+  if (!etcd.empty()) {
+    out.emplace_back();
+    append(out, labelled(now, "etcd", etcd));
   }
   append(out, fault_lines(now));
   append(out, service_lines(now));

@@ -51,7 +51,7 @@ inline constexpr int frame_lines = 4;
 [[nodiscard]] screen draw(const model& seen, const console_state& state, int width, int height);
 /// For a pipe: the head and all rows of the view, without cursor and keys.
 [[nodiscard]] screen draw_whole(const model& seen, const console_state& state, int width);
-/// What `holdfast status` prints.
-[[nodiscard]] screen draw_status(const model& seen, int width);
+/// What `holdfast status` prints. `etcd` describes that keyspace; empty: it is not shown.
+[[nodiscard]] screen draw_status(const model& seen, int width, std::string_view etcd = {});
 
 } // namespace holdfast::cli::console
