@@ -264,6 +264,42 @@ def shows_addresses_priorities_and_log_times(cluster, browser):
         for node in cluster.nodes for line in node.client().call("GET", "logs") if "logged-before" in line["Message"]))
 
 
+def shows_the_etcd_keyspace_where_it_is_used(cluster, browser):
+    """Only the first member serves etcd."""
+    def keys_at(node, token, user=USER):
+        browser.driver.get(f"https://{node.address}:8092/ui/#/keys")
+        browser.run("[sessionStorage.user, sessionStorage.token] = arguments", user, token)
+        browser.driver.refresh()
+        browser.sees("app/marked", "main")
+        wait_for(lambda: browser.run("return performance.getEntriesByType('resource').some(one => one.name.includes('/v3/etcd'))"), 30,
+                 "the response about etcd")
+
+    page, token = browser.driver.current_url, browser.run("return sessionStorage.token")
+    serving, other, _ = cluster.nodes
+    keys_at(other, token)
+    expect("etcd" not in browser.text("main"), "an unused etcd keyspace is shown")
+    keys_at(serving, token)
+    browser.sees("loopback only", "main")
+    admin, key = serving.client(), {"key": "AP8=", "create_revision": "2", "mod_revision": "2", "version": "1"}
+    if cluster.active() is not serving:
+        admin.call("POST", f"system/consensus/transfer/{own_id(serving)}")
+    for step in ({"step": "BEGIN"}, {"step": "ADD", "kvs": [key]}, {"step": "FINISH", "revision": "7654320"}):
+        revision = admin.call("POST", "etcd/import", {"id": "1", **step})["Revision"]
+    admin.call("POST", "roles", {"Name": "native", "Claims": [{"scope": "system,kv", "action": "list", "specific": "*"}]})
+    admin.call("POST", "users", {"Name": "native", "Roles": ["native"]})
+    keys_at(serving, admin.call("GET", "users/native/token")["Token"], "native")
+    expect("etcd" not in browser.text("main"), "a user without the permission sees the etcd keyspace or an error")
+    browser.use("Sign out")
+    keys_at(other, token)
+    browser.sees(str(revision), "main")
+    browser.sees("not served", "main")
+    browser.check_legible("the etcd keyspace")
+    browser.use("Sign out")
+    browser.driver.get(page)
+    browser.sees("3 of 3 up", "header")
+    browser.errors(), browser.requested()  # the next test looks only at its own
+
+
 def reads_without_a_quorum(cluster, browser):
     page, (node, *others) = browser.driver.current_url, cluster.nodes
     node.client().call("POST", "files/stale/old.html", b"old", {"Content-Type": "application/octet-stream"})
@@ -277,6 +313,7 @@ def reads_without_a_quorum(cluster, browser):
         browser.go(view, text)
         browser.sees("Possibly stale", "main")
     equal(download(browser, cluster.workplace.path / "stale", "old.html"), b"old")
+    browser.go("keys", "etcd keyspace")
     edit_key(browser, "app/marked", "Value", " kept")
     for other in others:
         other.signal(signal.SIGCONT)
@@ -526,14 +563,16 @@ def no_ui(cluster, _):
 def main():
     with Rig() as rig, Workplace(sys.argv[1]) as place:
         cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", "--services-root", str(place.path),
-                                                *(() if TIMED else STEADY_ACTIVE)]).form()
-        cluster.active()
+                                                *(() if TIMED else STEADY_ACTIVE)])
+        cluster.node(1).extra += ["--etcd-local", "127.0.0.1:2379", "--etcd-local-user", USER]
+        cluster.form().active()
         own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
         shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((rig.vip, 8092)))) not in own and pem, 30,
                           "the cluster's certificate")
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
                        edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
+                       shows_the_etcd_keyspace_where_it_is_used,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
                        shows_the_progress_of_machines, follows_a_log_through_a_failover, shows_machines_as_far_as_permitted,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, reads_without_a_quorum,

@@ -1,8 +1,9 @@
 // The view Keys. It never asks for a sealed value.
-import {h} from './dom.js';
+import {call} from './api.js';
+import {h, redraw} from './dom.js';
 import {beginDelete, beginEdit, editor, fetchKey, valueOf} from './key_editor.js';
 import {empty, facts, link, load, place, problem, readValue, section, table} from './parts.js';
-import {NONE, span} from './words.js';
+import {NONE, bytes, count, span} from './words.js';
 
 const KEYS_PER_PAGE = 100;
 
@@ -31,6 +32,20 @@ function keyList(state) {
       h('button', {disabled: !next, onclick: () => loadKeys(state, state.prefix, next)}, 'Next')));
 }
 
+// Read from the member's own copy, so that it needs no quorum. Users without the permission see nothing.
+async function loadEtcd(state) {
+  state.etcd = await call('GET', 'etcd', {query: {consistency: 'local'}}).catch(() => null);
+  redraw();
+}
+
+const etcdKeyspace = etcd => !!(etcd?.Enabled || etcd?.Keys || etcd?.Importing) && section('etcd keyspace', null, facts([
+  ['On this member', !etcd.Enabled ? 'not served' : etcd.Port ? `port ${etcd.Port}` : 'loopback only'],
+  etcd.Importing && ['Import', 'in progress'],
+  ['Keys', count(etcd.Keys)],
+  ['Leases', count(etcd.Leases)],
+  ['Revision', String(etcd.Revision)],
+  ['Size', `${bytes(etcd.LiveBytes)} of ${bytes(etcd.Quota)}, ${bytes(etcd.Bytes)} with history`]]));
+
 // `state.key` is undefined until it is loaded, and null if it does not exist.
 const loadKey = (state, name) => load(state, 'key', fetchKey(state, name));
 
@@ -44,6 +59,6 @@ function keyDetails(state, name) {
 
 export const keys = {
   title: 'Keys',
-  enter: (state, words) => (words.length ? loadKey(state, words.join('/')) : loadKeys(state, state.prefix, state.from)),
-  draw: (state, words) => (words.length ? keyDetails(state, words.join('/')) : keyList(state)),
+  enter: (state, words) => (words.length ? loadKey(state, words.join('/')) : [loadKeys(state, state.prefix, state.from), loadEtcd(state)]),
+  draw: (state, words) => (words.length ? keyDetails(state, words.join('/')) : [keyList(state), etcdKeyspace(state.etcd)]),
 };
