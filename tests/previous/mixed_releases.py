@@ -14,14 +14,16 @@ import pair_tools
 from catch_up import Load
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
+from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
 from fleet_tools import create_fleet
 from harness import wait_for
 from mixed_versions import Mixed, last_release, try_mix
 from rolling_upgrade import health, upgrade
 from steady import STEADY_ACTIVE
 from upgrade_tools import Clients, Services
+from version_gate import DAMAGED
 
-NEWEST_FORMAT = 3
+NEWEST_FORMAT = 4
 FORMATS = {"0.2.0": 2, "0.3.0": 3}  # the newest log format of each release
 
 
@@ -41,6 +43,11 @@ def file_reaches_all(through, nodes):
         copy = node.root / "tftpboot" / name
         wait_for(copy.exists, 30, f"{name} on {node.root.name}")
         expect(copy.read_bytes() == content, f"{copy} differs")
+
+
+def finish_upgrade(cli, node):
+    finished = wait_for(lambda: quietly(lambda: cli.ha(node, "upgrade", "--finish")), 30, "the finish")
+    expect(finished == {"Format": NEWEST_FORMAT}, f"another format: {finished}")
 
 
 def mixed_cluster(place, old, _):
@@ -97,7 +104,7 @@ def format_gate(place, old, holdfast):
         expect(code == 1 and ("--finish" in error or cluster.active().daemon == old), f"keys do not wait for the format gate: {error}")
     create_fleet(cluster.active(), 300)
     expect(first.client().request("DELETE", "/api/v3/isos/linux.iso")[0] == 413, "dependants were deferred while 0.2.0 may return")
-    expect(wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--finish")), 30, "the finish") == {"Format": 3}, "another format")
+    finish_upgrade(cli, first)
     cluster.wait_at_rest()
     for words in commands:
         cli.ha(first, *words)
@@ -122,6 +129,35 @@ def format_3_features(place, old, holdfast):
             expect((status, value) == (200, b"value"), f"{key} through {node.address}: {status} {value!r}")
             wait_for(lambda n=node, p=priority: p in [row["Priority"] for row in cli.ha(n, "priority")], 20, "the new priority")
     cluster.wait_equal_files(20, "keys and priorities")
+
+
+def etcd_gate(place, old, holdfast):
+    """etcd is refused beside an older member, which can return until the upgrade is finished, and not afterwards."""
+    mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
+    cluster = mixed.cluster
+    older, newer = cluster.nodes
+    older.daemon = old
+    serve_etcd(newer)
+    third = cluster.add_node()
+    for node in cluster.form().nodes:
+        wait_member(cluster, node)
+    for active in (older, newer):
+        mixed.give_role(active)
+        expect_etcd_gated(newer)
+        for node in (older, newer):
+            code, out, error = cli.run(node, "status")
+            expect(code < 2 and "3/3 up" in out, f"status through {node.address}: {out}{error}")
+            expect(node is newer or " etcd " not in out, out)
+    expect("runs version" in cli.refused(third, "upgrade", "--finish"), "the older member does not hold up the finish")
+    for daemon in (place.daemon, old, place.daemon):
+        mixed.change_program(older, daemon)
+        expect_etcd_gated(newer)
+    finish_upgrade(cli, third)
+    mixed.give_role(newer)
+    expect_etcd_works(newer)
+    older.terminate()
+    older.daemon = old
+    expect(older.start(wait=False).wait_end(30) == DAMAGED and f"format {NEWEST_FORMAT}" in older.log_tail(3), older.log_tail(3))
 
 
 def mixed_pair(place, old, _):
@@ -156,7 +192,7 @@ def mixed_pair(place, old, _):
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
-    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
+    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, etcd_gate, mixed_pair]
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 

@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import _paths  # noqa: E402, F401
 from cluster_harness import STEADY
 from cluster_tools import expect, own_id, peer_ids, quietly
+from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
 from harness import USER, skip_part, wait_for
 from pair_tools import become, has, wait_whole
 from stored_set import NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
@@ -81,6 +82,7 @@ def start(place):
 
 def restore(place, expected):
     place.add_nodes(1)
+    serve_etcd(place.nodes[0])
     folder, node = place.path / "backup", place.nodes[0]
     report = place.cli("backup", "verify", folder)
     expect("sound" in report, report)
@@ -120,6 +122,8 @@ def check(place, token_valid):
         restore(place, expected)
     else:
         place.add_nodes(len(expected["ids"]), *(STEADY if place.mode == "cluster" else ()))
+        for node in place.nodes:
+            serve_etcd(node)
         start(place)
         expect([own_id(node) for node in place.nodes] == expected["ids"], "a node changed its identity")
     write_and_compare(place.nodes, expected)
@@ -127,10 +131,13 @@ def check(place, token_valid):
         check_password(node, expected["logins"][0])
     if place.mode == "cluster":
         expect(all(peer_ids(node) == sorted(expected["ids"]) for node in place.nodes), "the membership changed")
+        expect_etcd_gated(place.nodes[-1])
         client = place.nodes[0].client()
         wait_for(lambda: quietly(lambda: client.call("POST", "system/consensus/finishUpgrade", {})), 30, "the new log format", step=0.2)
     if place.mode == "addresses":
         wait_for(holds_virtual_ips, 30, "both virtual IPs", step=0.2)
+    else:
+        expect_etcd_works(place.nodes[-1])
     place.stop()
     start(place)
     write_and_compare(place.nodes, expected)
