@@ -128,6 +128,9 @@ awaitable<bool> role_keeper::write_records(bool with_fence) {
                                 held->fence_rev ? msg::expectation::revision : msg::expectation::absent,
                                 held->fence_rev.value_or(msg::revision{})});
     tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::fence_key), to_json(next)});
+    if (held->planned)
+      tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::handover_key),
+                              std::to_string(begun.which.number)});
   }
   if (tx.mutations.empty())
     co_return true;

@@ -3,6 +3,7 @@
 //
 //   where                          what                                                    written by
 //   _cluster fence                 {"Epoch","Node","Index","Time","Forced","Before":[{"Epoch","Node","Index"},…]}    the node that was promoted
+//   _cluster handover              the last epoch that began with all writes of the one before    the node that was promoted
 //   _cluster standby/<ConsensusID> {"Name","ApiUrl","PublicKey","Purpose"}                 the active, at the first contact
 //   raft/standby.json              {"Role","Epoch","Node","Complete","SeenEpoch","SeenNode","Forced","Index"}    each node for itself
 //
@@ -21,6 +22,7 @@
 namespace holdfast::msg {
 
 inline constexpr std::string_view fence_key = "fence";
+inline constexpr std::string_view handover_key = "handover";
 inline constexpr std::string_view standby_keys = "standby/";
 
 struct epoch {
