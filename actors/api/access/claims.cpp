@@ -43,10 +43,16 @@ bool part_contains(const std::vector<std::string>& have, std::string_view want) 
 
 /// For keys, `app/*` also covers every name that begins with `app/`, narrower patterns included.
 bool specific_contains(const claim& have, std::string_view scope, std::string_view want) {
-  return part_contains(have.specifics, want) ||
-         ((scope == "kv" || scope == "etcd") && std::ranges::any_of(have.specifics, [want](std::string_view one) {
-            return one.ends_with("/*") && want.starts_with(one.substr(0, one.size() - 1));
-          }));
+  if (part_contains(have.specifics, want))
+    return true;
+  // An etcd prefix may end anywhere, so the star of a wanted pattern must not match a star in it.
+  const std::string_view ending = scope == "etcd" ? "*" : "/*";
+  if (want.ends_with('*'))
+    want.remove_suffix(1);
+  return (scope == "kv" || scope == "etcd") &&
+         std::ranges::any_of(have.specifics, [&](std::string_view one) {
+           return one.ends_with(ending) && want.starts_with(one.substr(0, one.size() - 1));
+         });
 }
 
 } // namespace
