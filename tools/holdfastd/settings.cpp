@@ -103,6 +103,8 @@ std::string check_together(settings& all) {
     return "--etcd-local and --etcd-local-user need each other: set both or neither";
   if (!all.etcd_client_ca.empty() && all.etcd_port == 0)
     return "--etcd-client-ca needs --etcd-port";
+  if (const settings usual; !all.serves_etcd() && (all.etcd_quota != usual.etcd_quota || all.etcd_history != usual.etcd_history))
+    return "--etcd-quota and --etcd-history need --etcd-port or --etcd-local";
   if (all.lease > std::chrono::minutes(1))
     return "--lease is longer than a minute, the maximum that the virtual IP guard accepts";
   if (all.root_life < 2 * all.root_rotation)
