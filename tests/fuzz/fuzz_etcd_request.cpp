@@ -65,21 +65,20 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
 std::vector<std::vector<std::uint8_t>> holdfast::fuzz::seeds() {
   using namespace holdfast::etcd;
+  const std::string nested =
+      R"(txn {compare {key: 'a' target: MOD mod_revision: 2} success {request_put {key: 'b'}}
+      success {request_txn {success {request_delete_range {key: 'a' prev_kv: true}}}} failure {request_txn {}}})";
+  const std::string imported = R"(import_step {id: 1 step: ADD leases {ID: 1 TTL: 2}
+      kvs {key: 'a' version: 1 create_revision: 2 mod_revision: 2 lease: 1}})";
   const std::vector<std::vector<std::string>> scripts{
       {"put {key: 'a' value: '}'}", "range {key: 'a' range_end: 'z' limit: 1 sort_target: MOD revision: 2}"},
       {"lease_grant {ID: 1 TTL: 3}", "put {key: 'a' lease: 1}",
        "put {key: 'a' ignore_lease: true prev_kv: true}", "lease_keep_alive {ID: 1}",
        "lease_time_to_live {ID: 1 keys: true}", "lease_revoke {ID: 1}", "lease_leases {}"},
-      {"put {key: 'a'}",
-       "txn {compare {key: 'a' target: MOD mod_revision: 2} success {request_put {key: 'b'}} failure "
-       "{request_txn {}} "
-       "success {request_txn {success {request_delete_range {key: 'a' prev_kv: true}}}}}",
-       "compact {revision: 3}", "delete_range {key: 'a' range_end: 'c'}", "range {key: 'b'}"},
-      {"import_step {id: 1 step: BEGIN}",
-       "import_step {id: 1 step: ADD leases {ID: 1 TTL: 2} kvs {key: 'a' version: 1 create_revision: 2 "
-       "mod_revision: 2 lease: 1}}",
-       "import_step {id: 1 step: FINISH revision: 9}", "announce {consensus_id: 'x' port: 1}",
-       "put {key: 'a'}"}};
+      {"put {key: 'a'}", nested, "compact {revision: 3}", "delete_range {key: 'a' range_end: 'c'}",
+       "range {key: 'b'}"},
+      {"import_step {id: 1 step: BEGIN}", imported, "import_step {id: 1 step: FINISH revision: 9}",
+       "announce {consensus_id: 'x' port: 1}", "put {key: 'a'}"}};
   std::vector<std::vector<std::uint8_t>> all;
   for (const auto how : {encoding::grpc, encoding::json}) {
     for (const auto& script : scripts) {

@@ -1,6 +1,7 @@
 #include "actors/api/etcd/context.hpp"
 
 #include "crypto/random.hpp"
+#include "util/log_line.hpp"
 
 #include <cstring>
 
@@ -34,9 +35,19 @@ runtime::task context::compute(const std::string& user, const std::function<void
   }
 }
 
+void context::log_if_denied(const std::string& user, const status& error) {
+  const auto* denied = dynamic_cast<const denial*>(&error);
+  if (const auto held = denied != nullptr ? denials.allow(user, runtime::clock::now()) : std::nullopt)
+    msg::log_line("etcd_permission_denied")
+        .with("user", user)
+        .with("action", denied->action)
+        .with("specific", denied->specific)
+        .with("held_back", *held)
+        .warn();
+}
+
 runtime::task yield() {
-  const auto executor = co_await boost::asio::this_coro::executor;
-  co_await boost::asio::post(executor, boost::asio::use_awaitable);
+  return boost::asio::post(boost::asio::use_awaitable);
 }
 
 std::uint64_t random_number() {

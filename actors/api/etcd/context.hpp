@@ -5,6 +5,7 @@
 #include "actors/api/etcd/keyspace_source.hpp"
 #include "actors/api/etcd/rpc.hpp"
 #include "actors/api/http/work_pool.hpp"
+#include "net/log_limiter.hpp"
 
 namespace holdfast::etcd {
 
@@ -17,12 +18,16 @@ struct context {
   /// Throws what it throws, or status.
   runtime::task compute(const std::string& user, const std::function<void()>& work);
 
+  /// Logs the missing permission, if `error` is a denial.
+  void log_if_denied(const std::string& user, const status& error);
+
   const etcd_parts parts;
   const std::shared_ptr<client_budgets> budgets; ///< calls may outlive the actor
   member_role role{parts};
   keyspace_source source;
   account_cache accounts;
   api::work_pool workers{2};
+  net::log_limiter denials{std::chrono::seconds(10), 64}; ///< by user
 };
 
 /// Lets the loop's other work pass.

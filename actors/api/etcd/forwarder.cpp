@@ -65,7 +65,7 @@ std::vector<call_ptr> forwarder::take_batch() {
   return batch;
 }
 
-std::optional<net::http_url> forwarder::prepare(const boost::asio::any_io_executor& loop) {
+std::optional<net::http_url> forwarder::prepare() {
   const auto& routing = shared_.role.routing();
   const auto active =
       std::ranges::find(routing.known, shared_.role.active_id(), &msg::routed_member::consensus_id);
@@ -78,7 +78,7 @@ std::optional<net::http_url> forwarder::prepare(const boost::asio::any_io_execut
   url->target = api::etcd_forward_path;
   url->node = active->raft_id;
   if (routing.clustered && credentials_ != routing.credentials) {
-    api::configure_client(client_, loop, api::options_for_members(routing));
+    api::configure_client(client_, loop_, api::options_for_members(routing));
     credentials_ = routing.credentials;
     fingerprint_.clear();
   } else if (!routing.clustered && fingerprint_ != active->api_fingerprint) {
@@ -86,7 +86,7 @@ std::optional<net::http_url> forwarder::prepare(const boost::asio::any_io_execut
     options.verify = net::verify_mode::fingerprint;
     options.fingerprint = fingerprint_ = active->api_fingerprint;
     options.connect_time = 1s;
-    api::configure_client(client_, loop, std::move(options));
+    api::configure_client(client_, loop_, std::move(options));
     credentials_.reset();
   }
   return url;
@@ -113,9 +113,8 @@ runtime::task forwarder::send_batches() {
 awaitable<bool> forwarder::send(std::vector<call_ptr> batch) {
   if (batch.empty())
     co_return true;
-  const auto loop = co_await boost::asio::this_coro::executor;
   auto state = co_await shared_.source.applied();
-  const auto url = state && !shared_.role.is_active() ? prepare(loop) : std::nullopt;
+  const auto url = state && !shared_.role.is_active() ? prepare() : std::nullopt;
   if (!url) {
     queue_.put_back(batch, errors::no_leader);
     co_return false;
@@ -141,8 +140,7 @@ awaitable<bool> forwarder::send(std::vector<call_ptr> batch) {
     queue_.fail_unknown(batch);
   else if (response.status == http_status::not_found ||
            response.status == http_status::unauthorized) // from the API
-    queue_.put_back(
-        batch, {code::unavailable, "the active member does not serve etcd: set --etcd-port on every member"});
+    queue_.put_back(batch, errors::not_served);
   else
     queue_.put_back(batch, errors::no_leader);
   co_return false;

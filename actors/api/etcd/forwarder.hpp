@@ -15,7 +15,8 @@ namespace holdfast::etcd {
 
 class forwarder {
 public:
-  forwarder(context& shared, call_queue& queue) : shared_(shared), queue_(queue) {}
+  forwarder(context& shared, call_queue& queue, boost::asio::any_io_executor loop)
+      : shared_(shared), queue_(queue), loop_(std::move(loop)) {}
 
   /// These two run as long as the actor. Each send_batches() has one batch in flight.
   runtime::task send_batches();
@@ -33,7 +34,7 @@ private:
   };
 
   [[nodiscard]] std::vector<call_ptr> take_batch();
-  [[nodiscard]] std::optional<net::http_url> prepare(const boost::asio::any_io_executor& loop);
+  [[nodiscard]] std::optional<net::http_url> prepare();
   /// False if the calls should wait before they are sent again.
   boost::asio::awaitable<bool> send(std::vector<call_ptr> batch);
   boost::asio::awaitable<bool> take_results(const std::vector<call_ptr>& batch, const std::string& body);
@@ -41,6 +42,7 @@ private:
 
   context& shared_;
   call_queue& queue_;
+  boost::asio::any_io_executor loop_;
   std::unique_ptr<net::http_client> client_;
   std::shared_ptr<const net::peer_credentials> credentials_; ///< what client_ trusts in a cluster
   std::string fingerprint_;                                  ///< and in a pair

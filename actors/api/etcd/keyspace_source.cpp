@@ -39,8 +39,8 @@ state_ptr keyspace_source::state_of(msg::view_ptr view) {
 }
 
 boost::asio::awaitable<state_ptr> keyspace_source::applied() {
-  if (auto view = store_.at_once(msg::consistency::local))
-    co_return state_of(std::move(view));
+  if (const auto state = state_of(store_.at_once(msg::consistency::local)))
+    co_return state;
   auto read = co_await store_.read(msg::consistency::local);
   co_return state_of(std::move(read.view));
 }
@@ -53,8 +53,8 @@ runtime::task keyspace_source::run_round(std::shared_ptr<read_round> round) {
 }
 
 boost::asio::awaitable<state_ptr> keyspace_source::confirmed(runtime::clock::time_point deadline) {
-  if (auto view = store_.at_once(msg::consistency::linear))
-    co_return state_of(std::move(view));
+  if (const auto state = state_of(store_.at_once(msg::consistency::linear)))
+    co_return state;
   if (!next_round_) {
     next_round_ = std::make_shared<read_round>();
     start_task_(run_round(next_round_));

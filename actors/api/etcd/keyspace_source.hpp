@@ -7,8 +7,8 @@
 
 namespace holdfast::etcd {
 
-/// How long a call waits for an active member before it is refused.
-inline constexpr std::chrono::seconds call_patience{5};
+/// How long a call waits for an active member before it is refused. etcdctl gives up after 5 s, and should hear why.
+inline constexpr std::chrono::seconds call_patience{4};
 
 /// One view of the store.
 struct store_state {

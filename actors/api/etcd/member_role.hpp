@@ -16,6 +16,7 @@ public:
   [[nodiscard]] const msg::routing_view& routing() const { return *routing_; }
   /// This node takes writes.
   [[nodiscard]] bool is_active() const { return active_; }
+  [[nodiscard]] bool is_paired() const { return paired_; }
   /// It is the standby or an observer of a pair, which cannot read linearizably.
   [[nodiscard]] bool follows_in_pair() const { return paired_ && !active_; }
   /// The ConsensusID of the active member, also if it has fallen silent. Empty: none.

@@ -47,8 +47,10 @@ const method& find_method(std::string_view verb, std::string_view path, encoding
       found = std::ranges::find(methods, path, &method::grpc_path);
   } else {
     path = path.substr(0, path.find('?'));
-    if (verb == "GET" && (path == "/version" || path == "/health"))
-      return path == "/version" ? version_method : health_method;
+    if (verb == "GET" && (path == "/version" || path == "/livez"))
+      return version_method;
+    if (verb == "GET" && (path == "/health" || path == "/readyz"))
+      return health_method;
     if (!strip_prefix(path, "/v3/") && !strip_prefix(path, "/v3beta/") && !strip_prefix(path, "/v3alpha/"))
       throw status(code::not_found, "this port serves etcd's v3 API, and GET /version and /health");
     if (path.starts_with("kv/lease/")) // the paths of etcd 3.2
@@ -57,7 +59,8 @@ const method& find_method(std::string_view verb, std::string_view path, encoding
   }
   if (found == methods.end())
     throw status(code::unimplemented,
-                 "this call is not implemented: manage users, members and backups with the holdfast command");
+                 "this call is not implemented: the holdfast command manages users, members and backups, "
+                 "and nothing needs defragmenting");
   if (verb != "POST")
     throw status(code::unimplemented, "this call needs the method POST");
   return *found;

@@ -49,6 +49,15 @@ runtime::task sequencer::run() {
   }
 }
 
+runtime::task sequencer::await_write() {
+  if (!writing_.get())
+    co_return;
+  const auto seen = writing_.version();
+  co_await writing_.changed(seen, runtime::clock::now() + call_patience);
+  if (writing_.version() == seen)
+    throw status(errors::timed_out);
+}
+
 bool sequencer::owns(const store_state& state) const {
   const auto& head = state.keys.head;
   return maintenance_ && head.cluster_id == cluster_id_ && head.term == term_ &&
@@ -61,7 +70,10 @@ awaitable<msg::write_result> sequencer::commit(const keyspace& keys) {
     tx->principal = "etcd";
     tx->time = {msg::wall_ms()};
     const msg::transaction_ptr proposal = std::move(tx);
-    co_return co_await shared_.parts.store->write(proposal);
+    writing_.set(true);
+    auto written = co_await shared_.parts.store->write(proposal);
+    writing_.set(false);
+    co_return written;
   }
   const auto current = co_await shared_.source.confirmed(runtime::clock::now() + call_patience);
   msg::write_result result;
@@ -73,6 +85,7 @@ awaitable<msg::write_result> sequencer::commit(const keyspace& keys) {
 awaitable<sequencer::outcome> sequencer::take_over(state_ptr state) {
   maintenance_.reset();
   auto keys = state->keys;
+  keys.deletions_only = shared_.role.routing().disk_full;
   etcd::take_over(keys.head, state->marks, random_number(), msg::wall_ms() * 1000);
   keys.head.quota = shared_.parts.quota;
   const auto written = co_await commit(keys);
@@ -90,8 +103,9 @@ awaitable<sequencer::outcome> sequencer::take_over(state_ptr state) {
 
 runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queued_call& call) {
   const auto before = keys.save();
+  account_ptr who;
   try {
-    const auto who = shared_.accounts.identify(state, call.call.credentials());
+    who = shared_.accounts.identify(state, call.call.credentials());
     const lease_clock clock{maintenance_->timers, runtime::clock::now(), random_number};
     const caller from{*who, call.call.member_id(), &clock};
     const auto& request = call.call.request();
@@ -107,6 +121,8 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
   } catch (const status& error) {
     keys.roll_back(before);
     call.set_error(error);
+    if (who)
+      shared_.log_if_denied(who->name(), error);
   }
   call.result.set_cluster_id(keys.head.cluster_id);
   call.result.set_revision(keys.head.revision);
@@ -114,6 +130,7 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
 
 awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state) {
   auto keys = state->keys;
+  keys.deletions_only = shared_.role.routing().disk_full;
   std::vector<call_ptr> batch;
   for (call_ptr call; batch.size() < renewals_per_batch && (call = queue_.pop_renewal());) {
     batch.push_back(call);

@@ -17,6 +17,8 @@ public:
 
   /// Runs as long as the actor.
   runtime::task run();
+  /// Waits for the batch that is being written, if there is one. Throws status.
+  runtime::task await_write();
 
 private:
   enum class outcome : std::uint8_t { idle, committed, failed };
@@ -30,6 +32,7 @@ private:
   context& shared_;
   call_queue& queue_;
   std::optional<maintenance> maintenance_; ///< set while this member owns the keyspace
+  runtime::watched_value<bool> writing_;
   std::uint64_t cluster_id_ = 0;
   std::uint64_t term_ = 0;
 };

@@ -1,7 +1,6 @@
 // The server's life and background tasks. server_calls.cpp has the calls.
 #include "actors/api/etcd/server.hpp"
 
-#include "etcd/execute.hpp"
 #include "util/error_table.hpp"
 #include "util/log_line.hpp"
 
@@ -57,7 +56,8 @@ void server::open() {
     start_background(forwarder_.send_batches());
   start_background(forwarder_.cancel_late_batches());
   start_background(watches_.follow_store());
-  start_background(keep_house());
+  start_background(announce());
+  start_background(watch_quota());
 }
 
 void server::start_background(runtime::task work) {
@@ -86,25 +86,39 @@ runtime::task server::follow_role(runtime::watched_value<Value>& watched) {
   }
 }
 
-/// Reports the quota, and publishes this member's port.
-runtime::task server::keep_house() {
-  for (;;) {
-    pb::Request request;
-    if (const auto state = co_await shared_.source.applied()) {
-      report_quota(state->keys.head);
-      const auto& routing = shared_.role.routing();
-      if (routing.known.size() > 1 && is_servable(state->keys.head, state->marks) &&
-          shared_.role.has_leader() && announced_port(state->keys, routing.self_id) != shared_.parts.port) {
-        request.mutable_announce()->set_consensus_id(routing.self_id);
-        request.mutable_announce()->set_port(shared_.parts.port);
-      }
-    }
+/// Publishes this member's port. It does so with each new active member, which shows whether that one serves etcd.
+runtime::task server::announce() {
+  const auto& role = shared_.role;
+  for (std::string announced_to;;) {
+    const auto active = role.active_id() + role.routing().self_id;
+    std::string trouble;
     try {
-      if (request.has_announce())
+      if (active != announced_to && role.has_leader() && role.routing().known.size() > 1) {
+        pb::Request request;
+        request.mutable_announce()->set_consensus_id(role.routing().self_id);
+        request.mutable_announce()->set_port(shared_.parts.port);
         co_await submit_as_system(std::move(request));
-    } catch (const status&) {
-      // Clients hear the same reason. Until the next attempt, other members assume their own port.
+        announced_to = active;
+      }
+    } catch (const status& error) {
+      if (error.message == errors::not_served.text)
+        trouble = "the active member does not serve etcd, so etcd clients fail";
     }
+    if (trouble.empty())
+      msg::resolve_error("etcd_not_served");
+    else if (msg::logged_errors().raise({"etcd_not_served", trouble, "set --etcd-port on every member"}))
+      msg::log_line("etcd_not_served").with("reason", trouble).warn();
+    if (!role.has_leader()) // it may return with other options
+      announced_to.clear();
+    co_await shared_.role.changes.changed(role.changes.version(),
+                                          runtime::clock::now() + std::chrono::seconds(1));
+  }
+}
+
+runtime::task server::watch_quota() {
+  for (;;) {
+    if (const auto state = co_await shared_.source.applied())
+      report_quota(state->keys.head);
     co_await runtime::sleep_for(std::chrono::seconds(1));
   }
 }

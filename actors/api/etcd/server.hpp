@@ -30,7 +30,8 @@ private:
   void start_background(runtime::task work);
   template <class Value>
   runtime::task follow_role(runtime::watched_value<Value>& watched);
-  runtime::task keep_house();
+  runtime::task announce();
+  runtime::task watch_quota();
   runtime::task submit_as_system(pb::Request request);
 
   runtime::task serve(rpc_ptr call);
@@ -50,7 +51,7 @@ private:
   context shared_;
   call_queue queue_;
   sequencer sequencer_{shared_, queue_};
-  forwarder forwarder_{shared_, queue_};
+  forwarder forwarder_{shared_, queue_, executor_};
   watch_service watches_{shared_};
 };
 

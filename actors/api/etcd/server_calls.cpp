@@ -25,12 +25,12 @@ void send_message(rpc& call, const google::protobuf::Message& message) {
 
 runtime::task server::serve(rpc_ptr call) {
   status result;
+  account_ptr who;
   try {
     if (shared_.role.routing().removed) // its keys and accounts are those of that day
       throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
     if (call->headers.requires_leader && shared_.role.has_lost_leader())
       throw status(errors::no_leader);
-    account_ptr who;
     if (call->what->needs_login())
       who = co_await log_in(*call);
     call->admit(*shared_.budgets, who ? who->name() : std::string());
@@ -51,6 +51,8 @@ runtime::task server::serve(rpc_ptr call) {
       co_await serve_information(*call);
   } catch (const status& error) {
     result = error;
+    if (who)
+      shared_.log_if_denied(who->name(), error);
   }
   call->finish(result);
 }
@@ -104,6 +106,9 @@ runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
 }
 
 runtime::task server::serve_read(rpc& call, const pb::Request& request, request_class kind) {
+  // A standby applies a write before the active node does, so its clients may know of it already.
+  if (kind == request_class::linearizable_read && shared_.role.is_paired())
+    co_await sequencer_.await_write();
   const auto state = co_await shared_.source.read(consistency_for(kind));
   const auto who = shared_.accounts.identify(*state, call.credentials);
   const caller from{*who, shared_.role.member_id()};
@@ -189,6 +194,8 @@ runtime::task server::serve_health(rpc& call) {
   if (!shared_.role.has_leader())
     throw status(errors::no_leader);
   require_no_import(state->keys.head);
+  if (shared_.role.routing().disk_full)
+    throw status(errors::disk_full);
   call.send(R"({"health":"true","reason":""})");
 }
 

@@ -57,6 +57,14 @@ private:
   void send(const pb::WatchResponse& response) { call_.send(encode(response, call_.headers.how, true)); }
   void count_watches() { static_cast<void>(watch_share_.resize(watches_.size())); }
 
+  void log_denial(const pb::WatchCreateRequest& request) {
+    try {
+      require_read(*who_, range_of(request));
+    } catch (const denial& error) {
+      shared_.log_if_denied(who_->name(), error);
+    }
+  }
+
   void check_conditions() const {
     if (shared_.role.routing().removed || (call_.headers.requires_leader && shared_.role.has_lost_leader()))
       throw status(errors::no_leader);
@@ -68,7 +76,11 @@ private:
   state_ptr authorized_state() {
     auto state = service_.state_;
     if (std::exchange(authorized_for_, state->accounts) != state->accounts) {
-      who_ = shared_.accounts.identify(*state, call_.credentials);
+      try {
+        who_ = shared_.accounts.identify(*state, call_.credentials);
+      } catch (const status&) { // a client whose password still works logs in again and resumes
+        throw status(code::unavailable, "the credentials of this stream have been revoked");
+      }
       for (const auto& response : watches_.reauthorize(state->keys, *who_))
         send(response);
       count_watches();
@@ -90,6 +102,7 @@ private:
     if (request.has_create_request()) {
       auto& wanted = *request.mutable_create_request();
       wanted.set_start_revision(watch_start(wanted.start_revision(), state->keys.head));
+      log_denial(wanted);
       const bool fits = watch_share_.resize(watches_.size() + 1);
       send(watches_.create(state->keys, wanted, *who_,
                            fits ? "" : std::string(errors::too_many_requests.text)));

@@ -10,19 +10,33 @@ namespace holdfast::etcd {
 
 namespace {
 
-void require_permitted(bool permitted) {
-  if (!permitted)
-    throw status(errors::permission_denied);
+bool covers_one_key(key_range range) {
+  return range.is_single() || (range.end.size() == range.key.size() + 1 && range.end.back() == '\0' &&
+                               range.end.starts_with(range.key));
+}
+
+std::string_view read_action(key_range range) {
+  return covers_one_key(range) ? "get" : "list";
 }
 
 class request_check {
 public:
   request_check(const keyspace& keys, const permissions& who) : keys_(keys), who_(who) {}
 
-  void range(key_range range) const { require_permitted(may_read(who_, range)); }
+  void require(std::string_view action, std::string_view specific) const {
+    if (!who_.may(action, specific))
+      throw denial(action, specific);
+  }
+
+  void require_some(std::string_view action) const {
+    if (!who_.may_some(action))
+      throw denial(action, "any key");
+  }
+
+  void range(key_range range) const { require_read(who_, range); }
 
   void put(const pb::PutRequest& request) const {
-    require_permitted(who_.may("update", request.key()));
+    require("update", request.key());
     if (request.prev_kv())
       range({request.key(), {}});
     if (request.lease() != 0) // its holder might otherwise be unable to renew or revoke it
@@ -30,7 +44,7 @@ public:
   }
 
   void delete_range(const pb::DeleteRangeRequest& request) const {
-    require_permitted(who_.may("delete", specific_of(range_of(request))));
+    require("delete", specific_of(range_of(request)));
     if (request.prev_kv())
       range(range_of(request));
   }
@@ -59,12 +73,13 @@ public:
     // The first and the last name share the prefix of all, which one claim usually covers.
     if (names.empty() || who_.may(action, specific_of({names.front(), names.back() + '\0'})))
       return;
-    require_permitted(std::ranges::all_of(names, [&](const auto& name) { return who_.may(action, name); }));
+    for (const auto& name : names)
+      require(action, name);
   }
 
-  /// Leases have no owner. Anyone who may write some key may use those whose keys he may change.
+  /// Leases have no owner. A user who may write some key can use any lease whose keys that user may change.
   void lease(std::int64_t id, std::string_view action) const {
-    require_permitted(who_.may_some("update"));
+    require_some("update");
     lease_keys(id, action);
   }
 
@@ -73,22 +88,21 @@ private:
   const permissions& who_;
 };
 
-bool covers_one_key(key_range range) {
-  return range.is_single() || (range.end.size() == range.key.size() + 1 && range.end.back() == '\0' &&
-                               range.end.starts_with(range.key));
-}
-
 } // namespace
 
 std::string specific_of(key_range range) {
   if (covers_one_key(range))
     return std::string(range.key);
-  const auto prefix = range.common_prefix().substr(0, limits::key_name);
-  return std::string(prefix.substr(0, prefix.rfind('/') + 1)) + '*';
+  return std::string(range.common_prefix().substr(0, limits::key_name)) + '*';
 }
 
 bool may_read(const permissions& who, key_range range) {
-  return who.may(covers_one_key(range) ? "get" : "list", specific_of(range));
+  return who.may(read_action(range), specific_of(range));
+}
+
+void require_read(const permissions& who, key_range range) {
+  if (!may_read(who, range))
+    throw denial(read_action(range), specific_of(range));
 }
 
 void authorize(const keyspace& keys, const pb::Request& request, const permissions& who) {
@@ -103,22 +117,23 @@ void authorize(const keyspace& keys, const pb::Request& request, const permissio
   case pb::Request::kTxn:
     return check.txn(request.txn());
   case pb::Request::kCompact:
-    return require_permitted(who.may("delete", "*"));
+    return check.require("delete", "*");
   case pb::Request::kLeaseGrant:
-    return require_permitted(who.may_some("update"));
+    return check.require_some("update");
   case pb::Request::kLeaseRevoke:
     return check.lease(request.lease_revoke().id(), "delete");
   case pb::Request::kLeaseKeepAlive:
     return check.lease(request.lease_keep_alive().id(), "update");
   case pb::Request::kLeaseTimeToLive:
-    require_permitted(who.may_some("get") || who.may_some("update"));
+    if (!who.may_some("update"))
+      check.require_some("get");
     if (request.lease_time_to_live().keys())
       check.lease_keys(request.lease_time_to_live().id(), "get");
     return;
   case pb::Request::kLeaseLeases:
-    return require_permitted(who.may("list", "*"));
+    return check.require("list", "*");
   default: // Holdfast's own requests
-    return require_permitted(who.may("*", "*"));
+    return check.require("*", "*");
   }
 }
 

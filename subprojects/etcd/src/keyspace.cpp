@@ -114,6 +114,8 @@ msg::transaction keyspace::to_transaction() const {
       out.mutations.push_back({std::string(table_prefixes.at(which)), key,
                                record ? std::optional<std::string>(record->json) : std::nullopt});
   }
+  if (deletions_only) // deleting a key only adds records, and the store would not take that for a deletion
+    out.mutations.push_back({state, std::string(head_key), std::nullopt});
   out.mutations.push_back({state, std::string(head_key), encode_head(head)});
   return out;
 }

@@ -44,7 +44,9 @@ const store_marks& marks_reader::read(const msg::object_view& view) {
   }
   if (const auto epochs = fence ? msg::parse_fence(fence->json) : std::nullopt) {
     marks_.line.epoch = epochs->now.which.number;
-    marks_.forced = epochs->forced;
+    const auto handover = view.get(msg::cluster_prefix, msg::handover_key); // written with the fence
+    marks_.failed_over =
+        marks_.line.epoch > 1 && (!handover || msg::number_of(*handover) != marks_.line.epoch);
   }
   return marks_;
 }
@@ -53,10 +55,11 @@ bool is_servable(const head_record& head, const store_marks& marks) {
   const auto& before = head.line;
   const auto& now = marks.line;
   const bool recovered = before.cluster != 0 && now.cluster != 0 && before.cluster != now.cluster;
-  // Only the current epoch says whether it was forced.
+  // Only the current epoch says how it began.
   const bool skipped_epoch = before.epoch != 0 && now.epoch != before.epoch + 1;
-  const bool forced = now.epoch != 0 && now.epoch != before.epoch && (marks.forced || skipped_epoch);
-  return head.cluster_id != 0 && before.restore == now.restore && !recovered && !forced;
+  const bool failed_over =
+      now.epoch != 0 && now.epoch != before.epoch && (marks.failed_over || skipped_epoch);
+  return head.cluster_id != 0 && before.restore == now.restore && !recovered && !failed_over;
 }
 
 void take_over(head_record& head, const store_marks& marks, std::uint64_t random, std::int64_t unix_us) {

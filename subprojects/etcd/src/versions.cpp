@@ -87,6 +87,8 @@ std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t r
 }
 
 void append_version(keyspace& keys, key_version next) {
+  if (keys.deletions_only && !next.is_deletion())
+    throw status(errors::disk_full);
   if (const auto entry = keys.get(table::keys, next.name))
     next.previous = decode_position(entry->json);
   assert(next.previous < next.at);

@@ -9,8 +9,8 @@ namespace {
 constexpr std::int64_t year_2030_us = 1'893'456'000'000'000;
 
 TEST_CASE("only events that can lose writes start a new timeline") {
-  const auto continues = [](timeline before, timeline now, bool forced = false) {
-    return is_servable({.cluster_id = 1, .line = before}, {now, forced});
+  const auto continues = [](timeline before, timeline now, bool failed_over = false) {
+    return is_servable({.cluster_id = 1, .line = before}, {now, failed_over});
   };
   CHECK(continues({}, {.cluster = 5}));
   CHECK(continues({.cluster = 5}, {}));

@@ -9,13 +9,14 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_tools import expect, run_tests
-from etcd_tools import DENIED, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_port, patiently, prefix, refusal
+from etcd_tools import DENIED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_port, patiently, prefix, refusal
 from harness import PASSWORD, USER, Workplace, free_port
 from input_tools import contains, equal, replace, status_of
 from timing import DEADLINE
 
 NUMBERS = itertools.count()
 INVALID_TOKEN = "etcdserver: invalid auth token"
+REVOKED = "holdfast: the credentials of this stream have been revoked"
 
 
 def claims(*rows):
@@ -89,6 +90,12 @@ def test_ranges(cluster, admin):
     denied(account(cluster, ("delete", "/app/*")), "DeleteRange", key=b"/app/1", prev_kv=True)
     denied(account(cluster, ("get", "*")), "Range", **prefix(b"/app/"))
     equal(admin.get(b"/app/1"), b"value")
+    contains(by_role(cluster)[1].log_text(), f'user={client.name} action=list specific="/app*"')
+    client = account(cluster, ("*", "/app*"), ("*", "/star**"))
+    equal(client.call("Range", **prefix(b"/app")).count, 2)
+    client.put(b"/star*1")
+    for start in (b"/ap", b"/star"):
+        denied(client, "Range", **prefix(start))
 
 
 def test_transactions(cluster, admin):
@@ -139,7 +146,8 @@ def test_revocation_reaches_open_streams(cluster, admin):
         renewals.send(ID=1).receive()
         revoke(client.name)
         admin.put(b"/kept/1")
-        equal((refusal(watch.receive).text, refusal(renewals.send(ID=1).receive).text), (INVALID_TOKEN, INVALID_TOKEN))
+        equal(refusal(watch.receive).args, (UNAVAILABLE, REVOKED))
+        equal((refusal(client.watch, key=b"/kept/1").text, refusal(renewals.send(ID=1).receive).text), (INVALID_TOKEN, INVALID_TOKEN))
     client = Grpc.of(cluster.active(), None)
     client.token = api.call("GET", f"users/{USER}/token?ttl=4")["Token"]
     contains(refusal(client.watch(key=b"quiet").receive).text, "expired")
@@ -160,7 +168,7 @@ def test_certificates(cluster, _):
     Grpc.of(node, **{**presented, "user": USER}).put(b"/by-password")
     watch = client.watch(key=b"/cert/1")
     node.client().call("DELETE", "users/holder")
-    contains(refusal(watch.receive).text, "does not exist")
+    equal(refusal(watch.receive).text, REVOKED)
 
 
 def test_cleartext(cluster, admin):
@@ -190,7 +198,7 @@ def test_options(cluster, _):
     for words, text in ((["--etcd-local", "0.0.0.0:1", "--etcd-local-user", USER], "loopback"),
                         (["--etcd-local", "192.0.2.1:1", "--etcd-local-user", USER], "loopback"),
                         (["--etcd-local", f"127.0.0.1:{port}"], "--etcd-local-user"), (["--etcd-local-user", USER], "--etcd-local"),
-                        (["--etcd-client-ca", place.path / "ca.crt"], "needs --etcd-port"),
+                        (["--etcd-client-ca", place.path / "ca.crt"], "needs --etcd-port"), (["--etcd-quota", "1MiB"], "need --etcd-port"),
                         (["--etcd-port", port, "--boot-port", port], "are both"),
                         (["--etcd-port", port, "--etcd-client-ca", place.path / "empty.pem"], "empty.pem"),
                         (["--etcd-port", port, "--etcd-client-ca", place.path / "absent.pem"], "absent.pem")):

@@ -3,18 +3,20 @@
     members.py DAEMON CLI [TEST...]
 """
 import itertools
+import os
 import signal
 import sys
 import time
 
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, quietly
+from cluster_tools import expect
 from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently,
                         prefix, refusal)
-from harness import wait_for
+from harness import skip_part, wait_for
+from host_tools import fill, isolate_mounts, mounted
 from input_tools import RAW, contains, equal, status_of
-from pair_tools import become, by_commands, metric, options, run_apart, start_pair, wait_whole
+from pair_tools import by_commands, metric, options, run_apart, start_pair, switch, wait_whole
 from recovery_tools import Operator, wait_active
 from timing import figure
 
@@ -121,7 +123,7 @@ def test_actor_faults_and_stop(place, _):
     equal(Grpc.of(node.start()).header().revision, first + 1)
 
 
-def test_members_differ(place, _):
+def test_members_differ(place, cli):
     cluster = Cluster(place, count=2, extra=STEADY)
     active, other = cluster.nodes
     other.extra += etcd_options()
@@ -132,6 +134,7 @@ def test_members_differ(place, _):
     client.token = other.client().call("GET", "users/rocketskates/token")["Token"]
     for call in (client.put, client.get):
         contains(refusal(call, b"key").text, "--etcd-port on every member")
+    wait_for(lambda: "does not serve etcd" in Operator(place, cli).run(active, "status")[1], 15, "the finding", step=0.5)
 
 
 def test_quota_and_history(place, _):
@@ -151,6 +154,27 @@ def test_quota_and_history(place, _):
     revision = client.put(b"more", bytes(50_000))
     wait_for(lambda: (state := node.client().call("GET", "etcd"))["CompactedRevision"] == revision and
              state["Bytes"] == state["LiveBytes"], 15, "old revisions to be compacted")
+
+
+def test_full_disk(place, _):
+    if os.geteuid() != 0:
+        return skip_part("a full disk needs root")
+    with mounted(place.path / "disk", "size=400m") as disk:
+        node = place.node("disk/node", extra=etcd_options())
+        node.log_path = place.path / "node.log"
+        client = Grpc.of(node.start())
+        lease = client.call("LeaseGrant", TTL=600).ID
+        client.put(b"key")
+        filler = fill(disk)
+        os.truncate(filler, filler.stat().st_size - (8 << 20))
+        wait_for(lambda: Gateway(node.address, etcd_port(node)).request("/readyz", "", "GET")[0] == 503, 30, "the disk to count as full")
+        for method, fields in (("Put", {"key": b"other"}), ("LeaseGrant", {"TTL": 5})):
+            contains(refusal(client.call, method, **fields).text, "holdfast: no space left on a disk")
+        equal(Stream(client, "LeaseKeepAlive").send(ID=lease).receive().TTL, 600)
+        equal(client.call("DeleteRange", key=b"key").deleted, 1)
+        filler.unlink()
+        patiently(client.put, b"other")
+        return node.kill()
 
 
 def test_restore(place, cli):
@@ -211,20 +235,22 @@ def test_pair(place, _):
     equal(written, [2, 3, 4, 5])
     for watch in watches:
         equal(revisions(watch.events(4)), written)
-    first.kill()
-    patiently(other.put, b"key", b"only on the active node")
     before = other.header()
-    second.kill()
-    first.start(wait=False)
-    wait_for(lambda: quietly(lambda: status_of(first.client(), "GET", "system/standby")) == 200, 20, "the standby to start")
-    become(first, "active", force=True)
-    expect_new_timeline(one, before)
-    equal(one.get(b"key"), b"3")
+    wait_whole(second, first)
+    second.kill()  # the standby cannot know whether it has missed writes
+    wait_for(lambda: switch(first, "active")[0] == 200, 30, "a promotion, which needs no force", step=0.5)
+    after = expect_new_timeline(one, before)
     second.start(wait=False)
     wait_whole(first, second)
-    equal(patiently(other.get, b"key", serializable=True), b"3")
+    wait_for(lambda: patiently(other.get, b"after", serializable=True) is not None, 10, "the old active node to follow")
+    first.kill()
+    wait_for(lambda: switch(second, "active", force=True)[0] == 200, 30, "a forced promotion", step=0.5)
+    expect_new_timeline(other, after)
 
 
 if __name__ == "__main__":
+    if os.geteuid() == 0:
+        isolate_mounts()
     run_apart([test_every_member, test_watch_spans_a_snapshot, test_loss_of_quorum, test_actor_faults_and_stop, test_members_differ,
-               test_quota_and_history, test_restore, test_founding_joining_and_recovery, test_pair], *sys.argv[1:3], chosen=sys.argv[3:])
+               test_quota_and_history, test_full_disk, test_restore, test_founding_joining_and_recovery, test_pair],
+              *sys.argv[1:3], chosen=sys.argv[3:])

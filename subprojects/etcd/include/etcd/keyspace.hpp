@@ -51,6 +51,8 @@ public:
   [[nodiscard]] msg::transaction to_transaction() const;
 
   head_record head;
+  /// The store takes only transactions that delete something, so puts and grants are refused.
+  bool deletions_only = false;
 
 private:
   struct undo_step {

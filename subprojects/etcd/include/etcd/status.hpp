@@ -55,6 +55,11 @@ inline constexpr known_error invalid_token{code::unauthenticated, "etcdserver: i
 inline constexpr known_error permission_denied{code::permission_denied, "etcdserver: permission denied"};
 inline constexpr known_error no_leader{code::unavailable, "etcdserver: no leader"};
 inline constexpr known_error stopped{code::unavailable, "etcdserver: server stopped"};
+inline constexpr known_error not_served{
+    code::unavailable, "holdfast: the active member does not serve etcd: set --etcd-port on every member"};
+inline constexpr known_error disk_full{
+    code::unavailable,
+    "holdfast: no space left on a disk, so only deletions are accepted: run holdfast doctor"};
 /// The only error after which a write may or may not have taken effect.
 inline constexpr known_error timed_out{code::unavailable, "etcdserver: request timed out"};
 } // namespace errors

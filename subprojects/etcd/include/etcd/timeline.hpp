@@ -1,4 +1,4 @@
-// Detects that the keyspace may have lost acknowledged writes: by a restore, `ha recover` or a forced promotion.
+// Detects that the keyspace may have lost acknowledged writes: by a restore, `ha recover` or the failover of a pair.
 //
 // These leave their own marks in the store, and the head has the marks that it was written under. While they differ, no
 // member serves the keyspace. The active member then moves the revision above any that clients have seen, compacts, and
@@ -12,7 +12,7 @@ namespace holdfast::etcd {
 
 struct store_marks {
   timeline line;
-  bool forced = false;        ///< the pair's current epoch began with a forced promotion
+  bool failed_over = false;   ///< the pair's current epoch began without a handover
   bool needs_upgrade = false; ///< the cluster's log has an earlier format than log_format
 };
 
