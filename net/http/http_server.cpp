@@ -7,7 +7,6 @@
 #include "util/log_line.hpp"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/ip/v6_only.hpp>
 
 #include <algorithm>
@@ -309,7 +308,8 @@ tcp::acceptor& http_server::state::open_acceptor(const net_address& where, bool 
     acceptors.pop_back();
     throw std::runtime_error("cannot listen on " + where.text() + ": " + error.code().message());
   }
-  asio::co_spawn(shared->executor, accept_loop(acceptor), asio::detached);
+  // A start that fails destroys the server before the loop has begun.
+  asio::co_spawn(shared->executor, accept_loop(acceptor), [self = shared_from_this()](const std::exception_ptr&) {});
   return acceptor;
 }
 
