@@ -117,7 +117,8 @@ void add_generated_certificate_commands(CLI::App& certs, context& c) {
     const auto result = change_certificate_names(c.server(), *add, *remove);
     c.server().expect_new_members();
     c.server().believe(text(result, "Fingerprint"));
-    c.config.person.tell("clients that trust the previous certificate need: holdfast system certs export");
+    c.config.person.tell(
+        "clients that trust the previous certificate need: holdfast system certs export [--members]");
     c.print(result);
   });
 }

@@ -20,7 +20,8 @@ struct rotate_words {
 
 void rotate(context& c, const rotate_words& words) {
   if (words.tokens && !words.yes) {
-    std::cerr << "This revokes every user and machine token; passwords do not change. Type yes to continue: ";
+    std::cerr << "This revokes every user and machine token; passwords do not change. A cluster also gets a new\n"
+                 "certificate, which clients must be given (holdfast system certs export). Type yes to continue: ";
     std::string typed;
     std::getline(std::cin, typed);
     if (typed != "yes")
