@@ -27,6 +27,11 @@ void member_role::update() {
   changes.set(true);
 }
 
+std::string member_role::active_name() const {
+  const auto found = std::ranges::find(routing_->known, active_id_, &msg::routed_member::consensus_id);
+  return found == routing_->known.end() ? active_id_ : found->name;
+}
+
 bool member_role::has_lost_leader() const {
   return leaderless_since_ && runtime::clock::now() - *leaderless_since_ >= std::chrono::seconds(2);
 }

@@ -21,6 +21,7 @@ public:
   [[nodiscard]] bool follows_in_pair() const { return paired_ && !active_; }
   /// The ConsensusID of the active member, also if it has fallen silent. Empty: none.
   [[nodiscard]] const std::string& active_id() const { return active_id_; }
+  [[nodiscard]] std::string active_name() const;
   [[nodiscard]] bool has_leader() const { return !leaderless_since_; }
   /// It has had no leader for longer than an election takes.
   [[nodiscard]] bool has_lost_leader() const;

@@ -102,7 +102,7 @@ runtime::task server::announce() {
       }
     } catch (const status& error) {
       if (error.message == errors::not_served.text)
-        trouble = "the active member does not serve etcd, so etcd clients fail";
+        trouble = "the active member " + role.active_name() + " does not serve etcd, so etcd clients fail";
     }
     if (trouble.empty())
       msg::resolve_error("etcd_not_served");

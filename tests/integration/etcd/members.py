@@ -134,7 +134,7 @@ def test_members_differ(place, cli):
     client.token = other.client().call("GET", "users/rocketskates/token")["Token"]
     for call in (client.put, client.get):
         contains(refusal(call, b"key").text, "--etcd-port on every member")
-    wait_for(lambda: "does not serve etcd" in Operator(place, cli).run(active, "status")[1], 15, "the finding", step=0.5)
+    wait_for(lambda: "server-1 does not serve etcd" in Operator(place, cli).run(active, "status")[1], 15, "the finding", step=0.5)
 
 
 def test_quota_and_history(place, _):

@@ -12,6 +12,9 @@ std::string etcd_summary(const value& status) {
   const bool importing = flag(status, "Importing");
   if (!served && !importing && number(status, "Keys") == 0)
     return {};
+  if (number(status, "Quota") == 0)
+    return "not open: it needs --etcd-port on the active member, and holdfast ha upgrade --finish after an "
+           "upgrade";
   const auto count = [&status](const char* field, const char* noun) {
     return fmt::format("{} {}{}", number(status, field), noun, number(status, field) == 1 ? "" : "s");
   };
