@@ -123,7 +123,8 @@ class Server:
     def by_gateway(self, name, fields):
         request = json_format.MessageToJson(MESSAGES[METHODS[name][1]](**fields), preserving_proto_field_name=True)
         status, document = self.gateway.request(METHODS[name][3], request)
-        return {"status": status, **normalized(document)}
+        # etcd 3.5 has 400 for a failed precondition.
+        return {"status": 400 if status == 412 else status, **normalized(document)}
 
     def history(self, fields, marker):
         """The responses of a watch up to the revision `marker`, which changes every key, as one list."""
