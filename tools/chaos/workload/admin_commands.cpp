@@ -240,7 +240,8 @@ asio::awaitable<command_outcome> admin_commands_client::change_role(member& subj
 asio::awaitable<command_outcome> admin_commands_client::kill_actor(member& subject) {
   constexpr std::array actors{"log_writer", "replay",  "consensus", "links", "transfer", "standby",
                               "cluster",    "cluster", "rotation",  "api",   "health"};
-  const auto* actor = cluster_.serves_etcd() && dice_() % 2 == 0 ? "etcd" : actors.at(dice_() % actors.size());
+  const auto* actor =
+      cluster_.serves_etcd() && dice_() % 2 == 0 ? "etcd" : actors.at(dice_() % actors.size());
   const std::string path = std::string("actors/") + actor + "/kill?force=true&why=chaos";
   command_outcome out;
   out.response = co_await post(subject, path, "");
