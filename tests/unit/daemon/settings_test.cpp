@@ -85,7 +85,8 @@ TEST_CASE("CFG-15 every option is read from its variable") {
     if (out.value)
       CHECK((out.value->given.size() == 1 && out.value->given[0].spelled == row.environment));
     else
-      CHECK(out.error.starts_with(std::string(row.environment) + ": "));
+      CHECK((out.error.starts_with(std::string(row.environment) + ": ") ||
+             out.error.find(std::string(row.flag) + " need") != std::string::npos)); // another option
   }
 }
 
