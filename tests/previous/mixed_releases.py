@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
@@ -19,7 +20,7 @@ from fleet_tools import create_fleet
 from harness import wait_for
 from mixed_versions import Mixed, last_release, try_mix
 from rolling_upgrade import health, upgrade
-from steady import STEADY_ACTIVE
+from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
 from upgrade_tools import Clients, Services
 from version_gate import DAMAGED
 
@@ -43,6 +44,13 @@ def file_reaches_all(through, nodes):
         copy = node.root / "tftpboot" / name
         wait_for(copy.exists, 30, f"{name} on {node.root.name}")
         expect(copy.read_bytes() == content, f"{copy} differs")
+
+
+def form_for_switchovers(cluster):
+    """A member does not vote for one election timeout after its start, and nothing shows when that is over."""
+    for node in cluster.form().nodes:
+        wait_member(cluster, node)
+    time.sleep(LONGEST_ELECTION_TIMEOUT)
 
 
 def finish_upgrade(cli, node):
@@ -117,8 +125,7 @@ def format_3_features(place, old, holdfast):
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     cluster = mixed.cluster
     cluster.nodes[0].daemon = old
-    for node in cluster.form().nodes:
-        wait_member(cluster, node)
+    form_for_switchovers(cluster)
     for number, (active, passive) in enumerate((cluster.nodes, reversed(cluster.nodes))):
         mixed.give_role(active)
         key, priority = f"kv/key-{number}", 150 + number
@@ -139,14 +146,13 @@ def etcd_gate(place, old, holdfast):
     older.daemon = old
     serve_etcd(newer)
     third = cluster.add_node()
-    for node in cluster.form().nodes:
-        wait_member(cluster, node)
+    form_for_switchovers(cluster)
     for active in (older, newer):
         mixed.give_role(active)
         expect_etcd_gated(newer)
         for node in (older, newer):
-            code, out, error = cli.run(node, "status")
-            expect(code < 2 and "3/3 up" in out, f"status through {node.address}: {out}{error}")
+            # The members' samples may be from the moment of the switchover.
+            out = wait_for(lambda n=node: (done := cli.run(n, "status"))[0] < 2 and "3/3 up" in done[1] and done[1], 10, "the status")
             expect(node is newer or " etcd " not in out, out)
     expect("runs version" in cli.refused(third, "upgrade", "--finish"), "the older member does not hold up the finish")
     for daemon in (place.daemon, old, place.daemon):
