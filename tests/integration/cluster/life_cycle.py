@@ -304,6 +304,17 @@ def test_removed(place, binary):
     expect(second.client().request("GET", "/api/v3/kv/of-the-cluster")[0] == 404, "its new cluster has the former one's data")
 
 
+def wait_commit_saved(node, active):
+    """A start without a leader applies only up to the saved commit index, and a new member has no users until one is saved.
+
+    The index reaches the metadata within two of its saves, which follow writes at intervals of at least 200 ms."""
+    def metadata():
+        return [(node.root / "raft" / name).read_bytes() for name in ("meta.0", "meta.1")]
+    for _ in range(4):
+        before = metadata()
+        wait_for(lambda old=before: active.client().call("PUT", "kv/filler", "x") and metadata() != old, 10, "a save of the metadata")
+
+
 def test_removed_while_down(place, binary):
     site = Site(place, binary, 3)
     first, second, third = site.nodes
@@ -313,6 +324,7 @@ def test_removed_while_down(place, binary):
     first.client().call("PUT", "kv/of-the-cluster", "its value")
     wait_for(lambda: quietly(lambda: third.client().request("GET", "/api/v3/kv/of-the-cluster?consistency=local")[0] == 200), 10, "the key")
     wait_for(lambda: quietly(lambda: len(json.loads((third.root / "raft/members.json").read_text())) == 2), 10, "it to note its peers")
+    wait_commit_saved(third, first)
     third.kill()
     site.ok(first, f"ha remove {own_id(third)}")
     site.refused(third, "ha recover", "second cluster", typed="ours\n")
