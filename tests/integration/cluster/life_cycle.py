@@ -14,7 +14,7 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_harness import Cluster, serve
-from cluster_tools import Cli, expect, own_id, peer_ids, quietly, url_of, wait_member
+from cluster_tools import Cli, expect, own_id, peer_ids, quietly, url_of, wait_commit_saved, wait_member
 from harness import PASSWORD, USER, wait_for
 from life_cycle_table import COMMANDS, NEVER_WHEN_REMOVED, WAY_OUT, expected
 from pair_tools import options, pair, run_apart, wait_whole
@@ -302,17 +302,6 @@ def test_removed(place, binary):
     site.reset(second)
     site.ok(second, INIT)
     expect(second.client().request("GET", "/api/v3/kv/of-the-cluster")[0] == 404, "its new cluster has the former one's data")
-
-
-def wait_commit_saved(node, active):
-    """A start without a leader applies only up to the saved commit index, and a new member has no users until one is saved.
-
-    The index reaches the metadata within two of its saves, which follow writes at intervals of at least 200 ms."""
-    def metadata():
-        return [(node.root / "raft" / name).read_bytes() for name in ("meta.0", "meta.1")]
-    for _ in range(4):
-        before = metadata()
-        wait_for(lambda old=before: active.client().call("PUT", "kv/filler", "x") and metadata() != old, 10, "a save of the metadata")
 
 
 def test_removed_while_down(place, binary):
