@@ -41,7 +41,7 @@ bool part_contains(const std::vector<std::string>& have, std::string_view want) 
                      [&](const std::string& one) { return one == "*" || one == want; });
 }
 
-/// For keys, `app/*` also covers every name that begins with `app/`, narrower patterns included.
+/// For keys, `app/*` also covers every name that begins with `app/`, narrower patterns included. For etcd, `app*` does the same.
 bool specific_contains(const claim& have, std::string_view scope, std::string_view want) {
   if (part_contains(have.specifics, want))
     return true;
