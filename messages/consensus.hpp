@@ -33,6 +33,7 @@ using judged_atom = caf::atom_constant<caf::atom("judged")>;
 using gate_atom = caf::atom_constant<caf::atom("gate")>;
 using clean_atom = caf::atom_constant<caf::atom("clean")>;
 using commit_atom = caf::atom_constant<caf::atom("commit")>;
+using save_atom = caf::atom_constant<caf::atom("save")>;
 using persisted_atom = caf::atom_constant<caf::atom("persisted")>;
 using full_atom = caf::atom_constant<caf::atom("full")>;
 using propose_atom = caf::atom_constant<caf::atom("propose")>;
@@ -189,6 +190,8 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<chunk_atom, snapshot_bytes_ptr>,
     /// From replay: why its state cannot be trusted; empty: it can (again).
     caf::reacts_to<judged_atom, std::string>,
+    /// Saves the current commit index. True if a start without a leader now applies at least that much.
+    caf::replies_to<save_atom>::with<bool>,
     // From the API.
     caf::reacts_to<caf::tick_atom>, caf::replies_to<status_atom>::with<consensus_status>,
     caf::replies_to<members_atom, raft::membership_change>::with<admin_result>,
@@ -203,6 +206,8 @@ using log_writer_actor = caf::typed_actor<
     /// What is committed: index and term. The writer keeps it for the next start, and may wait a moment to
     /// write it.
     caf::reacts_to<commit_atom, std::uint64_t, std::uint64_t>,
+    /// Writes it without that wait. False if the committed entry itself is not on disk yet.
+    caf::replies_to<save_atom>::with<bool>,
     /// From replay: the state at a cut, for base.<n>: index, encoded configuration, view.
     caf::reacts_to<snapshot_atom, std::uint64_t, frame_ptr, view_ptr>,
     /// Sending a base to a member, receiving one from a member, putting a received one in place.

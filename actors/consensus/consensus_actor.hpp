@@ -132,6 +132,7 @@ private:
   void tell_lease();
   void tell_readers();
   void tell_commit();
+  void tell_commit_now();
   void transfer(std::uint64_t context, raft::node_id target, raft::duration limit, bool released);
   /// Has the virtual address taken off, then calls `then`. Waits while the address may still be on.
   void release_address(const std::function<void(bool released)>& then, bool late);

@@ -130,17 +130,6 @@ def wait_member(cluster, node, seconds=60):
     wait_for(lambda: quietly(votes), seconds, f"{node.address} to have a vote")
 
 
-def wait_commit_saved(node, active):
-    """A start without a leader applies only up to the saved commit index, and a new member has no users until one is saved.
-
-    The index reaches the metadata within two of its saves, which follow writes at intervals of at least 200 ms."""
-    def metadata():
-        return [(node.root / "raft" / name).read_bytes() for name in ("meta.0", "meta.1")]
-    for _ in range(4):
-        before = metadata()
-        wait_for(lambda old=before: active.client().call("PUT", "kv/filler", "x") and metadata() != old, 10, "a save of the metadata")
-
-
 def quietly(condition):
     """False while the node cannot be asked."""
     try:

@@ -323,6 +323,10 @@ awaitable<bool> join::settle(const msg::consensus_status& status) {
 awaitable<bool> join::finish() {
   const auto root = config_.base_root;
   const auto raft_id = known_.join->raft_id;
+  // Without a saved commit index, a start that finds no leader has an empty store, and nobody can log in.
+  const auto saved = co_await config_.ask->ask(config_.consensus, call_limit, msg::save_atom::value);
+  if (!saved || !*saved.value || !known_.join)
+    co_return false;
   auto error = co_await files_.keep_state(*known_.state); // a start in the middle had it in memory alone
   if (error.empty()) {
     auto drop = [root] { return drop_join_intent(real_files(), root); };

@@ -272,6 +272,10 @@ wal::status log_disk::save_hint() {
   return meta_.note_synced(log_->synced(), holds(commit_) ? std::optional(commit_) : std::nullopt);
 }
 
+bool log_disk::is_commit_saved() const {
+  return commit_.index <= std::max(meta_.commit().index, log_->base().index);
+}
+
 wal::result<std::vector<raft::entry>> log_disk::read(const raft::log_read& wanted) {
   std::vector<raft::entry> entries;
   if (wanted.first.value < log_->first_index().value)

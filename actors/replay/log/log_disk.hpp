@@ -47,6 +47,8 @@ public:
   void note_commit(const wal::synced_hint& commit) { commit_ = commit; }
   /// Makes the synced hint, and what is committed, durable if they lag. An error is final.
   [[nodiscard]] wal::status save_hint();
+  /// Whether the next start finds the entry of note_commit() committed, in the metadata or in the base.
+  [[nodiscard]] bool is_commit_saved() const;
 
   /// Entries for the core, within its bounds. Empty when they are not there any more.
   [[nodiscard]] wal::result<std::vector<raft::entry>> read(const raft::log_read& wanted);

@@ -47,6 +47,7 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
           disk_->note_commit({{index}, {term}});
         schedule_hint();
       },
+      [this](save_atom) { return save_commit(); },
       [this](readlog_atom, const raft::log_read& wanted) {
         if (!dead_)
           read_log(wanted);
@@ -314,6 +315,14 @@ void log_writer_impl::save_hint() {
   hint_pending_ = false;
   if (!dead_)
     (void)good(disk_->save_hint(), "saving the synced index");
+}
+
+bool log_writer_impl::save_commit() {
+  if (dead_ || !disk_)
+    return false;
+  flush(); // an index is saved only after its entry
+  save_hint();
+  return !dead_ && disk_->is_commit_saved();
 }
 
 // An orderly end leaves the hint at the end of the log. Then the next start can tell a torn write from rot

@@ -138,6 +138,7 @@ private:
   void install(const raft::snapshot_meta& meta, bool keep);
   void schedule_hint();
   void save_hint();
+  [[nodiscard]] bool save_commit();
   /// See msg::log_source_actor (log_writer_streams.cpp).
   [[nodiscard]] msg::log_piece_ptr stream_entries(std::uint64_t from, std::uint64_t most_bytes);
   [[nodiscard]] msg::base_piece_ptr base_file_piece(std::uint64_t generation, std::uint64_t offset,

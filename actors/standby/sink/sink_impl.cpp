@@ -69,6 +69,10 @@ sink_impl::behavior_type sink_impl::make_behavior() {
         if (plan_ && !doubt.empty())
           perform(plan_->distrust(doubt));
       },
+      [this](save_atom) {
+        tell_commit();
+        return delegate(log_writer_, save_atom::value);
+      },
       [this](caf::tick_atom) { tick(); },
       [this](status_atom) { return status(); },
       [refusal](members_atom, const raft::membership_change&) { return refusal; },
@@ -387,19 +391,28 @@ void sink_impl::tick() {
   delayed_send(this, sink_news_interval, caf::tick_atom::value);
   follow_files();
   compare();
-  // All that a source hands out is committed. The next life may begin with it.
-  if (newest_.index.value > commit_told_) {
-    commit_told_ = newest_.index.value;
-    send(log_writer_, msg::commit_atom::value, newest_.index.value, newest_.term.value);
-  }
+  tell_commit();
   tell_news();
   if (++ticks_ % ticks_between_progress == 0)
     note_progress();
 }
 
+// All that a source hands out is committed. The next life may begin with it.
+void sink_impl::tell_commit() {
+  if (newest_.index.value <= commit_told_)
+    return;
+  commit_told_ = newest_.index.value;
+  send(log_writer_, msg::commit_atom::value, newest_.index.value, newest_.term.value);
+}
+
 void sink_impl::tell_news() {
   if (!plan_)
     return;
+  // A new standby that restarts alone has no users unless a commit index was saved.
+  if (plan_->news().state == msg::sync_state::in_sync && told_.state != msg::sync_state::in_sync) {
+    tell_commit();
+    caf::anon_send(log_writer_, msg::save_atom::value);
+  }
   told_ = plan_->news();
   told_.heard = heard_;
   send(config_.room, msg::sink_atom::value,

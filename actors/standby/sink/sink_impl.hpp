@@ -86,6 +86,7 @@ private:
   void follow_files();
   void renew_holder();
   void tick();
+  void tell_commit();
   void tell_news();
   void note_progress();
   void tell_role();

@@ -8,7 +8,7 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_harness import STEADY, TRANSPORT, Cluster, serve
-from cluster_tools import Cli, expect, own_id, peer_ids, select_tests, wait_commit_saved
+from cluster_tools import Cli, expect, own_id, peer_ids, select_tests
 from harness import Workplace, wait_for
 
 
@@ -25,8 +25,6 @@ def renumbering_is_undone(place, _cli):
     cluster = Cluster(place, 2, STEADY).form()
     cluster.put(cluster.active(), "before", "kept")
     cluster.wait_at_rest()
-    for node in cluster.nodes:
-        wait_commit_saved(node, cluster.active())
     for node in cluster.nodes:
         node.kill()
 

@@ -14,7 +14,7 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_harness import Cluster, serve
-from cluster_tools import Cli, expect, own_id, peer_ids, quietly, url_of, wait_commit_saved, wait_member
+from cluster_tools import Cli, expect, own_id, peer_ids, quietly, url_of, wait_member
 from harness import PASSWORD, USER, wait_for
 from life_cycle_table import COMMANDS, NEVER_WHEN_REMOVED, WAY_OUT, expected
 from pair_tools import options, pair, run_apart, wait_whole
@@ -275,6 +275,23 @@ def serves_nothing(node):
     expect(node.client().request("GET", "/health/active")[0] == 503, "a removed node is active")
 
 
+def test_killed_at_once(place, binary):
+    """Nodes that are killed as soon as a join returns have their users and data at a start without a leader."""
+    site = Site(place, binary, 2)
+    first, second = site.nodes
+    site.ok(first, f"{INIT} --name ours")
+    token = site.new_token(first)
+    first.client().call("PUT", "kv/before-the-join", "its value")
+    site.ok(second, f"ha join {token}")
+    second.kill()
+    first.kill()
+    for node in (second, first):
+        node.start(wait=False)
+        wait_for(lambda one=node: quietly(lambda: one.client().request("GET", "/api/v3/kv/before-the-join?consistency=local")[0] == 200),
+                 20, f"{node.root.name} to serve its data without a leader")
+        node.kill()
+
+
 def test_removed(place, binary):
     site = Site(place, binary, 2)
     first, second = form(site)
@@ -313,7 +330,6 @@ def test_removed_while_down(place, binary):
     first.client().call("PUT", "kv/of-the-cluster", "its value")
     wait_for(lambda: quietly(lambda: third.client().request("GET", "/api/v3/kv/of-the-cluster?consistency=local")[0] == 200), 10, "the key")
     wait_for(lambda: quietly(lambda: len(json.loads((third.root / "raft/members.json").read_text())) == 2), 10, "it to note its peers")
-    wait_commit_saved(third, first)
     third.kill()
     site.ok(first, f"ha remove {own_id(third)}")
     site.refused(third, "ha recover", "second cluster", typed="ours\n")
@@ -344,5 +360,5 @@ def test_removed_while_down(place, binary):
 
 
 if __name__ == "__main__":
-    run_apart((test_alone, test_paired, test_joining, test_member, test_removed, test_removed_while_down), *sys.argv[1:3],
-              chosen=sys.argv[3:])
+    run_apart((test_alone, test_paired, test_joining, test_member, test_killed_at_once, test_removed, test_removed_while_down),
+              *sys.argv[1:3], chosen=sys.argv[3:])

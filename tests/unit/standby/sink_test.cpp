@@ -55,7 +55,11 @@ struct played_group {
                 out.chain = static_cast<std::uint32_t>(index);
                 return out;
               },
-              [](msg::commit_atom, std::uint64_t, std::uint64_t) {},
+              [this](msg::commit_atom, std::uint64_t index, std::uint64_t) { committed = index; },
+              [this](msg::save_atom) {
+                saved = committed;
+                return true;
+              },
           };
         });
     const auto replay =
@@ -103,6 +107,8 @@ struct played_group {
   std::vector<std::uint64_t> applied;
   std::optional<raft::outcome_status> refused;
   bool forked = false;
+  std::uint64_t committed = 0;
+  std::uint64_t saved = 0;
 };
 
 } // namespace
@@ -119,6 +125,19 @@ TEST_CASE("SYN-05 what the log holds takes effect first, then what comes, exactl
   CHECK(group.written[0].term.value == 7);
   CHECK(group.written[0].payload == payload);
   CHECK(group.applied == std::vector<std::uint64_t>{3, 4, 5});
+}
+
+TEST_CASE("a standby saves its commit index as soon as it is in sync") {
+  played_group group;
+  msg::stream::welcome welcome;
+  welcome.last = 5;
+  group.hear(welcome);
+  group.hear(msg::stream::entries{{}, 5, {{7, 16, std::make_shared<const std::string>("a user")}}, 5});
+  CHECK(group.saved == 0);
+  msg::stream::live live;
+  live.index = 5;
+  group.hear(live);
+  CHECK(group.saved == 5);
 }
 
 TEST_CASE("an epoch that was replayed after the orders were made is no fork") {
