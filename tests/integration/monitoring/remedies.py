@@ -100,8 +100,9 @@ class Operator:
                                   stderr=terminal if typed else subprocess.PIPE, text=True, timeout=DEADLINE)
 
     def run(self, node, command, typed="", **placeholders):
-        expect(set(re.findall(r"\b[A-Z]{3,}\b", command)) == set(placeholders), f"the placeholders of `{command}`")
-        done = self.shell(node, re.sub(r"\b[A-Z]{3,}\b", lambda word: str(placeholders[word[0]]), command), typed)
+        placeholder = r"(?<![\w.])[A-Z]{3,}\b"  # the random suffix of a temporary folder may be all capitals too
+        expect(set(re.findall(placeholder, command)) == set(placeholders), f"the placeholders of `{command}`")
+        done = self.shell(node, re.sub(placeholder, lambda word: str(placeholders[word[0]]), command), typed)
         expect(done.returncode == 0, f"`{command}` ended with {done.returncode}: {done.stdout[-500:]}{done.stderr}")
         ran.append(command)
         return done.stdout
