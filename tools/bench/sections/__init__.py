@@ -13,6 +13,7 @@ from sections.files_many import files_many
 from sections.files_resume import files_resume
 from sections.fleet import fleet
 from sections.harm import harm, harm_light
+from sections.job_cost import job_cost
 from sections.peers import grpc, grpc_three, nats, redis
 from sections.presets import lan_load, presets
 from sections.recovery import recovery
@@ -32,7 +33,8 @@ from sections.watch import watch
 GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects": objects, "objects-etcd": objects_etcd,
              "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
              "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light,
-             "etcd-port": etcd_port}
+             "etcd-port": etcd_port,
+             "job-cost": job_cost}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
