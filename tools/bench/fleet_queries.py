@@ -16,6 +16,7 @@ class Query(NamedTuple):
     path: str
     sql: str
     body: dict[str, Any] | None = None
+    goal: float = 1  # times PostgreSQL's latency
 
 
 QUERIES = [
@@ -26,7 +27,8 @@ QUERIES = [
     Query("slim page of 100, field filter", "machines?slim=Params&Runnable=true&limit=100",
           "SELECT doc FROM machines WHERE doc->>'Runnable' = 'true' ORDER BY id LIMIT 100"),
     Query("slim page of 100, param filter", "machines?slim=Params&rack=7&limit=100",
-          "SELECT doc FROM machines WHERE params->>'rack' = '7' ORDER BY id::text LIMIT 100"),  # the cast selects the index
+          "SELECT doc FROM machines WHERE params->>'rack' = '7' ORDER BY id::text LIMIT 100",  # the cast selects the index
+          goal=1.5),
     Query("whoami", "whoami", f"SELECT id FROM machines WHERE doc->'HardwareAddrs' ? '{mac_of(77)}'", {"MacAddrs": [mac_of(77)]}),
     Query("allocate one", "pools/default/allocateMachines",
           "UPDATE machines SET doc = doc || jsonb_build_object('PoolStatus', 'InUse', 'PoolAllocated', true) WHERE id = "

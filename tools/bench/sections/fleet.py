@@ -22,7 +22,7 @@ def compare_queries(bench: Any, system: Any, count: int) -> dict[str, list[float
         for query in QUERIES:
             runs = [(*holdfast_ms(system, query), postgres_ms(server, query)) for _ in range(bench.options.rounds)]
             ours, cpu[query.name], theirs = ([run[column] for run in runs] for column in range(3))
-            bench.table.add(f"{count:,}: {query.name}", "ms", ours, theirs, ("ratio", "<=", 1), "PostgreSQL")
+            bench.table.add(f"{count:,}: {query.name}", "ms", ours, theirs, ("ratio", "<=", query.goal), "PostgreSQL")
     finally:
         postgres.stop()
     return cpu

@@ -85,7 +85,7 @@ def measure(system: Any, count: int, params: dict[str, Any]) -> dict[str, float]
 
 def job_cost(bench: Any) -> None:
     """Agents' jobs per second, and log bytes and CPU per job, with and without 29 KB of params."""
-    count = 96 if bench.options.quick else 480
+    count = 96 if bench.options.quick else 960
     daemons = {label: daemon for label, daemon in ((OURS, bench.daemon), (BEFORE, bench.baseline)) if daemon}
     for size, params, goal in (("29 KB", {"inventory": INVENTORY, "rack": 1}, ("ratio", ">=", 3)), ("small", {"rack": 1}, "")):
         runs: dict[str, list[dict[str, float]]] = {label: [] for label in daemons}
