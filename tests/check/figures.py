@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A missed target does not fail the test that reports it, and the bench shows it as missed.
 
-The report replaces only the tables whose sections were measured.
+The report fills every table of the manual, marks the figures of a second run, and refuses a run that does not support the page.
 """
 import contextlib
 import io
@@ -12,7 +12,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tools/bench"), str(ROOT / "tests/harness")]
 
 import _paths  # noqa: E402, F401
-from report import BLOCK, renewed  # noqa: E402
+from layout import TABLES, ZEROS, figures, manual_sections  # noqa: E402
+from peer_programs import VERSION_COMMANDS  # noqa: E402
+from report import BLOCK, DOCUMENTS, Json, Report, Unfit  # noqa: E402
+from sections import SECTIONS  # noqa: E402
 from sections.targets import add_figures  # noqa: E402
 from table import Table  # noqa: E402
 from timing import figure  # noqa: E402
@@ -27,10 +30,50 @@ add_figures(table, "a test", output.getvalue())
 rows = [(row["name"], row["holdfast"]["median"], row["unit"], row["met"]) for row in table.rows]
 assert rows == [("failover", 750, "ms", False), ("writes {small}", 300, "1/s", True)], rows
 
-table.begin("failover")
-table.add("measured again", "ms", [1], [4])
-run = {"rows": table.rows, "command": "bench.py", "version": "holdfastd 9.9.9", "failed": [],
-       "machine": dict.fromkeys(("cores", "cpu", "memory_gb", "kernel", "etcd"), "x")}
-blocks = BLOCK.finditer((ROOT / "docs/reference/performance.md").read_text())
-changed = [text for block in blocks if (text := renewed(block, [run])) != block[0]]
-assert len(changed) == 1 and "9.9.9" in changed[0] and "| measured again | ms | 1.00 | etcd: 4.00 | 0.25 |" in changed[0], changed
+
+def run_of(sections: set[str], ours: float = 1, without: str = "", zero: float = 0) -> Json:
+    """Has every row that the layout selects from these sections."""
+    made = Table()
+    wanted = {(one.section, one.name, one.peer): zero if one in ZEROS else ours for one in figures() + ZEROS if one.section in sections}
+    with contextlib.redirect_stdout(io.StringIO()):
+        for (section, pattern, peer), value in wanted.items():
+            made.section = section
+            name, _, indented = pattern.replace("*", "3").partition("/CPU")
+            if indented:
+                made.add(name, "ms", [value])  # its parent, without the peer that other figures select
+            if name != without:
+                made.add("  CPU" + indented if indented else name, "ms", [value], [4], peer=peer.replace("*", "3"))
+    return {"rows": made.rows, "command": "bench.py", "version": "holdfastd 9.9.9", "optimization": "-O2", "failed": [], "quick": False,
+            "peers": dict.fromkeys(VERSION_COMMANDS, "8.8"), "machine": dict.fromkeys(("cores", "cpu", "memory_gb", "kernel"), "some")}
+
+
+def refusal(*runs: Json) -> str:
+    try:
+        Report(list(runs), set()).filled(page)
+    except Unfit as why:
+        return str(why)
+    return ""
+
+
+page = DOCUMENTS[0].read_text()
+shown = manual_sections()
+assert shown <= set(SECTIONS), shown - set(SECTIONS)
+assert sorted(BLOCK.findall(page)) == sorted(["setup", *TABLES]), "a table has no place on the page, or two"
+values = [(one.section, one.name, one.peer if side == "theirs" else side) for one in figures() for side in ("ours", "theirs")
+          if f"{{{side}}}" in one.text]
+assert len(values) == len(set(values)), "a figure stands twice"
+
+report = Report([run_of(shown)], set())
+filled = report.filled(page)
+assert "| Lock hand-off | 1.00 ms | etcd 8.8: 4.00 ms | 0.25× |" in filled and "<sup>" not in filled, filled
+assert report.filled(filled) == filled and BLOCK.sub("", filled) == BLOCK.sub("", page), "the text around the tables has changed"
+mixed = Report([run_of(shown), run_of({"kv"}, ours=2)], set()).filled(page)
+assert "| Lock hand-off | 2.00 ms<sup>a</sup> |" in mixed and "| Failover after `kill -9` | 1.00 ms |" in mixed, mixed
+assert "Lock hand-off |" not in Report([run_of(shown - {"kv"})], {"kv"}).filled(page)
+
+assert "no run has the section kv" in refusal(run_of(shown - {"kv"}))
+assert "no row 'lock hand-off" in refusal(run_of(shown, without="lock hand-off to one waiter"))
+assert "assumes zero" in refusal(run_of(shown, zero=1))
+assert "--quick" in refusal(run_of(shown) | {"quick": True})
+assert "fleet: lost" in refusal(run_of(shown) | {"failed": ["fleet: lost"]})
+assert "version 'etcd'" in refusal(run_of(shown) | {"peers": {}})

@@ -6,11 +6,12 @@
 Holdfast speaks HTTPS (and TLS between members), etcd plain HTTP through its gateway; both run on loopback with
 data on the same file system, and wrk drives both with the same script. In the sections from hot-key on, the generator
 in generator/ drives all, and the peers speak their own protocols over TLS. Prints a table of medians, ratios and
-spread; report.py writes the JSON into docs/reference/performance.md. Needs: tools/deps.sh bench.
+spread; report.py writes the JSON of `--only manual` into docs/reference/performance.md. Needs: tools/deps.sh bench.
 
 Sections:
 """
 import argparse
+import atexit
 import json
 import os
 import pathlib
@@ -26,7 +27,9 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 os.environ["HOLDFAST_SOAK"] = "1"  # the test harness then polls at full rate and keeps the default timeouts
+from layout import manual_sections  # noqa: E402
 from lineup import FAILURES  # noqa: E402
+from peer_programs import VERSION_COMMANDS, optimization, peer_versions, use_etcd  # noqa: E402
 from sections import GENERATED, SECTIONS  # noqa: E402
 from table import Table  # noqa: E402
 
@@ -59,15 +62,13 @@ class Bench:
         print(f"({name}: {time.monotonic() - began:.0f} s)", flush=True)
 
 
-def machine(further_etcd):
+def machine():
     """The class of this machine, for whoever compares figures."""
     model = next((line.split(":", 1)[1].strip() for line in pathlib.Path("/proc/cpuinfo").read_text().splitlines()
                   if line.startswith("model name")), platform.machine())
     memory = int(pathlib.Path("/proc/meminfo").read_text().split()[1]) / (1 << 20)
-    etcds = [subprocess.run([program, "--version"], capture_output=True, text=True).stdout.partition("\n")[0]
-             for program in ("etcd", further_etcd) if program and shutil.which(program)]
     return {"cpu": model, "cores": os.cpu_count(), "memory_gb": round(memory), "kernel": platform.release(),
-            "etcd": ", --etcd: ".join(etcds), "load_before": os.getloadavg()[0]}
+            "load_before": os.getloadavg()[0]}
 
 
 def parse():
@@ -75,58 +76,75 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__ + listed,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", help="a build folder, or a daemon")
-    parser.add_argument("--only", default=",".join(SECTIONS), help="sections, separated by commas")
+    parser.add_argument("--only", default=",".join(SECTIONS), help="sections, separated by commas; or manual, for those that the manual shows")
     parser.add_argument("--quick", action="store_true", help="fewer and smaller; shows that everything runs")
     parser.add_argument("--rounds", type=int, help="A/B pairs of each throughput row (3)")
     parser.add_argument("--seconds", type=int, help="length of one load run (3)")
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
     parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for console and the sections from hot-key on")
-    parser.add_argument("--etcd", metavar="PROGRAM",
-                        help="a further etcd for grpc and grpc-three, beside the installed one; etcd-port uses it instead")
+    parser.add_argument("--etcd", metavar="PROGRAM", help="the etcd of all sections, instead of the installed one")
     parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000), and keys of etcd-port")
     parser.add_argument("--harm-seconds", type=int, help="length of the attack of harm (20)")
     parser.add_argument("--json", help="write the rows to this file")
     options = parser.parse_args()
     options.rounds = options.rounds or (1 if options.quick else 3)
     options.seconds = options.seconds or (1 if options.quick else 3)
+    options.manual = options.only == "manual"
+    if options.manual:
+        options.only = ",".join(name for name in SECTIONS if name in manual_sections())
+    if options.etcd and not (os.path.isfile(options.etcd) and os.access(options.etcd, os.X_OK)):
+        parser.error(f"--etcd: {options.etcd} is not the path of a program")
     unknown = set(options.only.split(",")) - set(SECTIONS)
     if unknown:
         parser.error(f"unknown section {', '.join(sorted(unknown))}; there are {', '.join(SECTIONS)}")
     return options
 
 
-def main():
-    options = parse()
+def check_needs(options, peers):
+    """Before the first section, because the run for the manual is long and of no use with a gap."""
+    if options.manual and not options.quick:
+        missing = [name for name in (*VERSION_COMMANDS, "baseline") if name not in peers] + ["root"] * (os.geteuid() != 0)
+        if missing:
+            sys.exit(f"bench.py: --only manual needs {', '.join(missing)}; see docs/internals/benchmarks.md")
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if "vip" in chosen else []
     # The rows of the excepted sections need no peer, or say what is missing.
-    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"vip", "targets", "rendering", "boot-files", "boot-storm", *GENERATED} else []
+    needed += ["etcd", "etcdctl"] if chosen & {"failover", "kv"} else []
+    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"targets", *manual_sections(), *GENERATED} else []
     for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")
+
+
+def main():
+    options = parse()
     descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))  # for 10,000 watchers
     work = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-bench-", dir=os.environ.get("HOLDFAST_BENCH_DIR")))
+    atexit.register(shutil.rmtree, work, ignore_errors=True)
+    if options.etcd:
+        use_etcd(options.etcd, work / "programs")
     bench, failed = Bench(options, work), []
+    peers = peer_versions(bench.baseline)
+    check_needs(options, peers)
     size = f"HOLDFAST_BENCH_GIB={gib} " if (gib := os.environ.get("HOLDFAST_BENCH_GIB")) else ""
-    arguments = re.sub(r"--etcd[ =]\S+", "--etcd ETCD", " ".join(sys.argv[2:]))  # the manual shows the command
-    run = {"machine": machine(options.etcd), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-           "command": (size + "tools/bench/bench.py BUILD " + arguments).split(" --json")[0].strip(),
+    arguments = re.sub(r"--(etcd|baseline)[ =]\S+", lambda found: f"--{found[1]} {found[1].upper()}",
+                       re.sub(r" ?--json[ =]\S+", "", " ".join(sys.argv[2:])))  # the manual shows the command
+    run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
+           "command": (size + "tools/bench/bench.py BUILD " + arguments).strip(),
+           "peers": peers, "quick": options.quick, "optimization": optimization(pathlib.Path(options.build)),
            "version": subprocess.check_output([bench.daemon, "--version"], text=True).strip(),
            "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()
-    try:
-        for name in options.only.split(","):
-            try:
-                bench.run(name)
-            except FAILURES as error:
-                failed.append(f"{name}: {error}")
-                print(f"{name} FAILED: {error}", flush=True)
-            run["minutes"] = round((time.monotonic() - began) / 60, 1)
-            if options.json:  # after each section: a run that is cut short keeps what it has
-                pathlib.Path(options.json).write_text(json.dumps(run, indent=2))
-    finally:
-        shutil.rmtree(work, ignore_errors=True)
+    for name in options.only.split(","):
+        try:
+            bench.run(name)
+        except FAILURES as error:
+            failed.append(f"{name}: {error}")
+            print(f"{name} FAILED: {error}", flush=True)
+        run["minutes"] = round((time.monotonic() - began) / 60, 1)
+        if options.json:  # after each section: a run that is cut short keeps what it has
+            pathlib.Path(options.json).write_text(json.dumps(run, indent=2))
     missed = [row["name"] for row in bench.table.rows if row["met"] is False]
     print(f"\n{sum(row['met'] is True for row in bench.table.rows)} goals met, {len(missed)} missed"
           + (": " + "; ".join(missed) if missed else ""))

@@ -1,91 +1,159 @@
 #!/usr/bin/env python3
-"""Writes the figures of bench runs into docs/reference/performance.md.
+"""Writes the figures of a bench run into docs/reference/performance.md and the README.
 
-    report.py RUN.json… [--document FILE] [--plot FILE]
+    report.py RUN.json… [--omit SECTION,…] [--document FILE]… [--plot FILE]
 
-The document marks each table with the bench sections it shows. A table is replaced when the runs have all of its
-sections, and the others stay as they are. If several runs have a section, the last one counts.
+What follows a line `<!-- bench: NAME -->`, up to the next empty line, is replaced with that table of layout.py, or for `setup` with the
+run's hardware, build, command and peers. Nothing is written if a row is missing. Further runs add or replace whole sections, and each
+of their figures is marked.
 """
 import argparse
 import json
 import pathlib
 import re
+import string
 import sys
+from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
+from layout import TABLES, ZEROS, Figure, Row, Table  # noqa: E402
 from plot import svg  # noqa: E402
 
-BLOCK = re.compile(r"<!-- bench: (\S+) -->\n.*?<!-- end -->", re.S)
+DOCUMENTS = [HERE.parents[1] / "docs/reference/performance.md", HERE.parents[1] / "README.md"]
+BLOCK = re.compile(r"^<!-- bench: (\S+) -->\n(?:.+\n)*", re.M)
+Json = dict[str, Any]
 
 
-def number(value):
-    return f"{value:,.0f}" if value >= 1000 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+class Unfit(Exception):
+    """The runs do not support what the manual would say."""
 
 
-def cell(side):
-    if not side:
-        return ""
-    text = number(side["median"])
-    if side["samples"] > 1:
-        text += f" ({number(side['min'])}–{number(side['max'])})"
-    return text
+def number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
 
 
-def table(rows: list[dict]) -> list[str]:
-    lines = ["| Measurement | Unit | Holdfast | Peer | Ratio |", "|---|---|---|---|---|"]
-    for row in rows:
-        peer = f"{row['peer_name']}: {cell(row['peer'])}" if row["peer"] else ""
-        ratio = f"{row['ratio']:.2f}" if row["ratio"] else ""
-        shown = row["note"] and not row["note"].startswith("generator:")  # the load generator's own cost is a diagnostic
-        note = f" ({row['note'].replace('|', '/')})" if shown else ""
-        lines.append(f"| {row['name'].strip()}{note} | {row['unit']} | {cell(row['holdfast'])} | {peer} | {ratio} |")
-    return lines
+def ratio(row: Json) -> str:
+    ours, theirs = row["holdfast"], row["peer"]
+    overlap = ours["min"] <= theirs["max"] and theirs["min"] <= ours["max"]
+    return f"{'≈' if overlap else ''}{number(row['ratio'])}×"
 
 
-def merged(runs):
-    rows = []
-    for run in runs:
-        fresh = {row["section"] for row in run["rows"]}
-        rows = [row for row in rows if row["section"] not in fresh] + run["rows"]
-    return rows
+def matches(pattern: str, text: str) -> re.Match[str] | None:
+    return re.fullmatch(re.escape(pattern).replace(r"\*", "(.*)"), text)
 
 
-def origin(run: dict, sections: str) -> str:
-    """Shows the command that repeats only these sections of the run."""
-    command = re.sub(r"--only[ =]\S+", f"--only {sections}", run["command"])
-    machine = run["machine"]
-    hardware = f"{machine['cores']} × {machine['cpu']}, {machine['memory_gb']} GB, Linux {machine['kernel']}"
-    return "; ".join(filter(None, (f"`{command}`", run.get("version", "unknown build"), hardware, machine["etcd"]))) + "."
+def hardware(run: Json) -> str:
+    return "{cores} × {cpu}, {memory_gb} GB, Linux {kernel}".format_map(run["machine"])
 
 
-def renewed(block: re.Match[str], runs: list[dict]) -> str:
-    sections = block[1].split(",")
-    newest = {row["section"]: run for run in runs for row in run["rows"] if row["section"] in sections}
-    if missing := set(sections) - set(newest):
-        print(f"{block[1]}: kept, because no run has {', '.join(sorted(missing))}")
-        return block[0]
-    lines = list(dict.fromkeys(origin(run, block[1]) for run in newest.values()))
-    for section, run in newest.items():
-        lines += [f"Incomplete: {why}." for why in run["failed"] + run.get("skipped", []) if why.startswith(f"{section}:")]
-    rows = [row for row in merged(runs) if row["section"] in sections]
-    print(f"{block[1]}: {len(rows)} rows")
-    return "\n".join([f"<!-- bench: {block[1]} -->", *lines, "", *table(rows), "<!-- end -->"])
+def peers(run: Json) -> dict[str, str]:
+    return {name: f"{name} {version}" for name, version in run["peers"].items()}
 
 
-def main():
+class Report:
+    def __init__(self, runs: list[Json], omitted: set[str]) -> None:
+        if any(run["quick"] for run in runs):
+            raise Unfit("a run with --quick measures nothing")
+        self.runs, self.omitted = runs, omitted
+        self.source = {row["section"]: run for run in runs for row in run["rows"]}
+
+    def mark(self, run: Json) -> str:
+        position = self.runs.index(run)
+        return f"<sup>{string.ascii_lowercase[position - 1]}</sup>" if position else ""
+
+    def find(self, figure: Figure) -> list[tuple[Json, str]]:
+        """The matching rows, each with the text that the name's `*` stands for."""
+        run = self.source.get(figure.section)
+        if run is None:
+            raise Unfit(f"no run has the section {figure.section}")
+        if failures := [why for why in run["failed"] if why.startswith(f"{figure.section}:")]:
+            raise Unfit(f"a section failed: {failures[0]}")
+        found, parent = [], ""
+        for row in (row for row in run["rows"] if row["section"] == figure.section):
+            indented = row["name"].startswith(" ")
+            parent = parent if indented else row["name"]
+            match = matches(figure.name, f"{parent}/{row['name'].strip()}" if indented else parent)
+            if match and matches(figure.peer, row["peer_name"]):
+                found.append((row, "".join(match.groups())))
+        if not found:
+            raise Unfit(f"the section {figure.section} has no row '{figure.name}' with the peer '{figure.peer}'")
+        return found
+
+    def cell(self, figure: Figure, row: Json) -> str:
+        run = self.source[figure.section]
+        fields = peers(run) | {"ours": number(row["holdfast"]["median"]), "unit": row["unit"] if row["unit"] == "/s" else " " + row["unit"]}
+        if row["ratio"]:
+            fields |= {"theirs": number(row["peer"]["median"]), "ratio": ratio(row)}
+        try:
+            return f"{figure.text.format_map(fields)}{self.mark(run)}"
+        except KeyError as missing:
+            raise Unfit(f"{figure.section}: '{row['name']}' lacks the value or version {missing}") from None
+
+    def cells(self, row: Row) -> list[str]:
+        label, texts = str(row[0]), []
+        for cell in row[1:]:
+            if isinstance(cell, Figure):
+                (measured, match), *others = self.find(cell)
+                if others:
+                    raise Unfit(f"the section {cell.section} has several rows '{cell.name}' with the peer '{cell.peer}'")
+                label = label.format(match=f"{int(match):,}" if match.isdigit() else match)
+                cell = self.cell(cell, measured)
+            texts.append(cell)
+        return [label, *texts]
+
+    def table(self, table: Table) -> list[str]:
+        rows = [self.cells(row) for row in table.rows if not any(isinstance(cell, Figure) and cell.section in self.omitted for cell in row)]
+        if table.each and table.each.section not in self.omitted:
+            rows += [[match, self.cell(table.each, row)] for row, match in self.find(table.each)]
+        head = [text.format(holdfast="Holdfast " + self.runs[0]["version"].split()[1]) for text in table.head]
+        lines = [f"| {' | '.join(row)} |".replace("|  ", "| ") for row in (head, *rows)]
+        return [lines[0], "|---" * len(head) + "|", *lines[1:]] if rows else []
+
+    def setup(self) -> list[str]:
+        def described(run: Json) -> str:
+            machine = f" on {hardware(run)}" if run is first or hardware(run) != hardware(first) else ""
+            others = [text for text in peers(run).values() if run is first or text not in peers(first).values()]
+            built = f" built with `{run['optimization']}`" if run["optimization"] else ""
+            beside = f", beside {', '.join(others)}" if others else ""
+            return f"{run['version']}{built}{machine}{beside}: `{run['command']}`."
+        first, *further = self.runs
+        return [f"{'Unmarked' if further else 'All'} figures come from one run of {described(first)}",
+                *(f"- {self.mark(run)} A separate run of {described(run)}" for run in further)]
+
+    def check_zeros(self) -> None:
+        for figure in ZEROS:
+            for row, _ in self.find(figure) if figure.section not in self.omitted else []:
+                if row["holdfast"]["max"]:
+                    raise Unfit(f"{figure.section}: '{row['name']}' is {row['holdfast']['max']:g}, and the page assumes zero")
+
+    def filled(self, document: str) -> str:
+        def block(found: re.Match[str]) -> str:
+            lines = self.setup() if found[1] == "setup" else self.table(TABLES[found[1]])
+            return "".join(f"{line}\n" for line in (f"<!-- bench: {found[1]} -->", *lines))
+        self.check_zeros()
+        text, blocks = BLOCK.subn(block, document)
+        if not blocks:
+            raise Unfit("a document has no line '<!-- bench: NAME -->'")
+        return text
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("run", nargs="+", type=pathlib.Path)
-    parser.add_argument("--document", type=pathlib.Path, default=HERE.parent.parent / "docs/reference/performance.md")
+    parser.add_argument("--omit", default="", metavar="SECTION,…", help="leave out the rows of these sections")
+    parser.add_argument("--document", type=pathlib.Path, action="append", help="write this file instead of the manual's")
     parser.add_argument("--plot", type=pathlib.Path, help="also draw the ratios to etcd into this SVG file")
     options = parser.parse_args()
-    runs = [json.loads(path.read_text()) for path in options.run]
-    text, blocks = BLOCK.subn(lambda block: renewed(block, runs), options.document.read_text())
-    if not blocks:
-        sys.exit(f"report.py: {options.document} has no table between '<!-- bench: SECTION -->' and '<!-- end -->'")
-    options.document.write_text(text)
+    try:
+        report = Report([json.loads(path.read_text()) for path in options.run], set(options.omit.split(",")))
+        texts = {path: report.filled(path.read_text()) for path in options.document or DOCUMENTS}
+    except Unfit as why:
+        sys.exit(f"report.py: {why}")
+    for path, text in texts.items():
+        path.write_text(text)
     if options.plot:
-        options.plot.write_text(svg(merged(runs)))
+        options.plot.write_text(svg([row for run in report.runs for row in run["rows"] if report.source[row["section"]] is run]))
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ import concurrent.futures
 import http.client
 import json
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -175,7 +176,7 @@ def b64(text):
 
 
 class Etcd:
-    """One to five members of this machine's etcd package."""
+    """One to five members of the etcd in PATH."""
 
     name = "etcd"
 
@@ -264,7 +265,7 @@ class Etcd:
     def hand_over(self, target):
         """`move-leader` exists over gRPC alone, so through etcd's own client."""
         member = self.status(target)["header"]["member_id"]
-        subprocess.run(["etcdctl", "--endpoints", self.leader().url, "move-leader", f"{int(member):x}"],
+        subprocess.run([shutil.which("etcdctl"), "--endpoints", self.leader().url, "move-leader", f"{int(member):x}"],
                        check=True, capture_output=True, env={"ETCDCTL_API": "3", "PATH": "/usr/bin:/bin"})
 
     def serves(self, node):

@@ -83,12 +83,12 @@ class GrpcEtcd(Peer):
 
     name, protocol = "etcd", "grpc"
 
-    def __init__(self, root, count=1, program="etcd"):
-        super().__init__(root, count, program)
+    def __init__(self, root, count=1):
+        super().__init__(root, count, "etcd")
 
     @staticmethod
-    def label(program="etcd"):
-        return " ".join(filter(None, ["etcd", version_of(program), "gRPC"]))
+    def label():
+        return " ".join(filter(None, ["etcd", version_of("etcd"), "gRPC"]))
 
     def command(self, node):
         clients, peers = f"https://{HOST}:{node.port}", f"https://{HOST}:{node.peer}"

@@ -6,9 +6,8 @@ import time
 from typing import Any
 
 from lineup import Lineup, column, combined
-from sections.peers import KEYS, best_of_both
+from sections.peers import KEYS, add_etcd, best_of_both
 from systems import Holdfast, free_port, resident_mb
-from tls_peers import GrpcEtcd
 
 from harness import Client
 
@@ -46,13 +45,6 @@ class EtcdPort(Holdfast):  # type: ignore[misc]
         return {"protocol": self.protocol, "address": node.address, "port": self.port, "token": self.token}
 
 
-def add_etcd(lineup: Any) -> str:
-    program = lineup.bench.options.etcd or "etcd"
-    label: str = GrpcEtcd.label(program)
-    lineup.add(label, lambda folder: GrpcEtcd(folder, MEMBERS, program))
-    return label
-
-
 def request_rows(lineup: Any, etcd: str) -> None:
     lineup.fill(KEYS)
     for mode, name in (("put", "put"), ("get", "linearizable get")):
@@ -84,7 +76,7 @@ def memory_row(lineup: Any, etcd: str) -> None:
 
 
 def etcd_port(bench: Any) -> None:
-    """The etcd port of three members beside etcd (--etcd): puts, gets, delivery to 1,000 watchers, memory per key."""
+    """The etcd port of three members beside etcd: puts, gets, delivery to 1,000 watchers, memory per key."""
     with Lineup(bench, MEMBERS, kind=EtcdPort) as lineup:
         etcd = add_etcd(lineup)
         request_rows(lineup, etcd)

@@ -6,13 +6,11 @@ from tls_peers import GrpcEtcd, Nats, Redis
 KEYS = 1000
 
 
-def add_etcds(lineup):
-    """Returns the labels."""
-    programs = ["etcd", *filter(None, [lineup.bench.options.etcd])]
-    labels = [GrpcEtcd.label(program) + ("" if program == "etcd" else ", of --etcd") for program in programs]
-    for label, program in zip(labels, programs):
-        lineup.add(label, lambda folder: GrpcEtcd(folder, lineup.members, program))
-    return labels
+def add_etcd(lineup):
+    """Returns the label."""
+    label = GrpcEtcd.label()
+    lineup.add(label, lambda folder: GrpcEtcd(folder, lineup.members))
+    return label
 
 
 def best_of_both(lineup, **settings):
@@ -41,18 +39,16 @@ def compare(lineup, modes, lone_goals=None, goal="", goals=None):
 def grpc(bench):
     """One member beside etcd over gRPC: puts and linearizable gets of 1 and 64 clients."""
     with Lineup(bench) as lineup:
-        etcds = add_etcds(lineup)
-        if not bench.options.etcd:
-            bench.table.skip("beside the current etcd", "Debian has none; --etcd names one that you have built")
-        compare(lineup, ("put", "get"), {BEFORE: ("ratio", "<=", 1.05)} | dict.fromkeys(etcds, ("ratio", "<=", 0.5)),
-                goals=dict.fromkeys(etcds, ("ratio", ">=", 2)))
+        etcd = add_etcd(lineup)
+        compare(lineup, ("put", "get"), {BEFORE: ("ratio", "<=", 1.05), etcd: ("ratio", "<=", 0.5)},
+                goals={etcd: ("ratio", ">=", 2)})
 
 
 def grpc_three(bench):
     """The same with three members."""
     with Lineup(bench, 3) as lineup:
-        etcds = add_etcds(lineup)
-        compare(lineup, ("put", "get"), dict.fromkeys(etcds, ("ratio", "<=", 0.5)), goals=dict.fromkeys(etcds, ("ratio", ">=", 4)))
+        etcd = add_etcd(lineup)
+        compare(lineup, ("put", "get"), {etcd: ("ratio", "<=", 0.5)}, goals={etcd: ("ratio", ">=", 4)})
 
 
 def nats(bench):

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import shutil
 import statistics
 import subprocess
 import sys
@@ -9,7 +10,7 @@ import time
 from typing import Any
 
 from lineup import Lineup, column
-from sections.peers import KEYS, add_etcds, best_of_both
+from sections.peers import KEYS, add_etcd, best_of_both
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
@@ -21,7 +22,7 @@ def cli_of(bench: Any) -> str:
 def hand_off_ms(system: Any, cli: str) -> float:
     """From the end of one command to the start of the one that waits for its lock; the median of seven."""
     if system.name == "etcd":
-        client = ["etcdctl", "--endpoints", f"https://127.0.0.1:{system.leader().port}", "--cacert", system.certificate]
+        client = [shutil.which("etcdctl"), "--endpoints", f"https://127.0.0.1:{system.leader().port}", "--cacert", system.certificate]
     else:
         client = [cli, "--insecure", "-E", system.url()]
 
@@ -48,14 +49,14 @@ def hand_off_ms(system: Any, cli: str) -> float:
 def kv(bench: Any) -> None:
     """Keys of three members beside etcd over gRPC, and lock hand-off beside etcdctl."""
     with Lineup(bench, 3, prepare=lambda system: setattr(system, "protocol", "kv")) as lineup:
-        etcds = add_etcds(lineup)
+        etcd = add_etcd(lineup)
         lineup.fill(KEYS)
-        for mode, name, target in (("put", "key put", 3), ("get", "linearizable key get", 4)):
+        for mode, name in (("put", "key put"), ("get", "linearizable key get")):
             runs, = lineup.in_turns(best_of_both(lineup, mode=mode))
-            lineup.load_row(f"{name}, 64 clients", "/s", runs, "rate", goals=dict.fromkeys(etcds, ("ratio", ">=", target)))
+            lineup.load_row(f"{name}, 64 clients", "/s", runs, "rate", goals={etcd: ("ratio", ">=", 4)})
             lineup.row("  CPU per request, all members", "us", column(runs, "cpu_us"))
         gaps, = lineup.in_turns(lambda system: hand_off_ms(system, cli_of(bench)))
-        lineup.row("lock hand-off to one waiter", "ms", gaps, goals=dict.fromkeys(etcds, ("ratio", "<=", 1)))
+        lineup.row("lock hand-off to one waiter", "ms", gaps, goals={etcd: ("ratio", "<=", 1)})
 
 
 def services(bench: Any) -> None:

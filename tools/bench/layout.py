@@ -1,0 +1,192 @@
+"""Which rows of a run the manual shows, and in which tables. report.py fills them in."""
+from typing import NamedTuple
+
+ABOVE = "see above"  # the figure is in the headline table
+OURS, THEIRS, RATIO, RELATIVE = "{ours}", "{theirs}", "{ratio}", "{ours} ({ratio})"
+CPU = "CPU per request, all members"
+
+
+class Figure(NamedTuple):
+    section: str
+    name: str  # may have one `*`; an indented row is named "row before it/its own name"
+    peer: str = "*"
+    text: str = RELATIVE  # may also use {unit}, {match} for what the `*` of the name matched, and a peer's name for its version
+
+
+Row = list[str | Figure]
+
+
+class Table(NamedTuple):
+    head: list[str]
+    rows: list[Row]
+    each: Figure | None = None  # adds a row for everything that it matches
+
+
+def headline(label: str, section: str, name: str, peer: str, shown: str) -> Row:
+    return [label, *(Figure(section, name, peer, text) for text in ("{ours}{unit}", shown + ": {theirs}{unit}", RATIO))]
+
+
+def compared(label: str, section: str, name: str, peer: str = "etcd*") -> Row:
+    return [label, Figure(section, name, peer), Figure(section, name, peer, THEIRS)]
+
+
+def alone(label: str, section: str, name: str) -> Row:
+    return [label, Figure(section, name, text=OURS)]
+
+
+def requests(label: str, section: str, verb: str, peer: str = "etcd*", suffix: str = ", * member(s)") -> Row:
+    many = f"{verb}, 64 clients{suffix}"
+    return [label, *(Figure(section, name, peer) for name in (f"{verb}, 1 client, p50{suffix}", many, f"{many}/{CPU}"))]
+
+
+def key_requests(verb: str) -> Row:
+    return ["Keys, against etcd", "", ABOVE, Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
+
+
+DEFAULTS, TUNED = "keepalived, defaults", "keepalived, adverts every 0.1 s"
+
+
+def vip(label: str, fault: str, what: str = "until the next write") -> Row:
+    return [label, Figure("vip", f"{fault}, {what}", DEFAULTS, OURS),
+            *(Figure("vip", f"{fault}, {what}", peer, THEIRS) for peer in (DEFAULTS, TUNED))]
+
+
+def fleets(label: str, name: str, text: str = RELATIVE) -> Row:
+    return [label, *(Figure("fleet", f"{size}: {name}", text=text) for size in ("2,000", "20,000"))]
+
+
+def query(label: str, name: str) -> Row:
+    return [*fleets(label, name), Figure("fleet", f"20,000: CPU for {name}", text=RATIO)]
+
+
+def jobs(label: str, name: str) -> Row:
+    return [label, *(Figure("job-cost", f"{size} machines: {name}", "baseline") for size in ("29 KB", "small"))]
+
+
+def storm(label: str, name: str) -> Row:
+    one, three = (f"1,000 machines, {servers}: {name}" for servers in ("the active member", "all three members"))
+    return [label, Figure("boot-storm", one), Figure("boot-storm", three), Figure("boot-storm", one, text=THEIRS)]
+
+
+def pairs(label: str, name: str, tls: bool = True) -> Row:
+    return [label, Figure("standby", name, "postgresql", OURS), Figure("standby", name, "postgresql", THEIRS),
+            Figure("standby", name, "postgresql with TLS", THEIRS) if tls else ""]
+
+
+UPLOAD, JOIN = "upload of 1 GiB until durable, 1 Gbit/s", "a new member has *"
+DOWNLOADS, WATCHED = "three downloads from three members, 1 Gbit/s", "put until 1,000 watchers have it, p50"
+PRESETS = ("lan", "default", "wan")
+
+TABLES = {
+    "headline": Table(["Measurement", "{holdfast}", "Peer", "Ratio"], [
+        headline("Key puts, 64 clients", "kv", "key put, 64 clients", "etcd*", "{etcd}"),
+        headline("Linearizable key gets", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}"),
+        headline("Failover after `kill -9`", "failover", "SIGKILL of the active to the next write", "etcd", "{etcd}"),
+        headline("Virtual IP failover, partition", "vip", "partition, until the next write", DEFAULTS, "{keepalived}"),
+        headline("The same, `--timing lan`", "presets", "lan: partition to the next write", TUNED, "{keepalived}, tuned"),
+        headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}"),
+        headline("Lock hand-off", "kv", "lock hand-off to one waiter", "etcd*", "{etcd}"),
+        headline("Object puts, one node", "redis", "put, 64 clients, 1 member(s)", "Redis*", "{Redis}"),
+        headline("Durable 1 GiB upload", "files-links", UPLOAD, "one TLS*", "one TLS stream")]),
+    "puts": Table(["Puts", "Latency (µs)", "Per second", "CPU (µs)"], [
+        requests("Objects, against etcd", "grpc-three", "put"),
+        key_requests("key put"),
+        requests("etcd port, against etcd", "etcd-port", "put", suffix=""),
+        requests("Objects, against NATS", "nats", "put", "NATS*"),
+        [ABOVE if column == 2 else cell for column, cell in enumerate(requests("Objects, against Redis", "redis", "put", "Redis*"))]]),
+    "gets": Table(["Linearizable gets", "Latency (µs)", "Per second", "CPU (µs)"], [
+        requests("Objects, against etcd", "grpc-three", "linearizable get"),
+        key_requests("linearizable key get"),
+        requests("etcd port, against etcd", "etcd-port", "linearizable get", suffix="")]),
+    "etcd": Table(["Measurement", "Holdfast", "etcd"], [
+        compared("etcd port: a put reaches 1,000 watchers (µs)", "etcd-port", WATCHED),
+        compared("CPU for that put (µs)", "etcd-port", f"{WATCHED}/CPU per put, all members"),
+        compared("Memory per etcd key, of {match} (bytes)", "etcd-port", "resident memory per key, of *"),
+        compared("Memory per object, of {match} (bytes)", "objects-etcd", "resident memory per object, of *")]),
+    "failover": Table(["Until the next write (ms)", "Holdfast", "etcd"], [
+        compared("SIGSTOP", "failover", "silent active (SIGSTOP) to the next write"),
+        compared("Partition", "failover", "partition of the active to the next write"),
+        compared("Planned switchover", "failover", "planned switchover, time without a write")]),
+    "vip": Table(["Outage (ms)", "Holdfast", "keepalived", "Tuned"], [
+        vip("SIGKILL, daemon", "SIGKILL daemon"),
+        vip("SIGKILL, both", "SIGKILL both"),
+        vip("Two holders after that", "SIGKILL both", "two holders"),
+        [*alone("SIGKILL, guard", "vip", "SIGKILL guard, until the next write"), "", ""],
+        [*alone("SIGSTOP, daemon", "vip", "SIGSTOP daemon, until the next write"), "", ""],
+        vip("SIGSTOP, both", "SIGSTOP both"),
+        vip("SIGTERM", "SIGTERM"),
+        ["Partition", ABOVE, ABOVE, Figure("vip", "partition, until the next write", TUNED, THEIRS)],
+        vip("Carrier lost", "carrier lost"),
+        vip("Link down", "link set down"),
+        vip("Address deleted", "address deleted")]),
+    "presets": Table(["Partition (ms)", *(f"`{preset}`" for preset in PRESETS)], [
+        ["Detection", *(Figure("presets", f"{preset}: detection", text=OURS) for preset in PRESETS)],
+        ["Outage", ABOVE, ABOVE, Figure("presets", "wan: partition to the next write", text=OURS)]]),
+    "fleet": Table(["Against PostgreSQL (ms)", "2,000 machines", "20,000 machines", "CPU growth"], [
+        query("Page by name", "page of 100 by name"),
+        query("Slim page by name", "slim page of 100 by name"),
+        query("Slim page, field filter", "slim page of 100, field filter"),
+        query("Slim page, param filter", "slim page of 100, param filter"),
+        query("`whoami`", "whoami"),
+        query("Pool allocation", "allocate one")]),
+    "agents": Table(["Machines", "2,000", "20,000"], [
+        fleets("Memory (MiB), against the JSON", "resident memory of a member"),
+        fleets("Jobs per second through a failover", "agents' jobs through a failover", OURS),
+        fleets("Longest pause (ms)", "longest time without a finished job", OURS),
+        fleets("Deleting their ISO (ms)", "deleting the ISO that all use", OURS),
+        fleets("Until all are updated (s)", "until the last machine's event", OURS)]),
+    "jobs": Table(["Agents' jobs, against the baseline", "With inventory", "Without"], [
+        jobs("Jobs per second", "jobs"),
+        jobs("Log bytes per job", "log per job"),
+        jobs("CPU per job (ms)", "CPU per job")]),
+    "sizes": Table(["Measurement", "At the larger size"], [
+        ["Key change, 500 watchers (CPU ms)", Figure("key-watch", "20,000: CPU for one change, 500 watchers")],
+        ["Job actions (CPU µs)", Figure("rendering", "20,000: CPU for a job's actions")],
+        ["Boot file (CPU µs)", Figure("boot-files", "20,000: CPU for a boot file")],
+        ["Machine update and boot file (CPU µs)", Figure("boot-files", "20,000: CPU for an update and a boot file")],
+        ["Boot file after a bootenv change (ms)", Figure("boot-files", "20,000: first request after a bootenv's change")],
+        ["Boot file after a start (ms)", Figure("boot-files", "20,000: first request after a start")],
+        ["Backup time (s)", Figure("recovery", "Backup of 10,240 MiB, time")],
+        ["Backup memory (MiB)", Figure("recovery", "Backup of 10,240 MiB, peak memory")],
+        ["Restore time (s)", Figure("recovery", "Restore of 10,240 MiB, time")],
+        ["Restore memory (MiB)", Figure("recovery", "Restore of 10,240 MiB, peak memory")]]),
+    "growth": Table(["Route family", "CPU of its worst request"], [], Figure("data-growth", "20,000: *", text=RATIO)),
+    "boot": Table(["1,000 machines", "One member", "Three members", "nginx"], [
+        storm("MB/s", "throughput"),
+        storm("CPU per GB (ms)", "server CPU per GB"),
+        storm("Last script received (ms)", "until the last has its script")]),
+    "files": Table(["Measurement", "Holdfast", "Peer", "Second peer"], [
+        ["Durable 1 GiB upload (ms)", ABOVE, Figure("files-links", UPLOAD, "nginx*", "nginx, then rsync: {theirs}"), ""],
+        ["Three downloads (MB/s)", Figure("files-links", DOWNLOADS, text=OURS),
+         Figure("files-links", DOWNLOADS, text="one member: {theirs}"), ""],
+        ["New member, {match} (s)", Figure("files-join", JOIN, "rsync*", OURS), Figure("files-join", JOIN, "rsync*", "rsync: {theirs}"),
+         Figure("files-join", JOIN, "Syncthing", "Syncthing: {theirs}")]]),
+    "pairs": Table(["Measurement", "Holdfast", "PostgreSQL", "With TLS"], [
+        pairs("One client's commit (µs)", "commit, 1 client, p50"),
+        pairs("Commits per second, 64 clients", "commits, 64 clients"),
+        pairs("Switchover (ms)", "planned switchover, time without a write", tls=False),
+        pairs("Promotion (ms)", "promotion after a kill, command to first write", tls=False),
+        pairs("Copying 1 GiB (s)", "first copy of 1024 MB"),
+        ["Hung standby: pause (ms)", Figure("standby", "writers' pause when the standby hangs", text=OURS), "unbounded", ""]]),
+    "other": Table(["Measurement", "Holdfast"], [
+        alone("Forming a cluster (s)", "setup", "ha init, *"),
+        alone("Service takeover after SIGKILL (s)", "services", "service takeover after SIGKILL of the daemon"),
+        alone("Runner's resident memory (MB)", "services", "runner, resident memory (RSS)"),
+        alone("Its proportional share (MB)", "services", "runner, proportional share (PSS)")]),
+}
+
+# The page states in words, or its figures presuppose, that every sample of these rows is zero.
+ZEROS = [*(Figure("vip", f"{fault}, two holders") for fault in (
+             "SIGKILL daemon", "SIGKILL guard", "SIGSTOP *", "SIGTERM", "partition", "carrier lost", "link set down", "address deleted",
+             "interface replaced")),
+         Figure("presets", "*: two holders"), Figure("lan-load", "lan: elections in 20 minutes of load"),
+         Figure("boot-storm", "* in all rounds"), Figure("key-watch", "watchers without status 200, all rounds")]
+
+
+def figures() -> list[Figure]:
+    cells = [cell for table in TABLES.values() for row in table.rows for cell in row]
+    return [cell for cell in cells if isinstance(cell, Figure)] + [table.each for table in TABLES.values() if table.each]
+
+
+def manual_sections() -> set[str]:
+    return {figure.section for figure in figures() + ZEROS}
