@@ -12,8 +12,10 @@ from sections.files_links import files_links, files_links_large, files_narrow, l
 from sections.files_many import files_many
 from sections.files_resume import files_resume
 from sections.fleet import fleet
+from sections.growth import data_growth
 from sections.harm import harm, harm_light
 from sections.job_cost import job_cost
+from sections.key_watch import key_watch
 from sections.peers import grpc, grpc_three, nats, redis
 from sections.presets import lan_load, presets
 from sections.recovery import recovery
@@ -34,7 +36,7 @@ GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects"
              "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
              "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light,
              "etcd-port": etcd_port,
-             "job-cost": job_cost}
+             "job-cost": job_cost, "key-watch": key_watch}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
             "files": files, "files-large": files_large, "files-links": files_links, "files-links-large": files_links_large,
@@ -42,4 +44,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
             "fleet": fleet, "rendering": rendering, "boot-files": boot_files, "boot-storm": boot_storm,
+            "data-growth": data_growth,
             "presets": presets, "lan-load": lan_load, "large-entries": large_entries, **GENERATED, "targets": targets}
