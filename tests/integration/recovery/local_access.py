@@ -136,6 +136,19 @@ def test_pair(place, holdfast, _):
     root.set_password("regained")
 
 
+def test_pair_becomes_cluster(place, holdfast, _):
+    """The founding replaces the token that root has logged in with."""
+    first, second = pair(place)
+    root = Root(place, holdfast, first)
+    root.set_password("forgotten")
+    wait_for(lambda: json.loads((first.root / "ha-state.json").read_text())["Roots"], DEADLINE, "the pair's own token")
+    report = json.loads(root.ok("ha", "init", "--load-balancer", "192.0.2.9", "--dns-name", "api.example.test"))
+    Root(place, holdfast, second).ok("ha", "join", report["JoinCommand"].split()[-1], "--yes")
+    for words in (("users", "token", USER), ("system", "signurl", "files/any")):
+        refusal = root.run(*words).stderr
+        expect("even for root" in refusal and "lost password" not in refusal, refusal)
+
+
 def form(place, holdfast, count):
     nodes = Cluster(place, count, extra=STEADY).start().nodes
     roots = [Root(place, holdfast, node) for node in nodes]
@@ -155,9 +168,21 @@ def test_cluster(place, holdfast, _):
     second.ok("ha", "state")
     expect(status_with(second.node, second.owner_token(), f"users/{USER}/token") == 403, "a removed node issued a token")
     expect(second.run("profiles", "create", "intruder").returncode == 1, "a removed node wrote to the cluster")
+    refusal = second.run("lock", "job", "--nonblock", "--", "true").stderr
+    expect("was removed from the cluster" in refusal, refusal)
     first.ok("ha", "dissolve", "--force")
     first.set_password("after the cluster")
     expect("intruder" not in first.ok("profiles", "list"), "the removed node's write arrived")
+
+
+def test_hostile_removal(place, holdfast, _):
+    """Each removal revokes root's token before the command has revoked those of the users."""
+    active, passive, *others = form(place, holdfast, 4)
+    active.set_password("forgotten")
+    for root, removed in zip((passive, active), others, strict=True):
+        token = active.node.client().call("GET", f"users/{USER}/token")["Token"]
+        root.ok("ha", "remove", json.loads(removed.ok("ha", "id")), "--hostile", "--force")
+        expect(status_with(active.node, token) == 403, "a user's token outlived the removal")
 
 
 class TotalLoss(Runbook):
@@ -198,5 +223,5 @@ def test_total_loss(place, holdfast, docs):
 
 
 if __name__ == "__main__":
-    run_apart((test_standalone, test_pair, test_cluster, test_total_loss), *sys.argv[1:3], pathlib.Path(sys.argv[3]),
-              chosen=sys.argv[4:])
+    run_apart((test_standalone, test_pair, test_pair_becomes_cluster, test_cluster, test_hostile_removal, test_total_loss),
+              *sys.argv[1:3], pathlib.Path(sys.argv[3]), chosen=sys.argv[4:])

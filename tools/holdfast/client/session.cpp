@@ -127,7 +127,7 @@ bool session::try_cached_token() {
 
 bool session::may_use_local_token() const {
   return !(local_.token.empty() && local_.owner_token.empty()) && !settings_.password_given &&
-         settings_.username == default_user;
+         !settings_.needs_user && settings_.username == default_user;
 }
 
 /// Needs an earlier request, which has shown the server's certificate.
@@ -206,6 +206,9 @@ void session::fetch_token() {
     answer = log_in();
   }
   password_refused_ = answer.status == http_status::unauthorized || answer.status == http_status::forbidden;
+  if (password_refused_ && !settings_.password_given && settings_.needs_user)
+    throw failure{error_text(answer) + "\nThis command needs the password of " + settings_.username +
+                  ", even for root on a node: set RS_KEY=USER:PASSWORD, or use -U and -P"};
   if (password_refused_)
     throw failure{error_text(answer) + "\n" + endpoint_ + " refused the user name or password of " +
                   settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P.\n" +
@@ -349,7 +352,7 @@ reply session::call_any(request what) {
   if (settings_.force && what.method != "GET" && what.method != "HEAD")
     what.parameters.emplace_back("force", "true");
   decorate(what);
-  return reach(what, [&](const std::string& address) { return how_->perform(address, what); });
+  return reach_logged_in(what, [&](const std::string& address) { return how_->perform(address, what); });
 }
 
 reply session::call(request what) {
@@ -384,7 +387,7 @@ void session::download(request what, const answer_sink& sink) {
   connect();
   decorate(what);
   const reply answer =
-      reach(what, [&](const std::string& address) { return how_->download(address, what, sink); });
+      reach_logged_in(what, [&](const std::string& address) { return how_->download(address, what, sink); });
   if (http_status::is_error(answer.status))
     throw error_answer{answer};
 }

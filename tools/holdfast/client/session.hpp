@@ -111,6 +111,9 @@ private:
   [[nodiscard]] std::string authorization() const;
   [[nodiscard]] std::string judge(const std::string& shown, const std::string& authority);
   reply reach(const request& what, const sender& send);
+  /// As reach(), but repeats the request with root's new credential if the cluster has replaced the old one.
+  reply reach_logged_in(request& what, const sender& send);
+  [[nodiscard]] bool renew_local_token();
   reply reach_once(const request& what, const sender& send);
   [[nodiscard]] std::vector<std::string> addresses(const request& what) const;
   void after_answer(const std::string& address, const reply& answer);

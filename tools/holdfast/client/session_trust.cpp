@@ -204,6 +204,35 @@ document session::members() {
   return peers;
 }
 
+bool session::renew_local_token() {
+  if (!settings_.token.empty() || settings_.no_token || !may_use_local_token())
+    return false;
+  const auto refused = token_;
+  local_ = read_local_member(settings_.base_root, home_);
+  if (local_.token == refused) // this member may still accept a token that the active one has revoked
+    how_->pause(std::chrono::milliseconds(250));
+  if (!try_local_token()) {
+    token_ = refused;
+    return false;
+  }
+  remember_local_token();
+  return true;
+}
+
+reply session::reach_logged_in(request& what, const sender& send) {
+  constexpr int most_renewals = 8;
+  for (int renewals = 0;; ++renewals) {
+    reply answer = reach(what, send);
+    if (answer.status != http_status::forbidden || answer.body.find("\"Invalid token: ") == std::string::npos ||
+        renewals == most_renewals || !renew_local_token())
+      return answer;
+    for (auto& [name, content] : what.headers) { // the Idempotency-Key stays
+      if (name == "Authorization")
+        content = authorization();
+    }
+  }
+}
+
 void session::expect_new_members() {
   known_.told_s = 0;
   if (known_.met())

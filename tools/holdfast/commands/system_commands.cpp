@@ -27,7 +27,7 @@ void add_signurl_command(CLI::App& system, context& c) {
       ->required();
   verb->add_option("--ttl", w->second, "validity, such as 30m; at most 7 days (default: the token lifetime)");
   verb->callback([w, &c] {
-    c.config.base_root.clear(); // only a user can sign
+    c.config.needs_user = true; // only a user can sign
     const std::string root = c.server().endpoint() + "/api/v3/";
     const std::string file = w->first.starts_with(root) ? w->first.substr(root.size()) : w->first;
     if (file.find("://") != std::string::npos) {

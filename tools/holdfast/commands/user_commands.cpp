@@ -81,7 +81,7 @@ void add_token_command(CLI::App& group, context& c) {
         throw CLI::ValidationError("words", "a machine has no roles; use scope, action and specific");
       q.emplace_back(name, t->rest[i + 1]);
     }
-    c.config.base_root.clear(); // a token that the cluster's token grants would end with the next removal
+    c.config.needs_user = true; // a token that the cluster's token grants would end with the next removal
     c.print(c.server().get(join(prefix, join(t->id, "token")), std::move(q)));
   });
 }
