@@ -252,7 +252,8 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
     // A member that worked on the request for a while has used up the patience, so the client gets a new one.
     if (last.waited && renewals++ < most_renewals)
       deadline = clock::now() + config_.patience;
-    if (closed_ || clock::now() >= deadline || !kept->rewindable() || kept->gone())
+    // A removed node hears of no successor, and a client that gave up waiting would never learn the reason.
+    if (closed_ || now->removed || clock::now() >= deadline || !kept->rewindable() || kept->gone())
       break;
     co_await config_.routing->changed(seen, std::min(deadline, clock::now() + pause));
     pause = config_.routing->version() == seen ? std::min(2 * pause, look_again) : 1ms;
