@@ -782,7 +782,7 @@ paths:
         "204": {description: Upload-Offset and Upload-Complete tell it.}
         default: {$ref: "#/components/responses/Error"}
     patch:
-      summary: "Go on with an upload, at any member. Needs Upload-Offset and Upload-Complete; a wrong offset is answered 409 with the right one. The end of an archive needs explode once more."
+      summary: "Go on with an upload, at any member. Needs Upload-Offset and Upload-Complete; a wrong offset is answered 409 with the right one. The explode of the first request still applies."
       parameters: [{name: explode, in: query, schema: {type: string}}]
       requestBody: {content: {application/partial-upload: {schema: {type: string, format: binary}}}}
       responses:

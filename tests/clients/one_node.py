@@ -214,6 +214,8 @@ def test_26_arch(api, cli):
         api.make("machines", "of-" + arch, Arch=arch)
     for alias, word in (("x86_64", "amd64"), ("aarch64", "arm64"), ("i686", "386")):
         api.refused(422, f"Please use {word} for Arch instead of {alias}", "POST", "machines", {"Name": "mm", "Arch": alias})
+    api.refused(422, "Invalid Arch `zz`: use one of amd64, ", "POST", "machines", {"Name": "mm", "Arch": "zz"})
+    api.refused(422, "Invalid loader zz: use one of 386-pcbios, ", "POST", "bootenvs", {"Name": "bb", "Loaders": {"zz": "file"}})
 
 
 def test_27_key_as_asked(api, cli):

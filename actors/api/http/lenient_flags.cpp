@@ -36,10 +36,23 @@ bool has_unknown_value(const net::http_head& request, const lenient_flag& flag) 
   });
 }
 
+/// Earlier releases store a file for such a request, so it cannot be refused or create the directory.
+bool lacks_directory_slash(const net::http_head& request) {
+  const auto asks_for_directory = [](const auto& option) {
+    return util::equal_ignoring_case(option.first, "directory") &&
+           util::parse_bool(option.second).value_or(false);
+  };
+  return std::ranges::any_of(request.query, asks_for_directory) && request.method_name == "POST" &&
+         !request.path.ends_with('/') &&
+         (request.path.starts_with("/api/v3/files/") || request.path.starts_with("/api/v3/isos/"));
+}
+
 net::http_response add_flag_warnings(const net::http_head& request, net::http_response response, bool) {
   for (const auto& flag : lenient_flag_table)
     if (has_unknown_value(request, flag))
       add_warning(response, std::string(flag.name) + " must be true or false, and was read as false");
+  if (lacks_directory_slash(request))
+    add_warning(response, "directory needs a path that ends with a slash; this path names a file");
   return response;
 }
 
@@ -52,7 +65,8 @@ bool is_lenient_flag(std::string_view name) {
 
 std::shared_ptr<net::http_exchange> with_flag_warnings(std::shared_ptr<net::http_exchange> exchange) {
   const auto& request = exchange->head();
-  if (std::ranges::none_of(lenient_flag_table,
+  if (!lacks_directory_slash(request) &&
+      std::ranges::none_of(lenient_flag_table,
                            [&request](const auto& flag) { return has_unknown_value(request, flag); }))
     return exchange;
   return with_amended_responses(std::move(exchange), add_flag_warnings);

@@ -7,6 +7,9 @@
 #include "actors/api/text/text_trim.hpp"
 #include "util/work_meter.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <deque>
@@ -95,7 +98,8 @@ texts boot_env_defects(std::string_view, const json::value& object, const transa
   if (const auto* loaders = json::member(object, "Loaders"); loaders && loaders->IsObject())
     for (auto m = loaders->MemberBegin(); m != loaders->MemberEnd(); ++m)
       if (std::find(known.begin(), known.end(), json::text(m->name)) == known.end())
-        out.push_back("Invalid loader " + std::string(json::text(m->name)));
+        out.push_back(
+            fmt::format("Invalid loader {}: use one of {}", json::text(m->name), fmt::join(known, ", ")));
   return out;
 }
 
@@ -111,7 +115,7 @@ texts machine_defects(std::string_view, const json::value& object, const transac
   for (const auto& [alias, right] : aliases)
     if (arch == alias)
       return {"Please use " + std::string(right) + " for Arch instead of " + std::string(alias)};
-  return {"Invalid Arch `" + std::string(arch) + "`"};
+  return {fmt::format("Invalid Arch `{}`: use one of {}", arch, fmt::join(arches, ", "))};
 }
 
 texts task_defects(std::string_view key, const json::value& object, const transaction_draft& draft) {

@@ -16,7 +16,7 @@ from recovery_tools import Operator
 from websocket_client import WebSocket
 
 
-def test_preconditions(place, _):
+def test_preconditions(place, holdfast):
     node = place.node().start()
     client = node.client()
     pack = {"meta": {"Name": "pack"}}
@@ -38,6 +38,10 @@ def test_preconditions(place, _):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         results = pool.map(lambda n: status_of(node.client(), "POST", "profiles/app/params/owner", n, current), range(8))
     equal(sorted(results), [200] + [412] * 7)
+    operator = Operator(place, holdfast)
+    stale = json.loads(operator.ok(node, "kv", "put", "key", "a", "--ttl", "1h"))["Revision"] - 1
+    for words in (("put", "key", "b"), ("delete", "key")):
+        operator.fails(node, "kv", *words, "--if-rev", stale, saying=f"If-Match failed: the key is not at revision {stale}")
 
 
 def test_filters(place, _):
@@ -61,6 +65,10 @@ def test_filters(place, _):
     equal(client.call("GET", "machines/Name:m1/params/inherited?aggregate=None"), None)
     contains(headers_of(client, "GET", "machines/Name:m1/params?aggregate=None")["warning"], "aggregate")
     contains(headers_of(client, "POST", "files/f?explode=None", b"data", RAW)["warning"], "explode")
+    for kind in ("files", "isos"):
+        contains(headers_of(client, "POST", f"{kind}/plain?directory=true", b"", RAW).get("warning", ""), "slash")
+        equal(client.call("GET", kind).count("plain"), 1)
+    equal(headers_of(client, "POST", "files/folder/?directory=true", b"", RAW).get("warning"), None)
     equal(status_of(client, "DELETE", "files/f?recursive=maybe"), 400)
     contains(headers_of(client, "GET", "machines?aggregate=true")["warning"], "aggregate")
     equal(client.call("POST", "whoami", {"MacAddrs": ["aa:bb:0c:00:11:22"]})["Result"]["Uuid"], first["Uuid"])

@@ -145,6 +145,7 @@ def account_without_rights(site):
     wait_for(lambda: "kv push" in server.run("services").stdout, 10, "the daemon to see the service")
     expect_exit(server.push("limited/", {"v": "1"}), 0)
     wait_for(lambda: "service-storage" in server.run("ha doctor").stdout, 20, "the finding", step=0.3)
+    expect_exit(server.push("limited/", {"v": "2"}), 0, "warning", "only this host keeps")
     retire(server, "limited")
 
 

@@ -62,6 +62,20 @@ request key_request(const char* method, const key_arguments& given, query parame
   return what;
 }
 
+/// The server words a failed --if-rev for clients that send an ETag themselves.
+reply call_for_key(context& c, const key_arguments& given, const request& what) {
+  try {
+    return c.server().call(what);
+  } catch (const failure& error) {
+    const std::string_view said = error.what();
+    const auto advice = said.find("that is not the current ETag");
+    if (!given.revision || advice == std::string_view::npos)
+      throw;
+    throw failure{fmt::format("{}the key is not at revision {}. Nothing was changed", said.substr(0, advice),
+                              *given.revision)};
+  }
+}
+
 std::string read_key_value(context& c, const std::string& file) {
   try {
     return read_source_file(file, msg::limit("key-value"), c.warnings());
@@ -82,7 +96,7 @@ void put_key(context& c, const key_arguments& given) {
     what.parameters.emplace_back("ttl", *given.ttl);
   if (given.sealed)
     what.parameters.emplace_back("sealed", "true");
-  c.print(parse_json(c.server().call(what).body, "the response"));
+  c.print(parse_json(call_for_key(c, given, what).body, "the response"));
 }
 
 void flush_output(context& c) {
@@ -221,7 +235,7 @@ void push_keys(context& c, const key_arguments& given) {
 }
 
 void delete_key(context& c, const key_arguments& given) {
-  c.print(parse_json(c.server().call(key_request("DELETE", given)).body, "the response"));
+  c.print(parse_json(call_for_key(c, given, key_request("DELETE", given)).body, "the response"));
 }
 
 void renew_key(context& c, const key_arguments& given) {

@@ -41,6 +41,7 @@ void await_delivery(context& c, const std::string& prefix, std::uint64_t revisio
   for (;;) {
     std::string pending;
     std::string rejections;
+    std::vector<std::string> unstored;
     bool used = false;
     for (const auto& [member, error, services] : ask_for_services(c)) {
       if (!error.empty())
@@ -49,6 +50,8 @@ void await_delivery(context& c, const std::string& prefix, std::uint64_t revisio
         const bool reads = !one.config_prefix.empty() && prefix.starts_with(one.config_prefix);
         const bool unknown = one.state == "stopped" && one.config_prefix.empty();
         used = used || reads;
+        if (reads && !one.storage_error.empty())
+          unstored.push_back(fmt::format("{}, service {}: {}", member, one.name, one.storage_error));
         if (unknown || (reads && one.checked_revision < revision))
           pending += fmt::format("\n  {}, service {}: not checked yet ({}) {}", member, one.name, one.state,
                                  one.error);
@@ -60,8 +63,10 @@ void await_delivery(context& c, const std::string& prefix, std::uint64_t revisio
       throw failure{"the keys are stored, but not in use; push a corrected version:" + rejections};
     if (pending.empty() && !used)
       throw failure{"the keys are stored, but no service has `config: " + prefix + "`"};
-    if (pending.empty())
+    if (pending.empty()) {
+      std::ranges::for_each(unstored, c.warnings());
       return;
+    }
     if (std::chrono::steady_clock::now() >= deadline)
       throw failure{"the keys are stored, but not every member has confirmed them; see `holdfast services`:" +
                     pending};
