@@ -168,6 +168,17 @@ awaitable<std::string> own_addresses::check_reachable(std::map<std::string, bool
   co_return std::string();
 }
 
+bool own_addresses::changes_subnet(const std::string& address) const {
+  const auto& state = *known_.state;
+  return state.consensus_enabled && !state.load_balanced && !state.observer && !known_.is_enrolling() &&
+         !state.virt_addr.empty() && address != state.virt_addr && !net::share_subnet(state.virt_addr, address);
+}
+
+awaitable<host_facts> own_addresses::host() {
+  auto here = co_await enrols_.ground();
+  co_return std::move(here.host);
+}
+
 awaitable<void> own_addresses::follow_first_vip() {
   const auto state = known_.state;
   const bool holds = state->consensus_enabled && !state->load_balanced && !state->observer;

@@ -36,6 +36,9 @@ public:
   /// Call at each look. Moves the API's listener, finds the interfaces of virtual IPs, and completes or undoes a
   /// renumbering. `view` may be null.
   boost::asio::awaitable<void> follow(msg::view_ptr view, const msg::consensus_status& status);
+  /// Whether a first virtual IP of `address` may need another VirtInterface than the present one.
+  [[nodiscard]] bool changes_subnet(const std::string& address) const;
+  boost::asio::awaitable<host_facts> host();
 
 private:
   // These return an empty string, or what failed.
@@ -45,7 +48,7 @@ private:
   /// `linked`: the links before the change. Members that were up must respond.
   boost::asio::awaitable<std::string> check_reachable(std::map<std::string, bool> linked);
   [[nodiscard]] bool is_recorded() const;
-  /// Moves VirtInterface to the subnet of the first virtual IP.
+  /// Moves VirtInterface to the subnet of the first virtual IP, if no interface was in it when the address changed.
   boost::asio::awaitable<void> follow_first_vip();
   boost::asio::awaitable<void> find_interfaces();
   boost::asio::awaitable<void> resolve_intent();

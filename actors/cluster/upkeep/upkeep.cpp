@@ -115,7 +115,15 @@ awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consens
   // A log that is replayed passes a dissolution that a later founding has undone, whose roots are in the file alone.
   if (dissolved())
     view = co_await node_.view(msg::consistency::linear);
+  // The address and its interface change in one write. On the old interface, the holder would be unfit and lose its role.
+  std::optional<host_facts> host;
+  if (!dissolved() && with_.addresses.changes_subnet(derived_state(status).virt_addr))
+    host = co_await with_.addresses.host();
   auto next = dissolved() ? state_alone(*known_.state) : derived_state(status);
+  if (host && !dissolved() && with_.addresses.changes_subnet(next.virt_addr)) {
+    if (const auto link = interface_of_first(*host, *known_.state, next.virt_addr))
+      next.virt_interface = *link;
+  }
   if (known_.closed || (!files_.unsaved() && next == *known_.state))
     co_return;
   const auto error = co_await files_.keep_state(std::move(next));

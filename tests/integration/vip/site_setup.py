@@ -354,6 +354,7 @@ def first_address_moves(site):
     one.ask(f"ha address {rig.cidr}")
     site.write()
     wait_for(lambda: rig.vip in two.net("ip addr show c0") and two.net("ip addr").count(".0.200/") == 1, 10, "the address on c0 alone")
+    expect(all("vip_link_lost" not in server.log() for server in site.servers), "a member tried an address on its old interface")
 
 
 TESTS = [three_commands, blocked_paths, unattended_and_replaced, killed_once, killed_at_each_step, member_moves, site_moves,
