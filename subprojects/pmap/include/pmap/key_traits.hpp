@@ -1,6 +1,7 @@
 // How a map compares keys, and what may be looked up in place of a key.
 #pragma once
 
+#include <cstdint>
 #include <type_traits>
 
 namespace holdfast::pmap {
@@ -12,6 +13,12 @@ struct key_traits {
   using probe = std::conditional_t<std::is_scalar_v<Key>, Key, const Key&>;
   static bool less(const Key& a, probe b) { return a < b; }
   static bool probe_less(probe a, const Key& b) { return a < b; }
+};
+
+/// A specialisation gives values a version, by which map::visit_newer() finds them.
+template <class Value>
+struct value_traits {
+  static std::uint64_t version(const Value&) noexcept { return 0; }
 };
 
 } // namespace holdfast::pmap

@@ -12,6 +12,7 @@
 
 #include "pmap/detail/node.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cassert>
 #include <cstddef>
@@ -75,21 +76,24 @@ public:
   [[nodiscard]] const Key* key_at(std::size_t position) const noexcept;
 
   /// The value for changing, or null. Valid until this map is copied, changes or dies. O(log n); copies the
-  /// shared part of the path.
-  [[nodiscard]] Value* find_for_update(probe key) {
+  /// shared part of the path. The caller may raise the value's version up to `version`.
+  [[nodiscard]] Value* find_for_update(probe key, std::uint64_t version = 0) {
     if (root_ == nullptr)
       return nullptr;
     node** at = &root_;
-    for (unshare(*at); (*at)->level > 0; unshare(*at))
+    for (unshare(*at); (*at)->level > 0; unshare(*at)) {
+      raise(**at, version);
       at = &as_inner(*at)->children[child_index(*as_inner(*at), key)];
+    }
     leaf& found = *as_leaf(*at);
+    raise(found, version);
     const std::size_t i = detail::lower_bound(found.keys, found.count, key);
     return holds(found, i, key) ? &found.values[i] : nullptr;
   }
 
   /// True: inserted; false: the key was there and has the new value now.
   bool insert_or_assign(Key key, Value value) {
-    if (Value* found = find_for_update(key); found != nullptr) {
+    if (Value* found = find_for_update(key, version_of(value)); found != nullptr) {
       *found = std::move(value);
       return false;
     }
@@ -115,13 +119,20 @@ public:
     return root_ == nullptr || visit_node(root_, nullptr, visit);
   }
 
+  /// As visit_from(), but only for values with a version above `since`. Subtrees without a later change are skipped, so
+  /// it costs O(log n) for each key that was written since.
+  template <class Visitor>
+  bool visit_newer(probe from, std::uint64_t since, Visitor&& visit) const {
+    return root_ == nullptr || visit_newer_in(root_, &from, since, visit);
+  }
+
   /// Calls visit(key, value before, value now) in key order for each key whose values differ by operator==; null: that
   /// map lacks the key. Nodes that both maps share are skipped, so two versions of one map cost O(changes × log n), and
   /// other maps O(n). The visitor must change neither map.
   template <class Visitor>
   void visit_changes(const map& before, Visitor&& visit) const;
 
-  /// Checks the tree's own rules, for tests: order, separators, equal depth, counts. O(n).
+  /// Checks the tree's own rules, for tests: order, separators, equal depth, counts, versions. O(n).
   [[nodiscard]] bool well_formed() const;
 
 private:
@@ -152,6 +163,8 @@ private:
   static bool holds(const leaf& n, std::size_t i, probe key) {
     return i < n.count && !traits::probe_less(key, n.keys[i]);
   }
+  static std::uint64_t version_of(const Value& value) noexcept { return value_traits<Value>::version(value); }
+  static void raise(node& n, std::uint64_t version) noexcept { n.newest = std::max(n.newest, version); }
   static bool full(const node& n) noexcept { return n.count == width; }
   static std::size_t entries_below(const node* n) noexcept {
     return n->level == 0 ? n->count : as_inner(n)->entries;
@@ -189,6 +202,8 @@ private:
 
   template <class Visitor>
   static bool visit_node(const node* n, const probe* from, Visitor& visit);
+  template <class Visitor>
+  static bool visit_newer_in(const node* n, const probe* from, std::uint64_t since, Visitor& visit);
   static bool check_node(const node* n, std::uint16_t level, const Key* low, const Key* high,
                          std::size_t& seen);
 

@@ -13,11 +13,13 @@ detail::node* map<Key, Value>::clone(const node& from) {
     made->keys.copy(source.keys, source.count);
     made->values.copy(source.values, source.count);
     made->count = source.count;
+    made->newest = source.newest;
     return made;
   }
   const inner& source = *as_inner(&from);
   auto* made = new inner(source.level);
   made->entries = source.entries;
+  made->newest = source.newest;
   made->children.copy(source.children, source.count);
   made->keys.copy(source.keys, source.separators());
   made->count = source.count;
@@ -51,6 +53,7 @@ void map<Key, Value>::split_child(inner& parent, std::size_t i, probe key, bool 
     const bool appends = at_right_edge && traits::less(left.keys[left.count - 1U], key);
     const std::size_t keep = appends ? left.count - 1U : left.count / 2U;
     auto* right = new leaf;
+    right->newest = left.newest;
     right->keys.take(left.keys, keep, left.count, 0);
     right->values.take(left.values, keep, left.count, 0);
     right->count = static_cast<std::uint16_t>(left.count - keep);
@@ -62,6 +65,7 @@ void map<Key, Value>::split_child(inner& parent, std::size_t i, probe key, bool 
   const bool appends = at_right_edge && !traits::probe_less(key, left.keys[left.separators() - 1]);
   const std::size_t keep = appends ? left.count - 1U : left.count / 2U;
   auto* right = new inner(left.level);
+  right->newest = left.newest;
   right->children.take(left.children, keep, left.count, 0);
   right->keys.take(left.keys, keep, left.separators(), 0);
   right->count = static_cast<std::uint16_t>(left.count - keep);
@@ -84,6 +88,7 @@ void map<Key, Value>::insert_new(Key key, Value value) {
     above->children.put(0, root_);
     above->count = 1;
     above->entries = size_;
+    above->newest = root_->newest;
     root_ = above;
   }
   assert(root_->level <= max_height);
@@ -106,12 +111,15 @@ void map<Key, Value>::insert_new(Key key, Value value) {
   leaf& home = *as_leaf(at);
   const std::size_t i = detail::lower_bound(home.keys, home.count, key);
   assert(!holds(home, i, key));
+  raise(home, version_of(value));
   home.keys.insert(home.count, i, std::move(key));
   home.values.insert(home.count, i, std::move(value));
   ++home.count;
   ++size_;
-  while (depth > 0) // only now, since the way down may fail for want of memory
+  while (depth > 0) { // only now, since the way down may fail for want of memory
     ++path[--depth]->entries;
+    raise(*path[depth], home.newest);
+  }
 }
 
 template <class Key, class Value>
@@ -192,6 +200,7 @@ void map<Key, Value>::merge(inner& parent, std::size_t left) {
     as_inner(into)->children.take(as_inner(from)->children, 0, from->count, into->count);
   }
   into->count = static_cast<std::uint16_t>(into->count + from->count);
+  raise(*into, from->newest);
   from->count = 0;
   parent.remove_child(left + 1);
   free_node(from, [](node*) {});
@@ -211,6 +220,26 @@ bool map<Key, Value>::visit_node(const node* n, const probe* from, Visitor& visi
   const inner& parent = *as_inner(n);
   for (std::size_t i = from == nullptr ? 0 : child_index(parent, *from); i < parent.count; ++i) {
     if (!visit_node(parent.children[i], from, visit))
+      return false;
+    from = nullptr;
+  }
+  return true;
+}
+
+template <class Key, class Value>
+template <class Visitor>
+bool map<Key, Value>::visit_newer_in(const node* n, const probe* from, std::uint64_t since, Visitor& visit) {
+  if (n->newest <= since)
+    return true;
+  if (n->level == 0) {
+    auto if_newer = [&](const Key& key, const Value& value) {
+      return version_of(value) <= since || visit(key, value);
+    };
+    return visit_node(n, from, if_newer);
+  }
+  const inner& parent = *as_inner(n);
+  for (std::size_t i = from == nullptr ? 0 : child_index(parent, *from); i < parent.count; ++i) {
+    if (!visit_newer_in(parent.children[i], from, since, visit))
       return false;
     from = nullptr;
   }
@@ -297,6 +326,9 @@ bool map<Key, Value>::check_node(const node* n, std::uint16_t level, const Key* 
   };
   if (level == 0) {
     seen += n->count;
+    for (std::size_t i = 0; i < n->count; ++i)
+      if (version_of(as_leaf(n)->values[i]) > n->newest)
+        return false;
     return in_order(as_leaf(n)->keys, n->count);
   }
   const inner& parent = *as_inner(n);
@@ -306,7 +338,8 @@ bool map<Key, Value>::check_node(const node* n, std::uint16_t level, const Key* 
   for (std::size_t i = 0; i < parent.count; ++i) {
     const Key* from = i == 0 ? low : &parent.keys[i - 1];
     const Key* to = i + 1U == parent.count ? high : &parent.keys[i];
-    if (!check_node(parent.children[i], static_cast<std::uint16_t>(level - 1), from, to, seen))
+    if (parent.children[i]->newest > n->newest ||
+        !check_node(parent.children[i], static_cast<std::uint16_t>(level - 1), from, to, seen))
       return false;
   }
   return parent.entries == seen - seen_before;
@@ -335,6 +368,7 @@ bool map_builder<Key, Value>::append(Key key, Value value) {
     lows_.push_back(key);
   }
   leaf& home = *map_type::as_leaf(row_.back());
+  map_type::raise(home, map_type::version_of(value));
   home.keys.put(home.count, std::move(key));
   home.values.put(home.count, std::move(value));
   ++home.count;
@@ -358,6 +392,7 @@ void map_builder<Key, Value>::raise_level() {
   for (std::size_t i = 0; i < row_.size(); ++i) {
     inner& parent = *made[i / width];
     parent.entries += map_type::entries_below(row_[i]);
+    map_type::raise(parent, row_[i]->newest);
     if (parent.count == 0) {
       parent.children.put(0, row_[i]);
       parent.count = 1;

@@ -92,6 +92,7 @@ struct node {
   std::atomic<std::uint32_t> refs{1};
   std::uint16_t count = 0; ///< entries of a leaf, children of an inner node
   std::uint16_t level;     ///< 0: leaf
+  std::uint64_t newest = 0; ///< no value below this node has a higher version
 
   /// The acquire pairs with the release by the thread that gave up the other reference: that thread's reads
   /// are over.
