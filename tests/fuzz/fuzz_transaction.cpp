@@ -1,4 +1,5 @@
 // Payloads of log entries: what decodes must encode to the very same bytes, and nothing may crash.
+#include "store/delta/text_delta.hpp"
 #include "store/entry_kinds.hpp"
 #include "tests/fuzz/seeds.hpp"
 
@@ -14,6 +15,10 @@ byte_buffer encode_again(const log_command& command) {
   if (const auto* tx = std::get_if<transaction>(&command)) {
     if (encode(*tx, out) != codec_error::none)
       std::abort();
+    for (const auto& one : tx->mutations) {
+      if (const auto text = apply_delta("a stored object", one.delta); text && text->size() != delta_result_size(one.delta))
+        std::abort();
+    }
   } else if (const auto* cut = std::get_if<compact_mark>(&command)) {
     encode(*cut, out);
   } else if (const auto* hash = std::get_if<state_hash_mark>(&command)) {
@@ -69,6 +74,8 @@ std::vector<std::vector<std::uint8_t>> holdfast::fuzz::seeds() {
   add(entry_kind::command, tx);
   tx.idempotency_key = "again";
   tx.answer = {201, R"({"Name":"m1"})"};
+  add(entry_kind::command, tx);
+  tx.mutations = {{"machines", "m1", "", make_delta("a stored object", "a changed object")}};
   add(entry_kind::command, tx);
   return all;
 }

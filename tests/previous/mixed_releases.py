@@ -15,6 +15,7 @@ import pair_tools
 from catch_up import Load
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
+from deltas import MACHINE_BYTES, MACHINES, logged_per_update, stored
 from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
 from fleet_tools import create_fleet
 from harness import wait_for
@@ -166,6 +167,23 @@ def etcd_gate(place, old, holdfast):
     expect(older.start(wait=False).wait_end(30) == DAMAGED and f"format {NEWEST_FORMAT}" in older.log_tail(3), older.log_tail(3))
 
 
+def large_objects(place, old, holdfast):
+    """An older member follows the updates of a large machine, because deltas wait for the end of the upgrade."""
+    mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
+    cluster = mixed.cluster
+    older, newer = cluster.nodes
+    older.daemon = old
+    form_for_switchovers(cluster)
+    mixed.give_role(newer)
+    create_fleet(newer, len(MACHINES))
+    expect(logged_per_update(newer, "mixed") > MACHINE_BYTES, "deltas were logged beside an older member")
+    cluster.wait_at_rest()
+    expect(stored(older) == stored(newer), "the older member has other machines")
+    mixed.change_program(older, place.daemon)
+    finish_upgrade(cli, newer)
+    expect(logged_per_update(cluster.active(), "upgraded") < MACHINE_BYTES / 20, "no deltas after the upgrade")
+
+
 def mixed_pair(place, old, _):
     """Each version follows the other, and takes over from it both in a switchover and after a crash."""
     strict = ["--ha-sync", "strict"]  # so no acknowledged write may be lost, however slow the standby is
@@ -198,7 +216,7 @@ def mixed_pair(place, old, _):
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
-    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, etcd_gate, mixed_pair]
+    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, etcd_gate, large_objects, mixed_pair]
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 

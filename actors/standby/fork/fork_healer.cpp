@@ -40,8 +40,18 @@ void tell_step(const char* step) {
 
 using changes_by_index = std::map<std::uint64_t, msg::transaction>;
 
+/// Entries that a standby copied from a cluster can hold deltas, whose base is gone. They get the object as it is now,
+/// and are left out if it was deleted later.
+void replace_deltas(msg::transaction& change, const msg::object_view* view) {
+  for (auto& one : change.mutations) {
+    if (const auto stored = one.delta.empty() || view == nullptr ? nullptr : view->get(one.prefix, one.key))
+      one = {one.prefix, one.key, std::string(stored->json)};
+  }
+  std::erase_if(change.mutations, [](const msg::mutation& one) { return !one.delta.empty(); });
+}
+
 /// The transactions in these entries, up to `last`.
-changes_by_index changes_in(const msg::log_piece& piece, std::uint64_t last) {
+changes_by_index changes_in(const msg::log_piece& piece, std::uint64_t last, const msg::object_view* view) {
   changes_by_index out;
   for (const auto& entry : piece.entries) {
     if (entry.index.value > last || !entry.payload ||
@@ -50,7 +60,7 @@ changes_by_index changes_in(const msg::log_piece& piece, std::uint64_t last) {
     auto decoded = msg::decode_entry(entry.kind, std::as_bytes(std::span{*entry.payload}));
     auto* change = std::get_if<msg::transaction>(&decoded.command);
     if (decoded.error == msg::codec_error::none && change != nullptr)
-      out.emplace(entry.index.value, std::move(*change));
+      replace_deltas(out.emplace(entry.index.value, std::move(*change)).first->second, view);
   }
   return out;
 }
@@ -247,14 +257,13 @@ fork_healer::failure_t fork_healer::write_changes(std::uint64_t fork, std::uint6
                                                   std::uint64_t last) {
   auto& file = *state_->file;
   std::uint64_t hidden = 0;
+  const auto read = co_await config_.ask->ask(config_.replay, log_answer_limit, msg::read_atom::value,
+                                              msg::consistency::local);
+  const auto view = read ? read.value->view : nullptr;
   if (fork < first) {
-    const auto read = co_await config_.ask->ask(config_.replay, log_answer_limit, msg::read_atom::value,
-                                                msg::consistency::local);
-    if (!read || !read.value->view || read.value->view->applied_index() + 1 < first)
+    if (!view || view->applied_index() + 1 < first)
       co_return "the store is not loaded yet";
-    auto add = [&, view = read.value->view] {
-      return record_changes(file, config_, changes_in(*view, fork, first), hidden);
-    };
+    auto add = [&] { return record_changes(file, config_, changes_in(*view, fork, first), hidden); };
     auto error = co_await on_disk(std::move(add));
     if (!error.empty())
       co_return error;
@@ -268,7 +277,7 @@ fork_healer::failure_t fork_healer::write_changes(std::uint64_t fork, std::uint6
       co_return "entry " + std::to_string(next) + " of the log cannot be read " + asked.error;
     const auto& piece = **asked.value;
     next = piece.entries.back().index.value + 1;
-    auto add = [&] { return record_changes(file, config_, changes_in(piece, last), hidden); };
+    auto add = [&] { return record_changes(file, config_, changes_in(piece, last, view.get()), hidden); };
     auto error = co_await on_disk(std::move(add));
     if (!error.empty())
       co_return error;

@@ -1,6 +1,7 @@
 #include "store/apply_transaction.hpp"
 
 #include "store/answer_memory.hpp"
+#include "store/delta/transaction_delta.hpp"
 #include "store/derived/outline.hpp"
 #include "store/derived/term_index.hpp"
 #include "store/state_hash.hpp"
@@ -34,7 +35,7 @@ msg::change make_change(msg::change::action what, msg::mutation& m, const msg::t
           tx.time, std::move(object),   std::move(original)};
 }
 
-apply_result evaluate(const store_state& state, const msg::transaction& tx) {
+apply_result evaluate(const store_state& state, msg::transaction& tx) {
   apply_result result;
   if (!tx.idempotency_key.empty()) {
     if (const auto* known = state.answers.by_key.find(tx.idempotency_key); known != nullptr) {
@@ -45,7 +46,7 @@ apply_result evaluate(const store_state& state, const msg::transaction& tx) {
   }
   const auto failed = std::ranges::find_if_not(
       tx.preconditions, [&state](const msg::precondition& p) { return holds(state, p); });
-  if (failed != tx.preconditions.end()) {
+  if (failed != tx.preconditions.end() || !expand_deltas(tx, state)) {
     result.status = apply_status::conflict;
     result.failed_precondition = static_cast<std::size_t>(failed - tx.preconditions.begin());
   }
@@ -60,13 +61,14 @@ void put_object(store_state& state, msg::mutation& m, std::uint64_t index, const
     table = state.prefixes.find_for_update(m.prefix);
   }
   table->last_change = msg::revision{index};
-  auto made = msg::outlined_record(*m.json, msg::revision{index});
+  msg::object_ref* slot = table->objects.find_for_update(m.key, index);
+  auto made = msg::outlined_record(*m.json, msg::revision{index}, slot == nullptr ? nullptr : slot->get());
   table->sum += msg::number_of(*made);
   auto& digest = state.digest;
   const std::uint64_t added = object_hash(m.prefix, m.key, *made);
   digest.contents += added;
   digest.commands = chain(digest.commands, added);
-  if (msg::object_ref* slot = table->objects.find_for_update(m.key); slot != nullptr) {
+  if (slot != nullptr) {
     const std::uint64_t removed = object_hash(m.prefix, m.key, **slot);
     digest.contents -= removed;
     digest.commands = chain(digest.commands, removed);

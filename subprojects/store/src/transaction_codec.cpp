@@ -1,5 +1,7 @@
 #include "store/transaction_codec.hpp"
 
+#include "store/delta/text_delta.hpp"
+
 #include <algorithm>
 
 namespace holdfast::msg {
@@ -8,6 +10,7 @@ namespace {
 constexpr std::uint8_t format_version = 1;
 constexpr std::uint8_t what_delete = 0;
 constexpr std::uint8_t what_put = 1;
+constexpr std::uint8_t what_delta = 2;
 /// The least a precondition or mutation can take: two one-letter texts and a byte.
 constexpr std::size_t smallest_operation = 5;
 
@@ -20,6 +23,22 @@ codec_error check_name(const std::string& prefix, const std::string& key, const 
     return codec_error::malformed;
   if (prefix.size() > limits.prefix || key.size() > limits.key)
     return codec_error::over_limit;
+  return codec_error::none;
+}
+
+/// The objects that deltas describe count against the limits as if they were logged whole.
+codec_error check_deltas(const transaction& tx, const transaction_limits& limits) {
+  std::size_t total = 0;
+  for (const auto& m : tx.mutations) {
+    if (m.delta.empty())
+      continue;
+    const auto size = delta_result_size(m.delta);
+    if (!size || m.json != "" || m.prefix.starts_with('_'))
+      return codec_error::malformed;
+    total += *size;
+    if (std::max(*size, m.delta.size()) > limits.json || total > limits.total)
+      return codec_error::over_limit;
+  }
   return codec_error::none;
 }
 
@@ -36,7 +55,7 @@ codec_error check_parts(const transaction& tx, const transaction_limits& limits)
     if (m.json && m.json->size() > limits.json)
       return codec_error::over_limit;
   }
-  return codec_error::none;
+  return check_deltas(tx, limits);
 }
 
 /// `write_json` writes an object as wire_writer::text does.
@@ -59,9 +78,9 @@ void write(const transaction& tx, byte_buffer& out, const WriteJson& write_json)
   for (const auto& m : tx.mutations) {
     w.text(m.prefix);
     w.text(m.key);
-    w.u8(m.json ? what_put : what_delete);
+    w.u8(!m.delta.empty() ? what_delta : m.json ? what_put : what_delete);
     if (m.json)
-      write_json(w, *m.json);
+      write_json(w, m.delta.empty() ? *m.json : m.delta);
   }
   if (!tx.idempotency_key.empty()) {
     w.u16(tx.answer.status);
@@ -77,7 +96,7 @@ std::size_t size_bound(const transaction& tx) {
   for (const auto& p : tx.preconditions)
     sum += per_operation + p.prefix.size() + p.key.size();
   for (const auto& m : tx.mutations)
-    sum += per_operation + m.prefix.size() + m.key.size() + (m.json ? m.json->size() : 0);
+    sum += per_operation + m.prefix.size() + m.key.size() + (m.json ? m.json->size() : 0) + m.delta.size();
   return sum;
 }
 
@@ -108,10 +127,14 @@ mutation read_mutation(wire_reader& r, const transaction_limits& limits) {
   m.prefix = name(r, limits.prefix);
   m.key = name(r, limits.key);
   const std::uint8_t what = r.u8();
-  if (what == what_put)
+  if (what == what_put) {
     m.json = std::string{r.text(limits.json)};
-  else if (what != what_delete)
+  } else if (what == what_delta) {
+    m.json.emplace();
+    m.delta = name(r, limits.json);
+  } else if (what != what_delete) {
     r.refuse();
+  }
   return m;
 }
 
@@ -230,6 +253,8 @@ decoded_transaction decode_transaction(byte_view in, const transaction_limits& l
   result.error = to_codec_error(r.fault());
   if (result.error == codec_error::none && !r.at_end())
     result.error = codec_error::trailing_bytes;
+  if (result.error == codec_error::none)
+    result.error = check_deltas(tx, limits);
   if (result.error != codec_error::none)
     tx = {};
   return result;

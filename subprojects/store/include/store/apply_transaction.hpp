@@ -3,7 +3,7 @@
 // Order inside one transaction: an idempotency key that is known → `repeated`, the first answer, nothing
 // changed; a precondition that fails → `conflict` with its position, nothing changed; else every mutation
 // takes effect and the revision of what was put is the entry's index. A delete of an object that does not
-// exist changes nothing.
+// exist changes nothing. A delta that does not fit the stored object is a `conflict` after the last precondition.
 #pragma once
 
 #include "store/object_view.hpp"

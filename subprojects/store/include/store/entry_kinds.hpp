@@ -38,9 +38,10 @@ enum class entry_kind : std::uint8_t {
 ///   1  of release 0.1.0
 ///   2  secrets are sealed, and a member is known by its own key (store/trust_rules.hpp)
 ///   3  join tokens, advertised and changing addresses, several virtual IPs, priorities, keys
-///   4  the etcd keyspace
+///   4  the etcd keyspace, deltas of large objects
 inline constexpr std::uint32_t newest_format = 4;
 inline constexpr std::uint32_t setup_format = 3;
+inline constexpr std::uint32_t delta_format = 4;
 /// A pair uses nothing of later formats, so its standby may run release 0.2.0.
 inline constexpr std::uint32_t pair_format = 2;
 /// From this one on members are known by their keys, and roots from before a removal vouch for nobody else.

@@ -56,6 +56,9 @@ struct mutation {
   std::string prefix;
   std::string key;
   std::optional<std::string> json;
+  /// Only on the way to and from the log. If not empty, it describes the object instead of `json`, which is an empty
+  /// string (store/delta/text_delta.hpp).
+  std::string delta{};
 };
 
 /// Remembered under an Idempotency-Key and given to every repeat, also after a failover.

@@ -7,8 +7,9 @@
 //   zigzag  log time, milliseconds since the Unix epoch
 //   varint  number of preconditions, then for each: text prefix, text key, u8 expectation,
 //           and, for expectation 3 (revision) only, varint revision (never 0)
-//   varint  number of mutations, then for each: text prefix, text key, u8 what (1 put, 0 delete),
-//           and, for a put only, text JSON
+//   varint  number of mutations, then for each: text prefix, text key, u8 what (1 put, 0 delete, 2 delta),
+//           and, for a put only, text JSON. From log format 4 on: for a delta only, text delta
+//           (store/delta/text_delta.hpp) against the object as it was before this transaction
 //   u16 status, text body of the answer — present only when the idempotency key is not empty
 //   nothing more: trailing bytes are refused
 #pragma once

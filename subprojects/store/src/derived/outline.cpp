@@ -30,12 +30,19 @@ std::string_view member_name_at(std::string_view text, std::uint32_t offset) {
 
 } // namespace
 
-object_ref outlined_record(std::string_view text, revision rev) {
+object_ref outlined_record(std::string_view text, revision rev, const object_record* previous) {
   auto cursor = text.size() < min_outlined_bytes ? std::nullopt : seek_params(text);
   if (!cursor)
     return {text, rev};
   const auto position = [&] { return static_cast<std::uint32_t>(text.size() - cursor->rest().size()); };
   const auto start = position();
+  if (previous != nullptr && !previous->offsets().empty() && cursor->rest().starts_with(params_text(*previous))) {
+    const auto old = previous->offsets();
+    std::vector<std::uint32_t> offsets{start, old[1]};
+    for (const auto at : old.subspan(outline_header_size))
+      offsets.push_back(at - old[0] + start);
+    return {text, rev, offsets};
+  }
   std::vector<std::pair<std::string_view, std::uint32_t>> params;
   for (auto at = start; const auto name = cursor->next_name(); at = position()) {
     params.emplace_back(*name, at);
