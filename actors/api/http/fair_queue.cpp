@@ -15,18 +15,34 @@ void fair_queue::age(account& of, time now) {
   of.as_of = now;
 }
 
-std::optional<fair_queue::ticket> fair_queue::enter(std::string_view user) {
-  if (waiting_ >= msg::limit("waiting-work-in-all"))
+std::optional<fair_queue::ticket> fair_queue::enter(std::string_view user, bool unlimited) {
+  if (!unlimited && counted_ >= msg::limit("waiting-work-in-all"))
     return std::nullopt;
   auto own = accounts_.find(user);
   if (own == accounts_.end())
     own = accounts_.try_emplace(std::string(user)).first;
-  if (own->second.waiting.size() >= msg::limit("waiting-work"))
+  if (!unlimited && own->second.counted >= msg::limit("waiting-work"))
     return std::nullopt;
-  own->second.waiting.push_back(++last_);
+  own->second.waiting.emplace(++last_, !unlimited);
   owners_.emplace(last_, own);
   ++waiting_;
+  if (!unlimited) {
+    ++own->second.counted;
+    ++counted_;
+  }
   return last_;
+}
+
+bool fair_queue::dequeue(account& from, ticket which) {
+  const auto place = from.waiting.extract(which);
+  if (!place)
+    return false;
+  --waiting_;
+  if (place.mapped()) {
+    --from.counted;
+    --counted_;
+  }
+  return true;
 }
 
 std::optional<fair_queue::ticket> fair_queue::next(time now) {
@@ -39,17 +55,16 @@ std::optional<fair_queue::ticket> fair_queue::next(time now) {
       continue;
     age(one, now);
     // What is running will have used something; the one who came first decides between equals.
-    const auto rank = [](const account& a) { return std::tuple(a.running, a.used, a.waiting.front()); };
+    const auto rank = [](const account& a) { return std::tuple(a.running, a.used, a.waiting.begin()->first); };
     if (!best || rank(one) < rank(*best))
       best = &one;
   }
   if (!best)
     return std::nullopt;
-  const auto chosen = best->waiting.front();
-  best->waiting.pop_front();
+  const auto chosen = best->waiting.begin()->first;
+  dequeue(*best, chosen);
   ++best->running;
   ++running_;
-  --waiting_;
   return chosen;
 }
 
@@ -58,11 +73,7 @@ void fair_queue::leave(ticket which, std::chrono::nanoseconds used, time now) {
   if (owner == owners_.end())
     return;
   auto& own = owner->second->second;
-  if (const auto place = std::find(own.waiting.begin(), own.waiting.end(), which);
-      place != own.waiting.end()) {
-    own.waiting.erase(place);
-    --waiting_;
-  } else {
+  if (!dequeue(own, which)) {
     --own.running;
     --running_;
   }

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,7 +20,8 @@ public:
   explicit fair_queue(unsigned threads) : threads_(threads) {}
 
   /// A place in the user's line. Nothing when the line is full (limits waiting-work and waiting-work-in-all).
-  [[nodiscard]] std::optional<ticket> enter(std::string_view user);
+  /// An `unlimited` place is always given, and does not count against these limits.
+  [[nodiscard]] std::optional<ticket> enter(std::string_view user, bool unlimited = false);
   /// The work that may begin now, or nothing. Call it again until it returns nothing.
   [[nodiscard]] std::optional<ticket> next(time now);
   /// Gives a place back, whether its work began or not. `used`: CPU time.
@@ -31,17 +31,21 @@ public:
 
 private:
   struct account {
-    std::deque<ticket> waiting;
+    std::map<ticket, bool> waiting; ///< true: counts against the limits
+    std::size_t counted = 0;
     unsigned running = 0;
     std::chrono::nanoseconds used{}; ///< halved every few seconds
     time as_of;
   };
   using accounts = std::map<std::string, account, std::less<>>;
   static void age(account& of, time now);
+  /// False if the ticket was not waiting.
+  bool dequeue(account& from, ticket which);
 
   unsigned threads_;
   unsigned running_ = 0;
   std::size_t waiting_ = 0;
+  std::size_t counted_ = 0;
   ticket last_ = 0;
   accounts accounts_;
   std::map<ticket, accounts::iterator> owners_;

@@ -12,6 +12,7 @@
 #include "util/values.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace holdfast::api {
 
@@ -48,18 +49,47 @@ change_hub::subscription change_hub::subscribe_to(std::string_view prefix, std::
   return {by_key_.get(), [table = by_key_, at](void*) { table->erase(at); }};
 }
 
+change_hub::subscription change_hub::subscribe_below(std::string_view prefix, std::string_view start,
+                                                     std::function<void()> wake) {
+  if (ended_)
+    wake();
+  auto key = subscription_key(prefix, start);
+  const auto table = by_start_->try_emplace(key.size()).first;
+  const auto at = table->second.emplace(std::move(key), std::move(wake));
+  return {by_start_.get(), [tables = by_start_, table, at](void*) {
+            table->second.erase(at);
+            if (table->second.empty())
+              tables->erase(table);
+          }};
+}
+
 void change_hub::wake_for(const std::vector<msg::change>& batch) const {
-  if (by_key_->empty())
+  if (by_key_->empty() && by_start_->empty())
     return;
-  for (const auto& change : batch)
-    for (auto [at, last] = by_key_->equal_range(subscription_key(change.prefix, change.key)); at != last;
-         ++at)
+  std::set<const void*> woken; // the first subscription of each start
+  for (const auto& change : batch) {
+    const auto key = subscription_key(change.prefix, change.key);
+    for (auto [at, last] = by_key_->equal_range(key); at != last; ++at)
       at->second();
+    for (const auto& [length, table] : *by_start_) {
+      if (length > key.size())
+        break;
+      const auto start = std::string_view(key).substr(0, length);
+      auto at = table.lower_bound(start);
+      if (at == table.end() || at->first != start || !woken.insert(&*at).second)
+        continue;
+      for (; at != table.end() && at->first == start; ++at)
+        at->second();
+    }
+  }
 }
 
 void change_hub::wake_all() const {
   for (const auto& [key, wake] : *by_key_)
     wake();
+  for (const auto& [length, table] : *by_start_)
+    for (const auto& [start, wake] : table)
+      wake();
 }
 
 void change_hub::publish(const msg::changes_ptr& batch) {
@@ -103,7 +133,10 @@ void change_hub::missed() {
 
 std::size_t change_hub::size() const {
   const auto alive = std::ranges::count_if(entries_, [](const auto& weak) { return !weak.expired(); });
-  return by_key_->size() + static_cast<std::size_t>(alive);
+  auto size = by_key_->size() + static_cast<std::size_t>(alive);
+  for (const auto& [length, table] : *by_start_)
+    size += table.size();
+  return size;
 }
 
 void path_params::set(std::string_view name, std::string_view value) {
@@ -241,7 +274,7 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
     throw needs_first_loop();
   const auto& user = who ? who->name() : head().peer;
   try {
-    co_await shared->workers->run(user, exchange, spent_, std::move(work));
+    co_await shared->workers->run(user, exchange, spent_, std::move(work), long_poll);
     // The next request of this kind starts where this one would have fitted.
     if (spent_ > std::chrono::microseconds(msg::limit("loop-work")))
       shared->costly.note_costly(kind(), runtime::clock::now());

@@ -39,6 +39,7 @@ class file_client;
 class node_client;
 class write_book;
 class proposed_writes;
+class value_indexes;
 
 /// A request that the API makes itself, for a client that it is serving.
 struct inner_request {
@@ -76,6 +77,9 @@ public:
   /// another object costs the subscriber nothing. `wake` neither throws, nor subscribes, nor ends a subscription.
   [[nodiscard]] subscription subscribe_to(std::string_view prefix, std::string_view key,
                                           std::function<void()> wake);
+  /// The same for all keys that begin with `start`, once for each batch.
+  [[nodiscard]] subscription subscribe_below(std::string_view prefix, std::string_view start,
+                                             std::function<void()> wake);
   /// Called by the actor with each batch. A listener that throws is dropped from the hub.
   void publish(const msg::changes_ptr& batch);
   /// Changes were missed: calls `ended` of each listener. The listeners stay subscribed.
@@ -92,12 +96,14 @@ private:
     listener callback;
     std::function<void()> ended;
   };
-  using key_table = std::multimap<std::string, std::function<void()>>; ///< by prefix, a zero byte, and key
+  using key_table = std::multimap<std::string, std::function<void()>, std::less<>>; ///< by prefix, a zero byte, and key
   void clear_ended();
   void wake_for(const std::vector<msg::change>& batch) const;
   void wake_all() const;
 
   std::shared_ptr<key_table> by_key_ = std::make_shared<key_table>(); ///< subscriptions may outlive the hub
+  /// As `by_key_`, for the starts of keys. There is a table for each length in use, so a change needs one search for each.
+  std::shared_ptr<std::map<std::size_t, key_table>> by_start_ = std::make_shared<std::map<std::size_t, key_table>>();
   std::vector<std::weak_ptr<entry>> entries_;
   std::size_t clear_at_ = 0; ///< number of entries at which ended ones are removed
   bool publishing_ = false;  ///< the entries must stay where they are
@@ -179,6 +185,7 @@ struct services {
   /// Whether an event stream of this member is falling behind. Empty except on the first loop.
   std::function<bool()> events_congested{};
   const node_client* node = nullptr; ///< null except on the first loop
+  std::shared_ptr<value_indexes> indexes{}; ///< of list filters; made at the first use
 
   /// The actor is suspended, or has yet to handle the changes that were applied meanwhile. Any thread.
   [[nodiscard]] bool held() const { return tasks && tasks->held(); }
@@ -283,6 +290,9 @@ struct request_context {
   /// Says in X-Holdfast-Copies that what this request wrote is on this disk alone (D-13). The router does it for every
   /// answer that a handler returns.
   void tell_copies(net::http_response& answer) const;
+  /// One change can wake every long poll at once, so these wait for a worker however long the queue is. They have no body,
+  /// and the connection limits bound their number.
+  bool long_poll = false;
   /// Most objects that one write of this request may change or refer to.
   std::size_t most_changes = msg::limit("changes-a-write");
 

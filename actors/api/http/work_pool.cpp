@@ -58,9 +58,9 @@ outcome perform(const std::function<void()>& work, const std::shared_ptr<const s
 /// One request's place in the queue, from its coming to its end, however that comes.
 class work_pool::place {
 public:
-  place(work_pool& in, std::string_view user, asio::any_io_executor loop)
+  place(work_pool& in, std::string_view user, bool unlimited, asio::any_io_executor loop)
       : pool_(in), bell_(std::move(loop)) {
-    const auto mine = pool_.queue_.enter(user);
+    const auto mine = pool_.queue_.enter(user, unlimited);
     if (!mine)
       throw api_error(unavailable("", "Too many expensive requests are queued; try again"));
     ticket_ = *mine;
@@ -114,9 +114,9 @@ void work_pool::begin_next() {
 }
 
 asio::awaitable<void> work_pool::run(std::string_view user, std::shared_ptr<net::http_exchange> client,
-                                     std::chrono::nanoseconds& spent, std::function<void()> work) {
+                                     std::chrono::nanoseconds& spent, std::function<void()> work, bool unlimited) {
   constexpr std::chrono::nanoseconds budget = std::chrono::milliseconds(msg::limit("worker-work"));
-  place mine(*this, user, co_await asio::this_coro::executor);
+  place mine(*this, user, unlimited, co_await asio::this_coro::executor);
   const auto gone = std::make_shared<std::atomic<bool>>(client && client->gone());
   if (client)
     client->on_gone([gone] { gone->store(true, std::memory_order_relaxed); });

@@ -28,8 +28,10 @@ public:
   /// Runs `work` under a meter when it is the user's turn, and comes back to the caller's executor. `spent`
   /// is what the request has used of its budget (limit worker-work), and grows. Throws what the work throws,
   /// msg::work_exceeded, msg::work_cancelled when the client has left, and api_error 503 when too much waits.
+  /// `unlimited` work is neither refused for that reason nor counted.
   boost::asio::awaitable<void> run(std::string_view user, std::shared_ptr<net::http_exchange> client,
-                                   std::chrono::nanoseconds& spent, std::function<void()> work);
+                                   std::chrono::nanoseconds& spent, std::function<void()> work,
+                                   bool unlimited = false);
 
   /// Each piece of work may hold a quarter of this as JSON, and gets std::bad_alloc beyond. The default is no limit.
   static void set_process_memory(std::uint64_t bytes);

@@ -60,14 +60,11 @@ std::string listed_key(const msg::object_view& view, const identity& who, const 
 key_page list_keys(const msg::object_view& view, const identity& who, const key_query& query) {
   auto since = resumable_revision(view, query.after);
   const auto each_changed = [&](std::string_view table, const auto& visit) {
-    if (since && view.last_change(table).value <= *since)
-      return;
-    view.scan(
-        table, std::max(query.prefix, query.from), [&](std::string_view key, const msg::object_ref& record) {
-          msg::work_meter::spend(4);
-          return key.starts_with(query.prefix) && (record->rev.value <= since.value_or(0) ||
-                                                   !may_use_key(who, "list", key) || visit(key, *record));
-        });
+    view.scan_newer(table, std::max(query.prefix, query.from), {since.value_or(0)},
+                    [&](std::string_view key, const msg::object_ref& record) {
+                      msg::work_meter::spend(4);
+                      return key.starts_with(query.prefix) && (!may_use_key(who, "list", key) || visit(key, *record));
+                    });
   };
   std::vector<std::string> deleted;
   if (since && query.from.empty())

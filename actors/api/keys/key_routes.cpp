@@ -230,16 +230,9 @@ key_response get_keys(request_context& ctx) {
   const auto deadline = runtime::clock::now() + preference.wait.value_or(std::chrono::milliseconds(0));
   const auto woken = std::make_shared<runtime::watched_value<bool>>();
   const auto wake = [woken] { woken->set(true); };
-  const auto concerns = [&query](const msg::change& one) {
-    return one.prefix == msg::keys_prefix && one.key.starts_with(query.prefix);
-  };
   ctx.exchange->on_gone(wake);
-  const auto subscription = ctx.shared->changes.subscribe(
-      [&](const msg::changes_ptr& batch) {
-        if (std::ranges::any_of(*batch, concerns))
-          wake();
-      },
-      wake);
+  ctx.long_poll = preference.wait && !query.after.empty();
+  const auto subscription = ctx.shared->changes.subscribe_below(msg::keys_prefix, query.prefix, wake);
   while (!ctx.shared->changes.ended()) {
     const auto seen = woken->version();
     auto view = co_await ctx.view();

@@ -72,6 +72,7 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
     state.unchanged = state.object && !known.empty() && same_as_known(state, known);
     co_return state;
   }
+  ctx.long_poll = true;
   const auto deadline = runtime::clock::now() + *wait;
   const auto alarm = std::make_shared<bell>(ctx.exchange->executor());
   ctx.exchange->on_gone([alarm] { alarm->ring(); });

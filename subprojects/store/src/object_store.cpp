@@ -4,6 +4,7 @@
 #include "store/state_hash.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <new>
 #include <stdexcept>
 #include <utility>
@@ -22,6 +23,11 @@ const prefix_table* visible_table(const store_state& state, std::string_view pre
 std::size_t nodes_to_free(std::size_t live_before) {
   const auto now = pmap::live_nodes();
   return std::max(least_nodes_freed, now - std::min(now, live_before));
+}
+
+std::uint64_t new_lineage() {
+  static std::atomic<std::uint64_t> last{0};
+  return ++last;
 }
 
 } // namespace
@@ -51,6 +57,16 @@ void state_snapshot::scan(
   table->objects.visit_from(from, [&visit](const pmap::shared_string& key, const msg::object_ref& object) {
     return visit(key.view(), object);
   });
+}
+
+void state_snapshot::scan_newer(
+    std::string_view prefix, std::string_view from, msg::revision since,
+    const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const {
+  const auto each = [&visit](const pmap::shared_string& key, const msg::object_ref& object) {
+    return visit(key.view(), object);
+  };
+  if (const prefix_table* table = state_.find_prefix(prefix))
+    table->objects.visit_newer(from, since.value, each);
 }
 
 std::vector<std::string> state_snapshot::prefixes() const {
@@ -109,7 +125,9 @@ msg::store_usage state_snapshot::usage() const {
 
 object_store::object_store(store_limits limits, std::function<void()> began_to_wait)
     : limits_(limits), history_(std::make_unique<digest_history>()),
-      freed_(std::make_shared<deferred_free>(std::move(began_to_wait))) {}
+      freed_(std::make_shared<deferred_free>(std::move(began_to_wait))) {
+  state_.lineage = new_lineage();
+}
 
 void object_store::advance(std::uint64_t index) {
   if (index <= state_.applied_index)
@@ -227,6 +245,7 @@ void object_store::load(store_state state) {
   last_.reset();
   show({}, std::nullopt); // it was of what was there before
   std::swap(state_, state);
+  state_.lineage = new_lineage();
   history_->clear();
   history_->record(state_.applied_index, state_.digest);
   freed_->free_later(std::move(state));

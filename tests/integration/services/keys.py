@@ -4,8 +4,10 @@
 """
 import base64
 import concurrent.futures
+import http.client
 import json
 import signal
+import ssl
 import subprocess
 import sys
 import time
@@ -13,7 +15,8 @@ import time
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, quietly, run_tests, select_tests
-from harness import Workplace, wait_for
+from harness import USER, Workplace, wait_for
+from timing import DEADLINE
 from trust_tools import Clock
 from vip_rig import Journal
 
@@ -141,6 +144,23 @@ def backups(place, cli):
     expect(keys.page("after=" + cursor)["Reset"] and keys.put("locks/a?ttl=1h") > token, "an old cursor or token is still valid")
 
 
+def many_watchers(place, _):
+    """One change wakes more watchers than may wait for a worker, and sealed values are too slow to open on the event loop."""
+    node = place.node().start()
+    keys = Keys(node)
+    token = {"Authorization": "Bearer " + keys.client.call("GET", f"users/{USER}/token")["Token"]}
+    cursor = keys.page()["Cursor"]
+    watchers = [http.client.HTTPSConnection(node.address, node.api_port, timeout=DEADLINE, context=ssl._create_unverified_context())
+                for _ in range(400)]
+    for watcher in watchers:
+        watcher.request("GET", f"/api/v3/kv?prefix=app/&decode=true&after={cursor}", headers={**token, "Prefer": "wait=300"})
+    keys.expect(200, "POST", "", {"Changes": [change(f"app/{number}", Sealed=True) for number in range(20)]})
+    for watcher in watchers:
+        response = watcher.getresponse()
+        body = response.read()
+        expect(response.status == 200 and body.count(b'"Value"') == 20, f"a watcher got {response.status} {body[:200]}")
+
+
 def command_line(place, cli):
     node, folder = place.node().start(), place.path / "conf"
 
@@ -249,7 +269,8 @@ def lifetimes(place, cli):
 
 
 def main():
-    for test in select_tests([conditions, quota, permissions, backups, command_line, old_cursors, watches, lifetimes], sys.argv[4:]):
+    tests = [conditions, quota, permissions, backups, many_watchers, command_line, old_cursors, watches, lifetimes]
+    for test in select_tests(tests, sys.argv[4:]):
         with Workplace(sys.argv[1]) as place:
             run_tests([test], place, Cli(sys.argv[2], place.path / "home"))
 

@@ -208,6 +208,34 @@ TEST_CASE("limits waiting-work and waiting-work-in-all hold at their edge") {
   CHECK_FALSE(queue.enter("b"));
 }
 
+TEST_CASE("long polls always get a place in the queue, and take none from other requests") {
+  fair_queue queue(2);
+  for (std::size_t n = 0; n <= holdfast::msg::limit("waiting-work-in-all"); ++n)
+    REQUIRE(queue.enter("a", true));
+  for (std::size_t n = 0; n < holdfast::msg::limit("waiting-work"); ++n)
+    REQUIRE(queue.enter("a"));
+  CHECK(queue.enter("a", true));
+  CHECK(queue.next({}));
+  CHECK_FALSE(queue.enter("a"));
+}
+
+TEST_CASE("a batch wakes the watchers of its keys once, and no others") {
+  change_hub hub;
+  std::map<std::string, int> woken;
+  std::vector<change_hub::subscription> all;
+  for (const char* start : {"", "app/", "app/", "app/a", "app/ab", "apq/"})
+    all.push_back(hub.subscribe_below("_kv", start, [&woken, start] { ++woken[start]; }));
+  std::vector<holdfast::msg::change> batch;
+  for (const auto& [prefix, key] : {std::pair("_kv", "app/a"), std::pair("_kv", "app/b"), std::pair("_kv_size", "apq/a")})
+    batch.push_back({{}, prefix, key, {}, {}, {}, {}});
+  hub.publish(std::make_shared<const std::vector<holdfast::msg::change>>(batch));
+  CHECK(woken == std::map<std::string, int>{{"", 1}, {"app/", 2}, {"app/a", 1}});
+  hub.missed();
+  CHECK(woken["apq/"] == 1);
+  all.clear();
+  CHECK(hub.size() == 0);
+}
+
 TEST_CASE("short work is done in place, long work on a worker, and both give the same answer") {
   costly_world w;
   CHECK(w.post("templates", R"({"ID":"small","Contents":"x"})").status == 201);

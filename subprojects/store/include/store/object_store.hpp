@@ -38,11 +38,14 @@ public:
   [[nodiscard]] msg::object_ref get(std::string_view prefix, std::string_view key) const override;
   void scan(std::string_view prefix, std::string_view from,
             const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const override;
+  void scan_newer(std::string_view prefix, std::string_view from, msg::revision since,
+                  const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const override;
   [[nodiscard]] std::size_t count(std::string_view prefix) const override;
   [[nodiscard]] std::string key_at(std::string_view prefix, std::size_t position) const override;
   [[nodiscard]] std::uint64_t sum(std::string_view prefix) const override;
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override;
   [[nodiscard]] std::uint64_t applied_index() const override;
+  [[nodiscard]] std::uint64_t lineage() const override { return state_.lineage; }
   [[nodiscard]] msg::state_digest digest() const override { return state_.digest; }
   [[nodiscard]] msg::store_usage usage() const override;
   void scan_changes(const msg::object_view* before, std::string_view prefix,

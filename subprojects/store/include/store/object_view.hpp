@@ -33,6 +33,13 @@ public:
   virtual void scan(std::string_view prefix, std::string_view from,
                     const std::function<bool(std::string_view key, const object_ref&)>& visit) const = 0;
 
+  /// As scan(), but only the objects with a revision above `since`. O(log n) for each of them in a view of the store; others walk.
+  virtual void scan_newer(std::string_view prefix, std::string_view from, revision since,
+                          const std::function<bool(std::string_view key, const object_ref&)>& visit) const {
+    scan(prefix, from,
+         [&](std::string_view key, const object_ref& object) { return object->rev <= since || visit(key, object); });
+  }
+
   /// Number of objects under a prefix. O(1).
   [[nodiscard]] virtual std::size_t count(std::string_view prefix) const = 0;
 
@@ -63,6 +70,10 @@ public:
 
   /// Log index this view stands at.
   [[nodiscard]] virtual std::uint64_t applied_index() const = 0;
+
+  /// Views with the same lineage come from one sequence of entries, so equal revisions mean equal objects. It changes when a
+  /// store is loaded, because a restore uses revisions again. 0: nothing derived from this view may be cached.
+  [[nodiscard]] virtual std::uint64_t lineage() const { return 0; }
 };
 using view_ptr = std::shared_ptr<const object_view>;
 

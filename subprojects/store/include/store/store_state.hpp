@@ -13,6 +13,11 @@
 #include <optional>
 #include <string>
 
+template <>
+struct holdfast::pmap::value_traits<holdfast::msg::object_ref> {
+  static std::uint64_t version(const msg::object_ref& object) noexcept { return object ? object->rev.value : 0; }
+};
+
 namespace holdfast::replay {
 
 using object_map = pmap::map<pmap::shared_string, msg::object_ref>;
@@ -62,6 +67,7 @@ struct store_state {
   msg::activation active;
   std::uint64_t generation = 0; ///< of the last compact entry
   prefix_table terms{};         ///< see store/derived/term_index.hpp
+  std::uint64_t lineage = 0;    ///< see object_view::lineage(); not replicated
 
   [[nodiscard]] const prefix_table* find_prefix(std::string_view prefix) const {
     return prefixes.find(prefix);
