@@ -87,16 +87,6 @@ msg::result<filter_value> typed(const index_desc& index, const std::string& text
   return filter_value(index.path == "HardwareAddrs" ? normal_hardware_address(text) : text);
 }
 
-filter_value param_value(const json::value& v) {
-  if (v.IsBool())
-    return v.GetBool();
-  if (v.IsNumber())
-    return json::exact_number(v);
-  if (v.IsString())
-    return std::string(json::text(v));
-  return json::compact(v);
-}
-
 /// A param's argument is JSON when it reads as JSON, else text.
 filter_value loose(const std::string& text) {
   const auto doc = json::parse(text, {.bytes = 4096, .depth = 32});
@@ -329,14 +319,10 @@ std::string filtered_field(const kind& desc, const std::string& name) {
 
 bool matches(const filter& f, const json::value& object) {
   if (!f.index) {
-    const auto* params = json::member(object, "Params");
-    const auto* found = params ? json::member(*params, f.param) : nullptr;
-    if (!found && !f.field.empty()) {
-      const auto* meta = f.field.starts_with("Meta/") ? json::member(object, "Meta") : &object;
-      found = meta ? json::member(*meta, std::string_view(f.field).substr(f.field.find('/') + 1)) : nullptr;
-      if (found && found->IsArray())
-        return matches_list(f, found);
-    }
+    bool is_field = false;
+    const auto* found = param_or_field(f, object, is_field);
+    if (found && is_field && found->IsArray())
+      return matches_list(f, found);
     return found ? matches_by_stored_type(f, *found) : negative(f.op);
   }
   if (!f.index->range_end.empty())
@@ -409,6 +395,26 @@ void warn_of_misspelled_filter(list_query& query, const msg::object_view& view) 
 bool passes(const std::vector<filter>& filters, const json::value& object) {
   msg::work_meter::spend(filters.size());
   return std::all_of(filters.begin(), filters.end(), [&](const filter& f) { return matches(f, object); });
+}
+
+filter_value param_value(const json::value& v) {
+  if (v.IsBool())
+    return v.GetBool();
+  if (v.IsNumber())
+    return json::exact_number(v);
+  if (v.IsString())
+    return std::string(json::text(v));
+  return json::compact(v);
+}
+
+const json::value* param_or_field(const filter& f, const json::value& object, bool& is_field) {
+  const auto* params = json::member(object, "Params");
+  const auto* found = params ? json::member(*params, f.param) : nullptr;
+  is_field = !found && !f.field.empty();
+  if (!is_field)
+    return found;
+  const auto* meta = f.field.starts_with("Meta/") ? json::member(object, "Meta") : &object;
+  return meta ? json::member(*meta, std::string_view(f.field).substr(f.field.find('/') + 1)) : nullptr;
 }
 
 filter_value index_value(const index_desc& index, const json::value& object) {

@@ -79,6 +79,11 @@ void warn_of_misspelled_filter(list_query& query, const msg::object_view& view);
 /// True when the object passes every filter.
 [[nodiscard]] bool passes(const std::vector<filter>& filters, const json::value& object);
 
+/// What a filter without an index compares: the param, or else its field. Null if the object has neither.
+[[nodiscard]] const json::value* param_or_field(const filter& f, const json::value& object, bool& is_field);
+/// Arrays, objects and null become their JSON text.
+[[nodiscard]] filter_value param_value(const json::value& v);
+
 /// The value of an index in an object, for sorting.
 [[nodiscard]] filter_value index_value(const index_desc& index, const json::value& object);
 [[nodiscard]] bool less_value(const filter_value& a, const filter_value& b);

@@ -14,14 +14,6 @@ namespace {
 /// Sorted keys among which are all that pass the filter. Nothing: every object must be read to know.
 std::optional<std::vector<std::string>> keys_passing(const kind& desc, const filter& one,
                                                      const msg::object_view& view) {
-  if (const auto range = filter_range(desc, one)) {
-    std::vector<std::string> keys;
-    range->each_key(view, "", [&keys](std::string_view key) {
-      keys.emplace_back(key);
-      return true;
-    });
-    return keys;
-  }
   if (!one.index || (one.op != filter_op::eq && one.op != filter_op::in))
     return std::nullopt;
   std::set<std::string_view> texts;
@@ -79,7 +71,7 @@ std::string present_object(const kind& desc, const list_query& query, const std:
 }
 
 list_maker::list_maker(msg::view_ptr view, const kind& desc, list_query query, list_sight sight,
-                       bool count_only)
+                       bool count_only, value_indexes* indexes)
     : view_(std::move(view)), desc_(desc), query_(std::move(query)), sight_(std::move(sight)),
       count_only_(count_only), availability_(view_, desc), compared_(filtered_parts(query_.filters)) {
   // Keys of these two kinds are another spelling of their field.
@@ -95,23 +87,17 @@ list_maker::list_maker(msg::view_ptr view, const kind& desc, list_query query, l
   compares_availability_ = availability_.affects(compared_);
   if (compares_availability_)
     compared_.add_all_fields();
-  if (const auto range = covering_range())
+  if (!query_.filters.empty())
+    find_candidates(indexes);
+  else if (const auto range = query_.sort && !sight_.visible ? sort_range(desc_, *query_.sort, *view_) : std::nullopt)
     find_page(range);
-  else if (!query_.filters.empty())
-    find_candidates();
   else if (!sight_.visible && (!query_.sort || count_only_))
     find_page(std::nullopt);
   else
     rows_.reserve(view_->count(desc_.name));
 }
 
-/// An index whose rows are the whole result, in its order.
-std::optional<index_range> list_maker::covering_range() const {
-  if (sight_.visible || query_.filters.size() + (query_.sort ? 1 : 0) != 1)
-    return std::nullopt;
-  return query_.sort ? sort_range(desc_, *query_.sort, *view_) : filter_range(desc_, query_.filters.front());
-}
-
+/// The rows of `range`, or else all objects, are the whole result in its order.
 void list_maker::find_page(const std::optional<index_range>& range) {
   const auto [first_row, matched] = range ? range->bounds(*view_) : std::pair(std::size_t{0}, out_.total);
   query_.sort = nullptr;
@@ -122,8 +108,8 @@ void list_maker::find_page(const std::optional<index_range>& range) {
   scanned_ = count_only_ || out_.returned == 0;
   if (scanned_)
     return;
-  next_key_ = view_->key_at(range ? range->prefix : desc_.name,
-                            first_row + (query_.reverse ? out_.matched - from - out_.returned : from));
+  const auto position = first_row + (query_.reverse ? out_.matched - from - out_.returned : from);
+  next_key_ = range ? range->row_at(*view_, position) : view_->key_at(desc_.name, position);
   rows_.reserve(out_.returned);
   if (!range)
     return;
@@ -135,14 +121,38 @@ void list_maker::find_page(const std::optional<index_range>& range) {
 }
 
 /// Takes the filter that leaves the fewest keys.
-void list_maker::find_candidates() {
-  for (const auto& one : query_.filters) {
-    auto keys = keys_passing(desc_, one, *view_);
-    if (keys && (!candidates_ || keys->size() < candidates_->size()))
+void list_maker::find_candidates(value_indexes* indexes) {
+  std::optional<filter_rows> best;
+  const auto fewest = [&] { return best ? best->count : candidates_ ? candidates_->size() : SIZE_MAX; };
+  std::vector<const filter*> unindexed;
+  for (auto one = query_.filters.begin(); one != query_.filters.end() && fewest() > 1; ++one) {
+    if (const auto range = filter_range(desc_, *one)) {
+      filter_rows rows;
+      rows.add(*view_, *range, true);
+      if (rows.count < fewest())
+        best = std::move(rows);
+    } else if (auto keys = keys_passing(desc_, *one, *view_); !keys) {
+      unindexed.push_back(&*one);
+    } else if (keys->size() < fewest()) {
       candidates_ = std::move(keys);
-    if (candidates_ && candidates_->size() <= 1)
-      break;
+      best.reset();
+    }
   }
+  auto allowance = value_indexes::objects_per_request;
+  for (const auto* one : unindexed) {
+    if (indexes == nullptr || fewest() < value_indexes::min_objects)
+      break;
+    if (availability_.affects(filtered_parts({one, 1})))
+      continue;
+    if (auto rows = indexes->find(*view_, desc_, *one, allowance); rows && rows->count < fewest())
+      best = std::move(rows);
+  }
+  if (!best)
+    return;
+  if (best->exact && best->ranges.size() == 1 && query_.filters.size() == 1 && !query_.sort && !sight_.visible)
+    find_page(best->ranges.front());
+  else
+    candidates_ = best->sorted_keys(*view_);
 }
 
 bool list_maker::step(std::size_t objects) {

@@ -5,7 +5,7 @@
 
 #include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/filters.hpp"
-#include "actors/api/objects/query/index_range.hpp"
+#include "actors/api/objects/query/value_index.hpp"
 #include "actors/api/text/stored_array.hpp"
 #include "store/object_view.hpp"
 
@@ -34,9 +34,9 @@ struct list_sight {
 /// Makes a list in steps, so that a long one never holds the event loop: the view cannot change in between.
 class list_maker {
 public:
-  /// With `count_only` no object is added to the body.
+  /// With `count_only` no object is added to the body. Without `indexes`, only the indexes in the store are used.
   list_maker(msg::view_ptr view, const kind& desc, list_query query, list_sight sight,
-             bool count_only = false);
+             bool count_only = false, value_indexes* indexes = nullptr);
 
   /// Looks at up to `objects` more. True when the answer is complete. Only the sorting of what passed the
   /// filters is one piece.
@@ -50,9 +50,8 @@ private:
     std::uint32_t order = 0; ///< position in `orders_`, when the list is sorted
     bool hides_secret = false;
   };
-  [[nodiscard]] std::optional<index_range> covering_range() const;
   void find_page(const std::optional<index_range>& range);
-  void find_candidates();
+  void find_candidates(value_indexes* indexes);
   void scan(std::size_t objects);
   void look_up(std::size_t objects);
   void keep(std::string_view key, const msg::object_ref& object);

@@ -79,12 +79,15 @@ std::function<bool(std::string_view)> blanked(const request_context& ctx, const 
 awaitable<list_answer> make_list(request_context& ctx, bool head, std::vector<std::string>& warnings) {
   const auto& desc = kind_of(ctx);
   const auto view = co_await ctx.view();
+  if (!ctx.shared->indexes)
+    ctx.shared->indexes = std::make_shared<value_indexes>();
   auto make = [&] {
     auto query = decode_query(ctx, desc, *view);
     warnings = query.warnings;
     if (query.counts_only)
       query.limit = 0;
-    list_maker maker(view, desc, std::move(query), {visibility(ctx, desc), blanked(ctx, desc)}, head);
+    list_maker maker(view, desc, std::move(query), {visibility(ctx, desc), blanked(ctx, desc)}, head,
+                     ctx.shared->indexes.get());
     while (!maker.step(objects_a_step)) {
     }
     return maker.take();

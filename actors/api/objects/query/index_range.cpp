@@ -11,11 +11,11 @@ namespace holdfast::api {
 
 namespace {
 
-std::size_t rows_before(const msg::object_view& view, std::string_view prefix, std::string_view row) {
+std::size_t rows_before(const msg::object_view& view, const index_range& index, std::string_view row) {
   std::size_t low = 0;
-  for (auto high = view.count(prefix); low < high;) {
+  for (auto high = index.prefix.empty() ? index.rows.size() : view.count(index.prefix); low < high;) {
     const auto middle = low + (high - low) / 2;
-    if (view.key_at(prefix, middle) < row)
+    if (index.row_at(view, middle) < row)
       low = middle + 1;
     else
       high = middle;
@@ -28,17 +28,54 @@ std::size_t rows_before(const msg::object_view& view, std::string_view prefix, s
 std::pair<std::size_t, std::size_t> index_range::bounds(const msg::object_view& view) const {
   auto end = start;
   ++end.back();
-  const auto first = rows_before(view, prefix, start);
-  return {first, rows_before(view, prefix, end) - first};
+  const auto first = rows_before(view, *this, start);
+  return {first, rows_before(view, *this, end) - first};
+}
+
+std::string index_range::row_at(const msg::object_view& view, std::size_t position) const {
+  msg::work_meter::spend(8);
+  if (!prefix.empty())
+    return view.key_at(prefix, position);
+  const auto* row = rows.key_at(position);
+  return row == nullptr ? std::string() : std::string(row->view());
 }
 
 void index_range::each_key(const msg::object_view& view, std::string_view from,
                            const std::function<bool(std::string_view key)>& visit) const {
-  view.scan(prefix, start + std::string(from), [&](std::string_view row, const msg::object_ref& stored) {
+  const auto each = [&](std::string_view row, const msg::object_ref& stored) {
     msg::work_meter::spend(32);
     return row.starts_with(start) &&
            visit(prefix == unique_prefix ? json::unquoted(stored->json) : row.substr(start.size()));
+  };
+  const auto first = start + std::string(from);
+  if (!prefix.empty())
+    return view.scan(prefix, first, each);
+  rows.visit_from(first, [&each](const pmap::shared_string& row, const msg::object_ref& stored) {
+    return each(row.view(), stored);
   });
+}
+
+void filter_rows::add(const msg::object_view& view, index_range range, bool all_pass) {
+  const auto size = range.bounds(view).second;
+  if (size == 0)
+    return;
+  count += size;
+  exact = exact && all_pass;
+  ranges.push_back(std::move(range));
+}
+
+std::vector<std::string> filter_rows::sorted_keys(const msg::object_view& view) const {
+  std::vector<std::string> keys;
+  for (const auto& range : ranges)
+    range.each_key(view, "", [&keys](std::string_view key) {
+      keys.emplace_back(key);
+      return true;
+    });
+  if (ranges.size() > 1) {
+    msg::work_meter::spend(keys.size() * 32);
+    std::ranges::sort(keys);
+  }
+  return keys;
 }
 
 std::string index_term(std::string_view name, std::string_view escaped) {
@@ -75,7 +112,7 @@ std::optional<index_range> sort_range(const kind& desc, const index_desc& sort,
   return range.bounds(view).second == view.count(desc.name) ? std::optional(range) : std::nullopt;
 }
 
-projection filtered_parts(const std::vector<filter>& filters) {
+projection filtered_parts(std::span<const filter> filters) {
   projection out;
   for (const auto& one : filters) {
     if (!one.index) {

@@ -4,7 +4,7 @@
 
 #include "actors/api/objects/filters.hpp"
 #include "actors/api/objects/query/projection.hpp"
-#include "store/object_view.hpp"
+#include "store/store_state.hpp"
 
 namespace holdfast::api {
 
@@ -12,12 +12,24 @@ namespace holdfast::api {
 struct index_range {
   std::string_view prefix;
   std::string start; ///< ends with a separator
+  replay::object_map rows{}; ///< of an index outside the store, for which `prefix` is empty
 
   /// The position of the first row in its prefix, and the number of rows. O(log² n).
   [[nodiscard]] std::pair<std::size_t, std::size_t> bounds(const msg::object_view& view) const;
+  [[nodiscard]] std::string row_at(const msg::object_view& view, std::size_t position) const;
   /// Visits the objects' keys, from the row `start + from` on, while the visitor returns true.
   void each_key(const msg::object_view& view, std::string_view from,
                 const std::function<bool(std::string_view key)>& visit) const;
+};
+
+/// The ranges that hold all objects that pass a filter. No object is in two of them, and none is empty.
+struct filter_rows {
+  std::vector<index_range> ranges;
+  std::size_t count = 0;
+  bool exact = true; ///< each of the objects passes
+
+  void add(const msg::object_view& view, index_range range, bool all_pass);
+  [[nodiscard]] std::vector<std::string> sorted_keys(const msg::object_view& view) const;
 };
 
 /// A term of the store's derived index. `escaped` is as in JSON, and so has no zero byte.
@@ -34,6 +46,6 @@ struct index_range {
                                                     const msg::object_view& view);
 
 /// The parts of an object that the filters read. They outlive the result.
-[[nodiscard]] projection filtered_parts(const std::vector<filter>& filters);
+[[nodiscard]] projection filtered_parts(std::span<const filter> filters);
 
 } // namespace holdfast::api

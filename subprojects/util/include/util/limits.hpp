@@ -21,6 +21,7 @@ inline constexpr limit_row limit_table[] = {
     {"worker-work", 2000, "ms", "whoever asks for more is told so; others wait in the same line"},
     {"waiting-work", 256, "requests a user", "costly ones that wait for a worker, with their bodies"},
     {"waiting-work-in-all", 4096, "requests", "the same of all users together"},
+    {"filter-indexes", std::uint64_t{64} << 20, "bytes", "indexes that list filters build in memory"},
     // Connections and log-ins.
     {"password-shortest", 4, "bytes", "what is shorter is guessed at once"},
     {"password-longest", 1024, "bytes", "hashing a password takes time and memory by its length"},
