@@ -2,6 +2,7 @@
 
 #include "actors/api/access/grants.hpp"
 #include "actors/api/model/model.hpp"
+#include "actors/api/model/reference_rows.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/digest.hpp"
 #include "store/cluster_records.hpp"
@@ -92,20 +93,18 @@ std::vector<claim> claims_of(json::value& object, std::string_view field) {
 }
 
 std::string tenant_of(const msg::object_view& view, std::string_view user) {
-  std::string out;
-  view.scan("tenants", "", [&](std::string_view key, const msg::object_ref& object) {
-    const auto doc = json::parse(object->json);
+  for (const auto& key : referring_keys(view, users_prefix, user, "tenants")) {
+    const auto doc = load(view, "tenants", key);
     const auto* users = doc ? json::member(*doc, "Users") : nullptr;
     const auto* listed = doc ? json::member(*doc, "Members") : nullptr;
     if (users == nullptr || !users->IsArray() || listed == nullptr || !listed->IsObject())
-      return true;
+      continue;
     const auto list = users->GetArray();
     if (std::any_of(list.begin(), list.end(),
                     [&](const json::value& one) { return json::text(one) == user; }))
-      out = key;
-    return out.empty(); // a user is in one tenant at most
-  });
-  return out;
+      return key; // a user is in one tenant at most
+  }
+  return {};
 }
 
 std::vector<claim> role_claims(const msg::object_view& view, std::string_view role) {

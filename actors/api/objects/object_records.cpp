@@ -165,15 +165,7 @@ std::optional<std::vector<std::string>> keys_by_index(const kind& desc, const in
   const auto ref = std::ranges::find(desc.references, index.path, &reference::path);
   if (ref == desc.references.end())
     return std::nullopt;
-  const auto head = ref_head(ref->target, wanted) + std::string(desc.name) + separator;
-  view.scan(refs_prefix, head, [&](std::string_view row, const msg::object_ref&) {
-    constexpr std::uint64_t a_row = 8;
-    msg::work_meter::spend(a_row);
-    if (row.starts_with(head))
-      keys.emplace_back(row.substr(head.size()));
-    return row.starts_with(head);
-  });
-  return keys;
+  return referring_keys(view, ref->target, wanted, desc.name);
 }
 
 bool each_param_holder(const msg::object_view& view, std::string_view param,
@@ -194,10 +186,6 @@ bool each_param_holder(const msg::object_view& view, std::string_view param,
     });
   }
   return go_on;
-}
-
-std::string ref_head(std::string_view target, std::string_view key) {
-  return std::string(target) + separator + std::string(key) + separator;
 }
 
 void rely(transaction_draft& draft, const verdict& judged) {

@@ -2,6 +2,7 @@
 // whom. Pure: any thread, no clock. Refusals are thrown as api_error.
 #pragma once
 
+#include "actors/api/model/reference_rows.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
 #include "store/object_view.hpp"
@@ -15,12 +16,6 @@
 namespace holdfast::api {
 
 struct verdict;
-
-/// Reverse references live in the store as `_refs` objects "target\nkey\nprefix\nkey", so that a new or
-/// deleted object finds those who name it without a scan of every prefix.
-inline constexpr std::string_view refs_prefix = "_refs";
-/// The start of the rows of all objects that refer to this one.
-[[nodiscard]] std::string ref_head(std::string_view target, std::string_view key);
 
 /// Makes the write fail when an object that the verdict depends on is gone or changed by then.
 void rely(transaction_draft& draft, const verdict& judged);
