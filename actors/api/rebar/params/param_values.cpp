@@ -16,6 +16,7 @@
 #include "util/work_meter.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace holdfast::api {
 namespace {
@@ -85,18 +86,18 @@ public:
   }
 
   void add_defaults() {
-    view_.scan("params", "", [&](std::string_view name, const msg::object_ref& stored) {
-      msg::work_meter::spend(1 + stored->json.size() / 32);
-      // A search in the text spares parsing the params without a default.
-      if (stored->json.find("\"default\"") == std::string::npos)
-        return true;
-      const auto doc = json::parse(stored->json);
-      const auto* schema = doc ? json::member(*doc, "Schema") : nullptr;
-      const auto* fallback = schema ? json::member(*schema, "default") : nullptr;
-      if (fallback)
-        add_one(name, *fallback, layer_of("params", name));
+    view_.scan("params", "", [this](std::string_view name, const msg::object_ref& stored) {
+      add_default(name, *stored);
       return true;
     });
+  }
+
+  void add_defaults_of(const std::set<std::string_view>& names) {
+    for (const auto name : names) {
+      msg::work_meter::spend(16);
+      if (const auto stored = view_.get("params", name))
+        add_default(name, *stored);
+    }
   }
 
   /// Call it last. A composed value is dropped if one of its layers is withheld.
@@ -106,6 +107,17 @@ public:
   }
 
 private:
+  void add_default(std::string_view name, const msg::object_record& param) {
+    msg::work_meter::spend(1 + param.json.size() / 32);
+    // A search in the text spares parsing the params without a default.
+    if (param.json.find("\"default\"") == std::string::npos)
+      return;
+    const auto doc = json::parse(param.json);
+    const auto* schema = doc ? json::member(*doc, "Schema") : nullptr;
+    if (const auto* fallback = schema ? json::member(*schema, "default") : nullptr)
+      add_one(name, *fallback, layer_of("params", name));
+  }
+
   [[nodiscard]] layer layer_of(std::string_view prefix, std::string_view key) const {
     return {prefix, key,
             asker_ != nullptr && asker_->may(prefix, "get", key) && !asker_->hidden(prefix, key)};
@@ -245,7 +257,10 @@ merged_params params_of(const msg::object_view& view, const kind& desc, const va
     sum.add_object(object, {desc.name, key}); // the asker may get the object itself
     for (const auto& source : inherited_param_sources(view, desc.name, object))
       sum.add_source(source);
-    sum.add_defaults();
+    if (query.only)
+      sum.add_defaults_of({query.names.begin(), query.names.end()});
+    else
+      sum.add_defaults();
     sum.remove_withheld();
   } else if (const auto* params = json::member(object, "Params"); params && params->IsObject()) {
     out.values.CopyFrom(*params, memory);
