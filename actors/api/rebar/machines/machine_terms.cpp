@@ -69,6 +69,23 @@ index_range machines_in_pool(std::string_view pool, std::string_view status) {
   return term_range("Status " + json_escaped(status), pool);
 }
 
+std::vector<std::string> one_machine_per_pool(const msg::object_view& view,
+                                              const std::function<bool(std::string_view key)>& accept) {
+  auto all = term_range("Pool", "");
+  all.start.pop_back();
+  std::vector<std::string> keys;
+  for (std::optional<std::string> from = ""; from;)
+    all.each_key(view, std::exchange(from, std::nullopt).value_or(""), [&](std::string_view row) {
+      const auto end = row.find('\0');
+      if (!accept(row.substr(end + 1)))
+        return true;
+      keys.emplace_back(row.substr(end + 1));
+      from = std::string(row.substr(0, end)) + '\1'; // the next pool
+      return false;
+    });
+  return keys;
+}
+
 std::set<std::string> machines_resembling(const msg::object_view& view, const json::value& fingerprint,
                                           const std::set<std::string>& mac_addresses) {
   std::set<std::string> keys;

@@ -15,6 +15,10 @@ inline constexpr std::array<std::string_view, 2> indexed_machine_fields{"Pool", 
 [[nodiscard]] index_range machines_in_pool(std::string_view pool);
 [[nodiscard]] index_range machines_in_pool(std::string_view pool, std::string_view status);
 
+/// The key of the first machine in each pool that `accept` takes.
+[[nodiscard]] std::vector<std::string>
+one_machine_per_pool(const msg::object_view& view, const std::function<bool(std::string_view key)>& accept);
+
 /// Includes every machine that shares a MAC address, an ID or all of its memory IDs with the fingerprint.
 [[nodiscard]] std::set<std::string> machines_resembling(const msg::object_view& view,
                                                         const json::value& fingerprint,

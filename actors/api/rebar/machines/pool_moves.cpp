@@ -299,18 +299,6 @@ std::vector<std::string> listed_machines(const msg::object_view& view, const poo
   return {keys.begin(), keys.end()};
 }
 
-void each_machine_for(const msg::object_view& view, const identity& asker, std::string_view action,
-                      const std::function<void(std::string_view key, json::document& machine)>& visit) {
-
-  view.scan("machines", "", [&](std::string_view key, const msg::object_ref& stored) {
-    if (!may_use_machine(asker, action, key))
-      return true;
-    if (auto machine = json::parse(stored->json))
-      visit(key, *machine);
-    return true;
-  });
-}
-
 write_plan plan_pool_move(const msg::view_ptr& view, const write_request& request, const pool_order& order) {
   return pool_mover(view, request, order).plan(json::texts_at(order.wishes, "pool/machine-list"));
 }
@@ -366,12 +354,12 @@ std::string active_pools_json(const msg::object_view& view, const identity& aske
     return true;
   });
   const projection pool_field({"Pool"});
-  view.scan("machines", "", [&](std::string_view key, const msg::object_ref& machine) {
-    json::small_memory trees;
-    if (may_use_machine(asker, "list", key))
+  const auto listable = [&asker](std::string_view key) { return may_use_machine(asker, "list", key); };
+  for (const auto& key : one_machine_per_pool(view, listable))
+    if (const auto machine = view.get("machines", key)) {
+      json::small_memory trees;
       names.emplace(json::text_at(pool_field.parse(*machine, &trees.get()), "Pool"));
-    return true;
-  });
+    }
   std::vector<std::string> shown;
   for (const auto& name : names)
     if (!name.empty() && asker.may("pools", "list", name) && !asker.hidden("pools", name))

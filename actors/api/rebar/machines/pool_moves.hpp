@@ -56,8 +56,4 @@ struct pool_progress {
 /// True if the user has that permission, and the machine is not outside the user's tenant.
 [[nodiscard]] bool may_use_machine(const identity& asker, std::string_view action, std::string_view key);
 
-/// Visits all those machines, each parsed whole. Too slow for a route; use a projection there.
-void each_machine_for(const msg::object_view& view, const identity& asker, std::string_view action,
-                      const std::function<void(std::string_view key, json::document& machine)>& visit);
-
 } // namespace holdfast::api
