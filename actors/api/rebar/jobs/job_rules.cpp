@@ -7,6 +7,7 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/job_machine.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/prefs.hpp"
 #include "actors/api/rebar/tokens/assignments.hpp"
@@ -104,8 +105,8 @@ bool stands_at(const json::value& machine, const json::value& job) {
 }
 
 /// The answer when there is no task to run now. What the directives on the way did is stored all the same.
-write_plan plan_no_job(transaction_draft& draft, const std::string& key, json::document& machine,
-                       const step& reached) {
+write_plan plan_no_job(transaction_draft& draft, job_machine& changed, const step& reached) {
+  auto& machine = *changed;
   write_plan plan;
   plan.status = http_status::no_content;
   if (!reached.changed && json::flag_at(machine, "WorkflowComplete"))
@@ -115,7 +116,7 @@ write_plan plan_no_job(transaction_draft& draft, const std::string& key, json::d
   json::set_member(machine, "CurrentTask", json::value(reached.index), memory);
   json::set_member(machine, "WorkflowComplete", json::value(at_end), memory);
   follow_pool_status(draft.base(), machine, memory);
-  put_object(draft, *find_kind("machines"), key, machine, memory, get_server_fields(machine).bundle);
+  changed.put(draft);
   plan.tx = draft.take();
   return plan;
 }
@@ -174,16 +175,16 @@ msg::object_ref unstarted_job(const msg::object_view& view, const write_request&
   const auto stored_machine = view.get("machines", machine_key);
   if (!stored_machine)
     return nullptr;
-  const auto machine = json::parse(stored_machine->json);
-  if (!machine || !json::flag_at(*machine, "Runnable"))
+  const auto machine = projection::all_fields().parse(*stored_machine);
+  if (!json::flag_at(machine, "Runnable"))
     return nullptr;
-  const auto key = json::text_at(*machine, "CurrentJob");
+  const auto key = json::text_at(machine, "CurrentJob");
   auto stored = view.get("jobs", key);
   if (!stored)
     return nullptr;
   const auto job = json::parse(stored->json);
   if (!job || json::text_at(*job, "Machine") != machine_key || json::text_at(*job, "State") != "created" ||
-      !stands_at(*machine, *job) || json::text_at(*job, "Context") != json::text_at(asked, "Context") ||
+      !stands_at(machine, *job) || json::text_at(*job, "Context") != json::text_at(asked, "Context") ||
       (request.asker != nullptr && request.asker->hidden("jobs", key)))
     return nullptr;
   return stored;
@@ -246,7 +247,7 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   const std::string machine_key(json::text_at(job, "Machine"));
   const std::string job_key(json::text_at(job, "Uuid"));
   refuse_foreign_object(request.asker, machine_key);
-  auto machine = json::parse_stored(draft.get("machines", machine_key));
+  job_machine machine(draft, machine_key);
   if (!machine)
     throw api_error({"jobs",
                      job_key,
@@ -274,12 +275,10 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
     plan.body = std::string(*last_text);
     return plan;
   }
-  // put_object() writes the server's fields anew, so the machine's bundle is kept here.
-  const auto server = get_server_fields(*machine);
   const auto next =
       advance(*machine, machine_key, next_index(*machine, last ? &*last : nullptr), machine->GetAllocator());
   if (next.task.empty())
-    return plan_no_job(draft, machine_key, *machine, next);
+    return plan_no_job(draft, machine, next);
   fill_job(job, *machine, next, previous);
   add_extra_claims(job, inherited_job_claims(draft.base(), job));
   if (const auto notes = missing_claims_notes(draft.base(), *machine, next.task); !notes.empty())
@@ -296,7 +295,7 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   auto& memory = machine->GetAllocator();
   json::set_member(*machine, "CurrentJob", json::make_text(job_key, memory), memory);
   json::set_member(*machine, "CurrentTask", json::value(next.index), memory);
-  put_object(draft, *find_kind("machines"), machine_key, *machine, memory, server.bundle);
+  machine.put(draft);
   settle_references(draft);
   plan.status = http_status::created;
   plan.body = *draft.get("jobs", job_key);
@@ -338,7 +337,7 @@ void follow_job_state(transaction_draft& draft, const write_request& request, co
   if (unset("EndTime"))
     json::set_member(after, "EndTime", json::make_text(to_text(now), memory), memory);
   const std::string machine_key(json::text_at(after, "Machine"));
-  auto machine = json::parse_stored(draft.get("machines", machine_key));
+  job_machine machine(draft, machine_key);
   // Only the machine's current job changes the machine.
   if (!machine || json::text_at(*machine, "CurrentJob") != json::text_at(after, "Uuid"))
     return;
@@ -353,7 +352,7 @@ void follow_job_state(transaction_draft& draft, const write_request& request, co
     json::set_member(*machine, "CurrentTask", json::value(size), machine->GetAllocator());
   }
   follow_pool_status(draft.base(), *machine, machine->GetAllocator());
-  put_plain(draft, "machines", machine_key, *machine);
+  machine.put_plain(draft);
 }
 
 std::vector<std::string> job_defects(std::string_view, const json::value& job, const transaction_draft&) {
