@@ -17,25 +17,40 @@ namespace {
 
 using boost::asio::awaitable;
 
-constexpr std::int64_t purge_interval_ms = 10 * 60 * 1000;
+constexpr std::int64_t purge_interval_ms = std::int64_t{10} * 60 * 1000;
 
-/// Deletes as many jobs as one write can. Returns how many more are due, or nothing when they could not be
-/// read or removed now.
+/// Finds the jobs that are due, and deletes them in as many writes as that takes. Returns how many of them remain, or
+/// nothing when they could not be read or removed now.
 awaitable<std::optional<std::size_t>> purge_some_jobs(std::shared_ptr<active_term> term) {
-  const auto read = co_await term->shared.store.read(msg::consistency::linear);
+  auto read = co_await term->shared.store.read(msg::consistency::linear);
   if (!read.view)
     co_return std::nullopt;
-  auto plan = [view = read.view, now = term->shared.now()] {
-    return plan_job_purge(view, now, [](std::string_view) { return true; });
+  const auto prefs_at = read.view->last_change("preferences");
+  auto find = [view = std::move(read.view), now = term->shared.now()] {
+    return due_jobs(*view, now, [](std::string_view) { return true; });
   };
-  auto purge = co_await term->auth.run_blocking(std::move(plan));
-  if (purge.plan.tx.mutations.empty())
-    co_return 0;
-  const bool written = co_await write_as_system(term->shared, std::move(purge.plan.tx));
-  if (!written)
-    co_return std::nullopt;
-  msg::log_line("jobs_purged").with("deleted", purge.deleted).with("remaining", purge.remaining).info();
-  co_return purge.remaining;
+  const auto due = co_await term->auth.run_blocking(std::move(find));
+  std::size_t remaining = due.size();
+  for (auto next = due.begin(); next != due.end() && !term->ended.get();) {
+    read = co_await term->shared.store.read(msg::consistency::linear);
+    if (!read.view)
+      co_return std::nullopt;
+    if (read.view->last_change("preferences") != prefs_at) // they may keep these jobs now
+      break;
+    std::vector batch(next, next + std::min<std::ptrdiff_t>(most_purged, due.end() - next));
+    next += std::ssize(batch);
+    remaining -= batch.size();
+    auto plan = [view = std::move(read.view), jobs = std::move(batch)] { return plan_job_purge(view, jobs); };
+    auto purge = co_await term->auth.run_blocking(std::move(plan));
+    if (purge.plan.tx.mutations.empty())
+      continue;
+    const bool written = co_await write_as_system(term->shared, std::move(purge.plan.tx));
+    if (!written)
+      co_return std::nullopt;
+    remaining += purge.remaining;
+    msg::log_line("jobs_purged").with("deleted", purge.deleted).with("remaining", remaining).info();
+  }
+  co_return remaining;
 }
 
 } // namespace

@@ -5,6 +5,7 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/scopes.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/job_machine.hpp"
@@ -32,7 +33,6 @@ namespace {
 
 constexpr std::int64_t job_ms_per_s = 1000;
 constexpr std::int64_t ns_per_s = 1'000'000'000;
-constexpr std::size_t most_purged = 500;
 constexpr std::string_view no_uuid = "00000000-0000-0000-0000-000000000000";
 
 bool is_busy(std::string_view state) {
@@ -191,7 +191,7 @@ msg::object_ref unstarted_job(const msg::object_view& view, const write_request&
 }
 
 struct old_job {
-  std::string key;
+  due_job id;
   std::int64_t ended_s = 0;
   bool failed = false;
   bool left_behind = false; ///< its machine is gone
@@ -199,22 +199,28 @@ struct old_job {
 
 using jobs_by_machine = std::map<std::string, std::vector<old_job>, std::less<>>;
 
-jobs_by_machine ended_jobs(const msg::object_view& view,
+jobs_by_machine ended_jobs(const msg::object_view& view, bool only_left_behind,
                            const std::function<bool(std::string_view key)>& may_delete) {
+  const projection fields({"Machine", "State", "Current", "EndTime"});
+  const projection owner({"Machine"});
   jobs_by_machine out;
   view.scan("jobs", "", [&](std::string_view key, const msg::object_ref& stored) {
-    const auto doc = json::parse(stored->json);
-    if (!doc || !may_delete(key))
+    json::small_memory trees;
+    if (only_left_behind &&
+        view.get("machines", json::text_at(owner.parse(*stored, &trees.get()), "Machine")))
       return true;
-    const auto state = json::text_at(*doc, "State");
-    const auto machine = json::text_at(*doc, "Machine");
+    if (!may_delete(key))
+      return true;
+    const auto job = fields.parse(*stored, &trees.get());
+    const auto state = json::text_at(job, "State");
+    const auto machine = json::text_at(job, "Machine");
     const bool left_behind = !view.get("machines", machine);
     // A job without its machine can never go on, whatever its state.
-    if (!left_behind && (json::flag_at(*doc, "Current") || !has_ended(state)))
+    if (!left_behind && (json::flag_at(job, "Current") || !has_ended(state)))
       return true;
-    const auto ended = parse_time(json::text_at(*doc, "EndTime"));
+    const auto ended = parse_time(json::text_at(job, "EndTime"));
     out[std::string(machine)].push_back(
-        {std::string(key), ended ? ended->seconds : 0, state == "failed", left_behind});
+        {{std::string(key), stored->rev}, ended ? ended->seconds : 0, state == "failed", left_behind});
     return true;
   });
   for (auto& [machine, jobs] : out)
@@ -416,31 +422,41 @@ std::optional<write_plan> end_current_job(transaction_draft& draft, const write_
   return std::nullopt;
 }
 
-job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
-                         const std::function<bool(std::string_view key)>& may_delete) {
-  const auto prefs = read_prefs(*view);
+std::vector<due_job> due_jobs(const msg::object_view& view, msg::log_time now,
+                              const std::function<bool(std::string_view key)>& may_delete) {
+  const auto prefs = read_prefs(view);
   const auto keep = keep_limit(prefs);
   const auto failed_after = age_limit_s(prefs, "failedJobsPurgedAfter");
   const auto complete_after = age_limit_s(prefs, "completeJobsPurgedAfter");
-  const auto& desc = *find_kind("jobs");
-  transaction_draft draft(view);
-  job_purge out;
-  for (const auto& [machine, jobs] : ended_jobs(*view, may_delete)) {
+  std::vector<due_job> out;
+  for (const auto& [machine, jobs] :
+       ended_jobs(view, !keep && !failed_after && !complete_after, may_delete)) {
     for (std::size_t rank = 0; rank < jobs.size(); ++rank) {
       const auto& job = jobs[rank];
       const auto& limit = job.failed ? failed_after : complete_after;
       const auto age_s = now.ms / job_ms_per_s - job.ended_s;
       const bool old = (limit && age_s > *limit) || (job.left_behind && age_s > jobs_outlive_machine.count());
-      if (!old && !(keep && rank >= *keep))
-        continue;
-      // What does not fit into this write is left for the next one.
-      if (out.deleted == most_purged || drop_job_log(draft, job.key) != log_removal::done) {
-        ++out.remaining;
-        continue;
-      }
-      remove_object(draft, desc, job.key);
-      ++out.deleted;
+      if (old || (keep && rank >= *keep))
+        out.push_back(job.id);
     }
+  }
+  return out;
+}
+
+job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs) {
+  const auto& desc = *find_kind("jobs");
+  transaction_draft draft(view);
+  job_purge out;
+  for (const auto& [key, rev] : jobs) {
+    if (const auto stored = view->get("jobs", key); !stored || stored->rev != rev)
+      continue;
+    // What does not fit into this write is left for the next one.
+    if (out.deleted == most_purged || drop_job_log(draft, key) != log_removal::done) {
+      ++out.remaining;
+      continue;
+    }
+    remove_object(draft, desc, key);
+    ++out.deleted;
   }
   out.plan.body = msg::json_object().number("Deleted", out.deleted).number("Remaining", out.remaining).take();
   out.plan.tx = draft.take();

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,11 +64,22 @@ struct job_purge {
   std::size_t remaining = 0; ///< to be deleted by further ones
 };
 
-/// Removes jobs that ended and are not their machine's current one, as the prefs say: beyond the newest
+inline constexpr std::size_t most_purged = 500; ///< in one write
+
+struct due_job {
+  std::string key;
+  msg::revision rev;
+};
+
+/// The jobs that ended and are not their machine's current one, as the prefs say: beyond the newest
 /// `jobsToKeep` of a machine, or older than `failedJobsPurgedAfter` / `completeJobsPurgedAfter`. Without any
-/// prefs, those whose machine is gone for jobs_outlive_machine, whatever their state. At most 500 at a time,
-/// and no more than one write holds. `may_delete` hides what the asker has no right to. Reads every job.
-[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
-                                       const std::function<bool(std::string_view key)>& may_delete);
+/// prefs, those whose machine is gone for jobs_outlive_machine, whatever their state. `may_delete` hides what the
+/// asker has no right to. Reads every job.
+[[nodiscard]] std::vector<due_job> due_jobs(const msg::object_view& view, msg::log_time now,
+                                            const std::function<bool(std::string_view key)>& may_delete);
+
+/// Removes up to most_purged of these jobs, and no more than one write holds. A job that has changed since it was
+/// found stays, and does not count as remaining.
+[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs);
 
 } // namespace holdfast::api
