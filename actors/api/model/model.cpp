@@ -1,7 +1,5 @@
 #include "actors/api/model/model.hpp"
 
-#include "store/derived/term_index.hpp"
-
 #include <stdexcept>
 
 namespace holdfast::api {
@@ -14,7 +12,7 @@ const data_model* the_model = nullptr;
 
 void install_model(const data_model& model) {
   the_model = &model;
-  replay::install_indexer({model.agents.kind, model.agents.terms});
+  replay::install_indexers(model.indexers);
 }
 
 const data_model& installed_model() {

@@ -2,6 +2,7 @@
 // their rules come from the model that the daemon installs at start-up. Immutable afterwards; any thread.
 #pragma once
 
+#include "store/derived/term_index.hpp"
 #include "store/object_record.hpp"
 #include "store/object_view.hpp"
 #include "util/json_value.hpp"
@@ -30,8 +31,6 @@ struct agent_model {
   std::string_view owned_kind;
   std::string_view owner_field;
   std::string_view foreign_label; ///< for errors
-  /// The terms by which the store indexes an agent (objects/query/index_range.hpp).
-  std::vector<std::string> (*terms)(const msg::object_record& agent) = nullptr;
   std::span<const std::string_view> indexed_fields{}; ///< each has a term with its name and exact value
 
   // A token may carry grants: names that change its claims. All four functions are set, or none.
@@ -64,6 +63,7 @@ struct data_model {
   const std::vector<kind>& kinds; ///< sorted by name
   agent_model agents;
   param_model params;
+  std::vector<replay::term_indexer> indexers; ///< see objects/query/index_range.hpp
   std::string_view claim_kind;  ///< its objects grant ExtraClaims, as those of agents.owned_kind may
   std::string_view pack_scope;  ///< the route and permission scope of content packs
   std::string_view pack_prefix; ///< where the store keeps them

@@ -10,6 +10,7 @@
 #include "actors/api/rebar/machines/machine_routes.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/maintenance.hpp"
+#include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/param_routes.hpp"
@@ -65,9 +66,10 @@ const data_model& rebar_model() {
   static const data_model model{
       .kinds = rebar_kinds(),
       .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine",
-                 machine_terms, indexed_machine_fields, granted_machine_claims, default_machine_grants,
+                 indexed_machine_fields, granted_machine_claims, default_machine_grants,
                  changed_machine_grant, inherited_job_claims, unknown_machine},
       .params = {is_defined_param, check_written_params, param_decryptor, "params"},
+      .indexers = {{"machines", machine_terms}, {"reservations", reservation_terms}},
       .claim_kind = "tasks",
       .pack_scope = "contents",
       .pack_prefix = "_contents",

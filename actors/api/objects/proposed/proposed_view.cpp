@@ -47,19 +47,30 @@ msg::object_ref proposed_view::get(std::string_view prefix, std::string_view key
   return found != nullptr ? show(*found) : committed_->get(prefix, key);
 }
 
-void proposed_view::scan(
-    std::string_view prefix, std::string_view from,
-    const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const {
+void proposed_view::scan(std::string_view prefix, std::string_view from, const visitor& visit) const {
+  merged_scan(prefix, from, std::nullopt, visit);
+}
+
+void proposed_view::scan_newer(std::string_view prefix, std::string_view from, msg::revision since,
+                               const visitor& visit) const {
+  merged_scan(prefix, from, since, visit);
+}
+
+void proposed_view::merged_scan(std::string_view prefix, std::string_view from,
+                                std::optional<msg::revision> since, const visitor& visit) const {
+  const auto scan_committed = [&](const visitor& each) {
+    return since ? committed_->scan_newer(prefix, from, *since, each) : committed_->scan(prefix, from, each);
+  };
   const auto* next = first_from(prefix, from);
   if (next == nullptr)
-    return committed_->scan(prefix, from, visit);
+    return scan_committed(visit);
   const auto visit_next = [&] {
     const auto& object = *std::exchange(next, after(*next));
     const auto& record = show(object);
     return !record || visit(object.change().key, record);
   };
   bool more = true;
-  committed_->scan(prefix, from, [&](std::string_view key, const msg::object_ref& stored) {
+  scan_committed([&](std::string_view key, const msg::object_ref& stored) {
     while (more && next != nullptr && next->change().key < key)
       more = visit_next();
     if (more)

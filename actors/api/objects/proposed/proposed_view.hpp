@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -80,6 +81,10 @@ public:
   [[nodiscard]] msg::object_ref get(std::string_view prefix, std::string_view key) const override;
   void scan(std::string_view prefix, std::string_view from,
             const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const override;
+  /// Every proposed object is newer than `since`, which is a log index.
+  void
+  scan_newer(std::string_view prefix, std::string_view from, msg::revision since,
+             const std::function<bool(std::string_view key, const msg::object_ref&)>& visit) const override;
   /// This and the next cost a step for each proposed object of the prefix.
   [[nodiscard]] std::size_t count(std::string_view prefix) const override;
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override;
@@ -94,6 +99,10 @@ public:
   [[nodiscard]] bool searched() const { return searched_; }
 
 private:
+  using visitor = std::function<bool(std::string_view key, const msg::object_ref&)>;
+  /// Without `since`, all committed objects are visited.
+  void merged_scan(std::string_view prefix, std::string_view from, std::optional<msg::revision> since,
+                   const visitor& visit) const;
   [[nodiscard]] const msg::object_ref& show(const proposed_object& object) const;
   [[nodiscard]] const proposed_object* first_from(std::string_view prefix, std::string_view from) const;
   [[nodiscard]] const proposed_object* after(const proposed_object& object) const;

@@ -3,7 +3,11 @@
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/objects/object_shape.hpp"
+#include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/default_rules.hpp"
+#include "actors/api/text/stored_json.hpp"
+#include "store/derived/term_index.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
@@ -11,21 +15,41 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <set>
 
 namespace holdfast::api {
 namespace {
 
-/// Visits the objects of a prefix whose text holds `part`, so that the others need no parsing.
-template <class Visit>
-void each_with_text(const transaction_draft& draft, std::string_view prefix, std::string_view part,
-                    Visit visit) {
-  draft.scan(prefix, [&](std::string_view key, std::string_view text) {
-    msg::work_meter::spend(1 + text.size() / 32);
-    if (text.find(part) == std::string_view::npos)
-      return;
-    if (const auto doc = json::parse(text))
+/// The JSON text of a field of a stored object, without the quotes of a string.
+std::string_view escaped_field(std::string_view object, std::string_view field) {
+  for (json::member_cursor cursor(object); const auto name = cursor.next_name();)
+    if (const auto raw = cursor.take_value(); *name == field)
+      return json::unquoted(raw);
+  return {};
+}
+
+std::string token_term(std::string_view escaped) {
+  constexpr std::size_t max_indexed_bytes = 64;
+  return index_term("Reserved for", escaped.substr(0, max_indexed_bytes));
+}
+
+/// Visits the reservations that have this token, in key order.
+void each_with_token(const transaction_draft& draft, std::string_view token,
+                     const std::function<void(std::string_view key, const json::value& reservation)>& visit) {
+  std::set<std::string> keys;
+  const auto add = [&keys](std::string_view key, const msg::object_ref& = nullptr) {
+    keys.emplace(key);
+    return true;
+  };
+  const auto& view = draft.base();
+  index_range{replay::term_index_prefix, token_term(json_escaped(token))}.each_key(view, "", add);
+  // The index has only what is committed.
+  view.scan_newer("reservations", "", {view.applied_index()}, add);
+  draft.each_put("reservations", "", add);
+  for (const auto& key : keys)
+    if (const auto doc = json::parse_stored(draft.get("reservations", key));
+        doc && json::text_at(*doc, "Token") == token)
       visit(key, *doc);
-  });
 }
 
 struct named_network {
@@ -37,8 +61,9 @@ struct named_network {
 std::optional<named_network> subnet_within(const transaction_draft& draft, ipv4_range range,
                                            std::string_view but = {}) {
   std::optional<named_network> out;
-  each_with_text(draft, "subnets", "", [&](std::string_view key, const json::value& subnet) {
-    const auto other = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+  draft.scan("subnets", [&](std::string_view key, std::string_view subnet) {
+    msg::work_meter::spend(1 + subnet.size() / 32);
+    const auto other = parse_ipv4_network(escaped_field(subnet, "Subnet"));
     if (key != but && other && other->first <= range.last && range.first <= other->last)
       out = named_network{std::string(key), *other};
   });
@@ -74,15 +99,14 @@ void check_token(const transaction_draft& draft, std::string_view key, const jso
                  const std::optional<named_network>& home, std::vector<std::string>& why) {
   const auto token = json::text_at(reservation, "Token");
   const bool scoped = json::flag_at(reservation, "Scoped");
-  each_with_text(
-      draft, "reservations", json::quoted(token), [&](std::string_view other_key, const json::value& other) {
-        const auto address = json::text_at(other, "Addr");
-        const bool same_scope = json::flag_at(other, "Scoped") == scoped &&
-                                (!scoped || (home && home->range.holds(ipv4_number(address).value_or(0))));
-        if (other_key != key && same_scope && json::text_at(other, "Token") == token &&
-            json::text_at(other, "Strategy") == json::text_at(reservation, "Strategy"))
-          why.push_back("Reservation " + std::string(address) + " has the same Strategy and Token");
-      });
+  each_with_token(draft, token, [&](std::string_view other_key, const json::value& other) {
+    const auto address = json::text_at(other, "Addr");
+    const bool same_scope = json::flag_at(other, "Scoped") == scoped &&
+                            (!scoped || (home && home->range.holds(ipv4_number(address).value_or(0))));
+    if (other_key != key && same_scope &&
+        json::text_at(other, "Strategy") == json::text_at(reservation, "Strategy"))
+      why.push_back("Reservation " + std::string(address) + " has the same Strategy and Token");
+  });
 }
 
 /// The defects of `after` that `before` did not have.
@@ -100,6 +124,10 @@ std::vector<std::string> added_defects(const transaction_draft& draft, const kin
 }
 
 } // namespace
+
+std::vector<std::string> reservation_terms(const msg::object_record& reservation) {
+  return {token_term(escaped_field(reservation.json, "Token"))};
+}
 
 std::vector<std::string> subnet_defects(std::string_view key, const json::value& subnet,
                                         const transaction_draft& draft) {
@@ -170,9 +198,8 @@ std::vector<std::string> reservation_warnings(const json::value& reservation,
                                               const transaction_draft& draft) {
   const auto token = json::text_at(reservation, "Token");
   std::vector<std::string> out;
-  each_with_text(draft, "reservations", json::quoted(token), [&](std::string_view, const json::value& other) {
-    if (json::text_at(other, "Token") == token &&
-        json::flag_at(other, "Scoped") != json::flag_at(reservation, "Scoped"))
+  each_with_token(draft, token, [&](std::string_view, const json::value& other) {
+    if (json::flag_at(other, "Scoped") != json::flag_at(reservation, "Scoped"))
       out.push_back("Reservation " + std::string(json::text_at(other, "Addr")) +
                     " has the same Token, and only one of the two is scoped");
   });
@@ -201,12 +228,19 @@ void fill_new_subnet(json::value& subnet, json::allocator& memory, const fresh_v
 void refuse_used_subnet(const transaction_draft& draft, const kind& desc, std::string_view key,
                         const json::value& subnet) {
   const auto network = parse_ipv4_network(json::text_at(subnet, "Subnet"));
+  if (!network)
+    return;
+  // The key of a reservation is its address in hexadecimal.
+  const auto last = fmt::format("{:08X}", network->last);
   std::vector<std::string> users;
-  each_with_text(draft, "reservations", "\"Scoped\":true", [&](std::string_view, const json::value& one) {
-    const auto address = json::text_at(one, "Addr");
-    if (network && json::flag_at(one, "Scoped") && network->holds(ipv4_number(address).value_or(0)))
-      users.push_back("In use by Reservation " + std::string(address));
-  });
+  draft.base().scan("reservations", fmt::format("{:08X}", network->first),
+                    [&](std::string_view reserved, const msg::object_ref& stored) {
+                      msg::work_meter::spend(1 + stored->json.size() / 32);
+                      if (reserved <= last && escaped_field(stored->json, "Scoped") == "true")
+                        users.push_back("In use by Reservation " +
+                                        std::string(escaped_field(stored->json, "Addr")));
+                      return reserved < last;
+                    });
   if (!users.empty())
     throw api_error({std::string(desc.name), std::string(key), "StillInUseError", std::move(users),
                      http_status::conflict});

@@ -15,6 +15,9 @@ namespace holdfast::api {
 inline constexpr int least_active_lease_s = 60;
 inline constexpr int least_reserved_lease_s = 7200;
 
+/// The store indexes a reservation by its Token.
+[[nodiscard]] std::vector<std::string> reservation_terms(const msg::object_record& reservation);
+
 // kind_rules::written of both kinds: each throws a ValidationError with all reasons.
 void check_subnet(transaction_draft& draft, const write_request& request, const json::value* before,
                   json::value& after, json::allocator& memory);

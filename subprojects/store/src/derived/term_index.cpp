@@ -6,20 +6,21 @@ namespace holdfast::replay {
 
 namespace {
 
-constinit term_indexer installed_indexer;
+constinit std::vector<term_indexer> installed_indexers;
 
 } // namespace
 
-void install_indexer(term_indexer indexer) {
-  installed_indexer = indexer;
+void install_indexers(std::vector<term_indexer> indexers) {
+  installed_indexers = std::move(indexers);
 }
 
 void update_terms(store_state& state, std::string_view prefix, std::string_view key,
                   const msg::object_record* before, const msg::object_record* after) {
-  if (installed_indexer.terms == nullptr || prefix != installed_indexer.prefix)
+  const auto indexer = std::ranges::find(installed_indexers, prefix, &term_indexer::prefix);
+  if (indexer == installed_indexers.end())
     return;
-  const auto old_terms = before ? installed_indexer.terms(*before) : std::vector<std::string>();
-  const auto new_terms = after ? installed_indexer.terms(*after) : std::vector<std::string>();
+  const auto old_terms = before ? indexer->terms(*before) : std::vector<std::string>();
+  const auto new_terms = after ? indexer->terms(*after) : std::vector<std::string>();
   for (const auto& term : old_terms)
     if (std::ranges::count(new_terms, term) == 0)
       state.terms.objects.erase(term + std::string(key));
