@@ -6,6 +6,10 @@
 #include "actors/api/objects/object_list.hpp"
 #include "actors/api/objects/proposed/proposed_view.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
+#include "actors/api/rebar/jobs/job_rules.hpp"
+#include "actors/api/rebar/machines/pool_moves.hpp"
+#include "actors/api/rebar/network/network_rules.hpp"
+#include "actors/api/rebar/params/param_values.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;
@@ -23,6 +27,13 @@ public:
   void scan(std::string_view prefix, std::string_view from,
             const std::function<bool(std::string_view, const msg::object_ref&)>& visit) const override {
     inner_->scan(prefix, from, [&](std::string_view key, const msg::object_ref& object) {
+      ++touched;
+      return visit(key, object);
+    });
+  }
+  void scan_newer(std::string_view prefix, std::string_view from, msg::revision since,
+                  const std::function<bool(std::string_view, const msg::object_ref&)>& visit) const override {
+    inner_->scan_newer(prefix, from, since, [&](std::string_view key, const msg::object_ref& object) {
       ++touched;
       return visit(key, object);
     });
@@ -115,6 +126,17 @@ private:
 };
 
 constexpr msg::log_time some_time{1'700'000'000'000};
+
+void create_object(world& w, std::string_view kind, const std::string& body) {
+  const auto made = w.post(kind, body);
+  INFO(made.body);
+  REQUIRE(made.status == 201);
+}
+
+std::string reservation_text(const std::string& address, const std::string& token, bool scoped = false) {
+  return fmt::format(R"({{"Addr":"{}","Token":{},"Strategy":"MAC","Scoped":{}}})", address,
+                     json::quoted(token), scoped);
+}
 
 } // namespace
 
@@ -411,4 +433,119 @@ TEST_CASE("contract 1.1: a full table forgets the entry that was least recently 
   CHECK(*table.use(2) == 20);
   table.clear();
   CHECK_FALSE(table.use(1));
+}
+
+TEST_CASE("a param's default is looked up, and is what the aggregation of all params gives") {
+  world w;
+  for (int n = 0; n < 100; ++n)
+    create_object(w, "params", fmt::format(R"({{"Name":"list{0}","Schema":{{"default":[{0}]}}}})", n));
+  const auto machine = parsed(R"({"Uuid":"m","Params":{"list7":["own"]}})");
+  const auto view = std::make_shared<counted_view>(w.storage.store.view());
+  const auto read = [&](const param_query& query) {
+    return params_of(*view, *find_kind("machines"), machine, query, w.auth.who.get()).values;
+  };
+  for (const bool compose : {false, true}) {
+    const auto all = read({.aggregate = true, .compose = compose, .names = {}});
+    view->touched = 0;
+    const auto some = read(
+        {.aggregate = true, .compose = compose, .only = true, .names = {"list9", "list7", "none", "list7"}});
+    CHECK(view->touched < 10);
+    CHECK(json::compact(some) == fmt::format(R"({{"list9":{},"list7":{}}})",
+                                             json::compact(*json::member(all, "list9")),
+                                             json::compact(*json::member(all, "list7"))));
+  }
+}
+
+TEST_CASE("a user's tenant is looked up, also after the user moved") {
+  world w;
+  for (int n = 0; n < 50; ++n)
+    create_object(w, "tenants", fmt::format(R"({{"Name":"t{0}","Members":{{}},"Users":["u{0}"]}})", n));
+  // This name gives a row that looks like a reference of t1 to u2.
+  create_object(w, "tenants", R"({"Name":"odd","Members":{},"Users":["u2\ntenants\nt1"]})");
+  const auto tenant = [&w](std::string_view user) {
+    const counted_view view(w.storage.store.view());
+    auto found = tenant_of(view, user);
+    CHECK(view.touched < 10);
+    return found;
+  };
+  CHECK(tenant("u2") == "t2");
+  CHECK(tenant("u49") == "t49");
+  CHECK(tenant("u").empty());
+  REQUIRE(w.put("tenants/t49", R"({"Members":{},"Users":[]})").status == 200);
+  CHECK(tenant("u49").empty());
+  REQUIRE(w.put("tenants/t3", R"({"Members":{},"Users":["u3","u49"]})").status == 200);
+  CHECK(tenant("u49") == "t3");
+}
+
+TEST_CASE("the active pools cost one machine each, unless the user may not see it") {
+  world w;
+  const std::vector<std::string> pools{"a", "a b", "ab", "default"};
+  std::map<std::string, std::set<std::string>> keys;
+  for (std::size_t n = 0; n < 100; ++n) {
+    const auto& pool = pools[n % pools.size()];
+    const auto made = w.post("machines", fmt::format(R"({{"Name":"m{}","Pool":"{}"}})", n, pool));
+    REQUIRE(made.status == 201);
+    keys[pool].emplace(json::text_at(parsed(made.body), "Uuid"));
+  }
+  const counted_view view(w.storage.store.view());
+  test_identity asker;
+  CHECK(active_pools_json(view, asker) == R"(["a","a b","ab","default"])");
+  CHECK(view.touched < 20);
+  asker.hide = keys["a b"];
+  asker.hide.insert(keys["ab"].begin(), std::prev(keys["ab"].end()));
+  CHECK(active_pools_json(view, asker) == R"(["a","ab","default"])");
+}
+
+TEST_CASE("a reservation's checks read those with its token, and a subnet's those in its range") {
+  world w;
+  const std::string token = std::string(100, '"'); // longer than what is indexed of it
+  for (const auto* network : {"10.0.0", "10.0.1", "10.0.2"})
+    create_object(w, "subnets",
+                  fmt::format(R"({{"Name":"n{0}","Subnet":"{0}.0/24","OnlyReservations":true}})", network));
+  for (int n = 1; n <= 50; ++n)
+    for (const auto* network : {"10.0.0.", "10.0.2."})
+      create_object(w, "reservations",
+                    reservation_text(network + std::to_string(n), std::to_string(n), true));
+  create_object(w, "reservations", reservation_text("10.0.1.1", token + "a"));
+  create_object(w, "reservations", reservation_text("10.0.1.2", token + "b"));
+  const auto defects = [&w](const std::string& wanted) {
+    const auto view = std::make_shared<counted_view>(w.storage.store.view());
+    auto found = reservation_defects("0A000109", parsed(reservation_text("10.0.1.9", wanted)),
+                                     transaction_draft(view));
+    CHECK(view->touched < 20);
+    return found;
+  };
+  const std::vector<std::string> taken{"Reservation 10.0.1.2 has the same Strategy and Token"};
+  CHECK(defects(token + "b") == taken);
+  CHECK(defects(token + "c").empty());
+  REQUIRE(w.patch("reservations/10.0.1.2", replacing("Token", "other")).status == 200);
+  CHECK(defects(token + "b").empty());
+  CHECK(defects("other") == taken);
+
+  const auto view = std::make_shared<counted_view>(w.storage.store.view());
+  CHECK_NOTHROW(refuse_used_subnet(transaction_draft(view), *find_kind("subnets"), "n10.0.1",
+                                   parsed(R"({"Subnet":"10.0.1.0/24"})")));
+  CHECK(view->touched < 10);
+  create_object(w, "reservations", reservation_text("10.0.1.254", "scoped", true));
+  check_error(w.del("subnets/n10.0.1"), "subnets", "n10.0.1", "StillInUseError",
+              {"In use by Reservation 10.0.1.254"}, 409);
+}
+
+TEST_CASE("one search for old jobs serves many writes, which leave a job that has changed since") {
+  world w;
+  msg::transaction tx;
+  for (std::size_t n = 0; n < 10 * most_purged; ++n)
+    tx.mutations.push_back({"jobs", std::to_string(n), R"({"Machine":"gone","State":"finished"})"});
+  w.storage.apply(tx);
+  const auto due = due_jobs(*w.storage.store.view(), some_time, [](std::string_view) { return true; });
+  REQUIRE(due.size() == tx.mutations.size());
+  tx.mutations = {{"jobs", due[3].key, R"({"Machine":"gone","State":"failed"})"}};
+  w.storage.apply(tx);
+  const auto view = std::make_shared<counted_view>(w.storage.store.view());
+  const auto purge = plan_job_purge(view, std::span(due).first(10));
+  CHECK(view->touched < 100);
+  CHECK(purge.deleted == 9);
+  CHECK(purge.remaining == 0);
+  w.storage.apply(purge.plan.tx);
+  CHECK(w.storage.store.view()->get("jobs", due[3].key));
 }

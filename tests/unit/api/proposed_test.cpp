@@ -345,3 +345,12 @@ TEST_CASE("a writer waits for the turn of another one, and is planned over what 
   w.commit_all();
   CHECK(w.list() == "[1,2]");
 }
+
+TEST_CASE("a reservation's token is taken from its proposal on, although no index has it yet") {
+  slow_world w;
+  const auto first = w.begin_post("reservations", R"({"Addr":"10.0.0.1","Token":"aa","Strategy":"MAC"})");
+  const auto second = w.begin_post("reservations", R"({"Addr":"10.0.0.2","Token":"aa","Strategy":"MAC"})");
+  w.commit_all();
+  CHECK(status_heard(first) == 201);
+  CHECK(status_heard(second) == 422);
+}
