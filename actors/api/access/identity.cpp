@@ -205,6 +205,11 @@ bool user_identity::hides_some(std::string_view prefix) const {
   return std::ranges::find(tenant_, prefix, &members::prefix) != tenant_.end();
 }
 
+const std::set<std::string, std::less<>>* user_identity::tenant_keys(std::string_view prefix) const {
+  const auto found = std::ranges::find(tenant_, prefix, &members::prefix);
+  return found == tenant_.end() ? nullptr : &found->keys;
+}
+
 std::size_t user_identity::names_held() const {
   const auto size_of = [](const claim& one) {
     return one.scopes.size() + one.actions.size() + one.specifics.size();

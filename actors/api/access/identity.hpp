@@ -80,6 +80,7 @@ public:
                                  std::string_view specific) const override;
   [[nodiscard]] bool hidden(std::string_view prefix, std::string_view key) const override;
   [[nodiscard]] bool hides_some(std::string_view prefix) const override;
+  [[nodiscard]] const std::set<std::string, std::less<>>* tenant_keys(std::string_view prefix) const override;
   [[nodiscard]] std::size_t names_held() const override;
   [[nodiscard]] std::optional<error_body> overreach(const msg::object_view& before,
                                                     const msg::transaction& tx,

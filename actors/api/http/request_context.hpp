@@ -26,6 +26,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -127,6 +128,8 @@ public:
   [[nodiscard]] virtual bool hidden(std::string_view prefix, std::string_view key) const = 0;
   /// False only when hidden() holds for no key of this prefix.
   [[nodiscard]] virtual bool hides_some(std::string_view /*prefix*/) const { return true; }
+  /// The only keys of this prefix that are not hidden, for as long as the identity lives. Null: they are not listed.
+  [[nodiscard]] virtual const std::set<std::string, std::less<>>* tenant_keys(std::string_view /*prefix*/) const { return nullptr; }
   /// How many names its claims and its tenant hold: a measure of its memory.
   [[nodiscard]] virtual std::size_t names_held() const { return 0; }
   /// The refusal (403) of a transaction that would give a right which this identity does not have. Nothing

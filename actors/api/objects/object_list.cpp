@@ -93,7 +93,7 @@ list_maker::list_maker(msg::view_ptr view, const kind& desc, list_query query, l
     find_page(range);
   else if (!sight_.visible && (!query_.sort || count_only_))
     find_page(std::nullopt);
-  else
+  else if (sight_.among == nullptr)
     rows_.reserve(view_->count(desc_.name));
 }
 
@@ -123,7 +123,8 @@ void list_maker::find_page(const std::optional<index_range>& range) {
 /// Takes the filter that leaves the fewest keys.
 void list_maker::find_candidates(value_indexes* indexes) {
   std::optional<filter_rows> best;
-  const auto fewest = [&] { return best ? best->count : candidates_ ? candidates_->size() : SIZE_MAX; };
+  const auto unfiltered = sight_.among == nullptr ? SIZE_MAX : sight_.among->size();
+  const auto fewest = [&] { return best ? best->count : candidates_ ? candidates_->size() : unfiltered; };
   std::vector<const filter*> unindexed;
   for (auto one = query_.filters.begin(); one != query_.filters.end() && fewest() > 1; ++one) {
     if (const auto range = filter_range(desc_, *one)) {
@@ -172,7 +173,7 @@ bool list_maker::step(std::size_t objects) {
 void list_maker::scan(std::size_t objects) {
   scanned_ = true;
   constexpr std::uint64_t a_look = 32; // rights, tenant
-  view_->scan(desc_.name, next_key_, [&](std::string_view key, const msg::object_ref& object) {
+  const auto visit = [&](std::string_view key, const msg::object_ref& object) {
     msg::work_meter::spend(sight_.visible ? a_look : 1);
     if (objects-- == 0) {
       next_key_ = key;
@@ -188,7 +189,14 @@ void list_maker::scan(std::size_t objects) {
     if (!candidates_ || std::binary_search(candidates_->begin(), candidates_->end(), key))
       keep(key, object);
     return true;
-  });
+  };
+  if (sight_.among == nullptr)
+    return view_->scan(desc_.name, next_key_, visit);
+  for (auto key = sight_.among->lower_bound(next_key_); key != sight_.among->end(); ++key) {
+    msg::work_meter::spend(a_look);
+    if (const auto object = view_->get(desc_.name, *key); object && !visit(*key, object))
+      return;
+  }
 }
 
 void list_maker::look_up(std::size_t objects) {

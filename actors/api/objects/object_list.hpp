@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,7 @@ struct list_answer {
 struct list_sight {
   std::function<bool(std::string_view key)> visible;
   std::function<bool(std::string_view key)> hides_secret; ///< of an object that is visible
+  const std::set<std::string, std::less<>>* among = nullptr; ///< if set, `visible` holds for no other key; outlives the list
 };
 
 /// Makes a list in steps, so that a long one never holds the event loop: the view cannot change in between.

@@ -86,8 +86,10 @@ awaitable<list_answer> make_list(request_context& ctx, bool head, std::vector<st
     warnings = query.warnings;
     if (query.counts_only)
       query.limit = 0;
-    list_maker maker(view, desc, std::move(query), {visibility(ctx, desc), blanked(ctx, desc)}, head,
-                     ctx.shared->indexes.get());
+    list_sight sight{visibility(ctx, desc), blanked(ctx, desc)};
+    if (sight.visible && ctx.who)
+      sight.among = ctx.who->tenant_keys(desc.name);
+    list_maker maker(view, desc, std::move(query), std::move(sight), head, ctx.shared->indexes.get());
     while (!maker.step(objects_a_step)) {
     }
     return maker.take();

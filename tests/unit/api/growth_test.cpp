@@ -161,6 +161,23 @@ TEST_CASE("contract 3.6: a filter that names keys reads those objects alone, and
   CHECK(read == 1);
 }
 
+TEST_CASE("a tenant's list reads only the tenant's objects") {
+  world w;
+  put_thousand_profiles(w);
+  std::set<std::string, std::less<>> members{"deleted"};
+  for (int n = 1100; n < 1120; ++n)
+    members.insert("p" + std::to_string(n));
+  const auto may_list = [&members](std::string_view key) { return members.contains(key) && key != "p1101"; };
+  for (const auto& query : {headers{}, headers{{"Name", "Gt(p1110)"}, {"limit", "3"}}, headers{{"Name", "In(p1100,p1900)"}}}) {
+    const auto scanned = list_counted(w, "profiles", query, {may_list, {}});
+    const auto own = list_counted(w, "profiles", query, {may_list, {}, &members});
+    CHECK(own.body == scanned.body);
+    CHECK(own.counts() == scanned.counts());
+    CHECK(own.answer.total == 19);
+    CHECK(own.touched < 2 * members.size());
+  }
+}
+
 TEST_CASE("contract 3.6: unique names and referred objects are looked up, also after they changed") {
   world w;
   std::vector<std::string> keys;

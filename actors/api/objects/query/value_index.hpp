@@ -17,9 +17,10 @@ public:
   static constexpr std::size_t min_objects = 256;
   /// How many objects one request may index, so that it stays within its work limit. The next request continues.
   static constexpr std::size_t objects_per_request = 50'000;
+  static constexpr std::size_t default_max_bytes = msg::limit("filter-indexes");
 
   /// The least recently used indexes are dropped to stay within `max_bytes`.
-  explicit value_indexes(std::size_t max_bytes = msg::limit("filter-indexes")) : max_bytes_(max_bytes) {}
+  explicit value_indexes(std::size_t max_bytes = default_max_bytes) : max_bytes_(max_bytes) {}
 
   /// The objects of `view` that may pass the filter. Nothing if the caller must scan: the filter is no equality, the index
   /// is too large or newer than the view, or `allowance` did not suffice. It is reduced by the objects that were indexed.
