@@ -1,11 +1,8 @@
 #include "actors/api/keys/key_list.hpp"
 
+#include "actors/api/keys/key_cursor.hpp"
 #include "util/base64.hpp"
 #include "util/json_fields.hpp"
-
-#include <fmt/format.h>
-
-#include <charconv>
 
 namespace holdfast::api {
 
@@ -14,28 +11,6 @@ namespace {
 /// More than one transaction can write, so that a pushed directory is always read from one view.
 constexpr std::size_t key_page_bytes = std::size_t{8} << 20;
 constexpr std::size_t key_page_size = 2000;
-
-std::uint64_t key_state_number(const msg::object_view& view, std::string_view name) {
-  const auto stored = view.get(msg::key_state_prefix, name);
-  return stored ? msg::number_of(*stored) : 0;
-}
-
-std::string cursor_at(const msg::object_view& view, std::uint64_t revision) {
-  return fmt::format("{}-{}", revision, key_state_number(view, msg::timeline_key));
-}
-
-/// Nothing if the changes since `cursor` are not known.
-std::optional<std::uint64_t> resumable_revision(const msg::object_view& view, std::string_view cursor) {
-  if (cursor.empty())
-    return std::nullopt;
-  std::uint64_t revision = 0;
-  const auto [rest, error] = std::from_chars(cursor.begin(), cursor.end(), revision);
-  if (error != std::errc() || rest == cursor.end() || *rest != '-')
-    refuse_key(http_status::bad_request, "", "after must be the Cursor of an earlier response");
-  const bool known = cursor == cursor_at(view, revision) && revision <= view.applied_index() &&
-                     revision >= key_state_number(view, msg::compacted_key);
-  return known ? std::optional(revision) : std::nullopt;
-}
 
 std::string listed_key(const msg::object_view& view, const identity& who, const key_query& query,
                        std::string_view key, const msg::object_record& record) {
@@ -58,12 +33,19 @@ std::string listed_key(const msg::object_view& view, const identity& who, const 
 } // namespace
 
 key_page list_keys(const msg::object_view& view, const identity& who, const key_query& query) {
-  auto since = resumable_revision(view, query.after);
+  const auto position = locate_cursor(view, query.after);
+  if (position.is_ahead && query.may_lag) { // a reset would replace the client's keys by older ones
+    msg::json_object out;
+    out.text("Cursor", query.after).number("Revision", view.applied_index()).flag("Reset", false);
+    return {out.raw("Keys", "[]").raw("Deleted", "[]").take(), true, true};
+  }
+  auto since = position.since;
   const auto each_changed = [&](std::string_view table, const auto& visit) {
     view.scan_newer(table, std::max(query.prefix, query.from), {since.value_or(0)},
                     [&](std::string_view key, const msg::object_ref& record) {
                       msg::work_meter::spend(4);
-                      return key.starts_with(query.prefix) && (!may_use_key(who, "list", key) || visit(key, *record));
+                      return key.starts_with(query.prefix) &&
+                             (!may_use_key(who, "list", key) || visit(key, *record));
                     });
   };
   std::vector<std::string> deleted;
@@ -88,9 +70,7 @@ key_page list_keys(const msg::object_view& view, const identity& who, const key_
     msg::work_meter::spend(keys.back().size() / 4);
     return true;
   });
-  out.text("Cursor", cursor_at(view, view.applied_index()))
-      .number("Revision", view.applied_index())
-      .flag("Reset", !since);
+  out.text("Cursor", cursor_of(view)).number("Revision", view.applied_index()).flag("Reset", !since);
   return {out.raw("Keys", msg::json_list(keys)).raw("Deleted", json::encode(deleted)).take(),
           since && keys.empty() && deleted.empty()};
 }

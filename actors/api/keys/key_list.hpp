@@ -14,12 +14,14 @@ struct key_query {
   std::string after; ///< a cursor; empty: list everything
   std::string from;  ///< the Next of the previous page
   bool values = true;
-  bool decode = false; ///< include sealed values
+  bool decode = false;  ///< include sealed values
+  bool may_lag = false; ///< the view is not proven current
 };
 
 struct key_page {
   std::string body;
   bool unchanged = false; ///< since the cursor
+  bool lagging = false;   ///< the view is older than the cursor
 };
 
 /// Throws api_error for a malformed cursor.

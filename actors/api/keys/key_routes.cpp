@@ -23,6 +23,8 @@ namespace {
 
 using key_response = boost::asio::awaitable<net::http_response>;
 
+constexpr std::chrono::milliseconds lag_poll{250};
+
 /// A misspelt `sealed` or `ttl` must not be ignored.
 void require_known_options(const request_context& ctx, std::initializer_list<std::string_view> known) {
   for (const auto& [name, text] : ctx.head().query) {
@@ -223,7 +225,8 @@ key_response get_keys(request_context& ctx) {
     return std::string(ctx.head().query_value(name).value_or(""));
   };
   const key_query query{option("prefix"), option("after"), option("from"),
-                        option("values").empty() || ctx.query_flag("values"), ctx.query_flag("decode")};
+                        option("values").empty() || ctx.query_flag("values"), ctx.query_flag("decode"),
+                        option("consistency") == "local"};
   const auto preference = preferred_wait(ctx.head().header("prefer"));
   if (preference.unreadable)
     refuse_key(http_status::bad_request, "", "Prefer: wait must be a duration such as 30 or 5m");
@@ -242,7 +245,9 @@ key_response get_keys(request_context& ctx) {
     if (!page.unchanged || ctx.exchange->gone() || runtime::clock::now() >= deadline)
       co_return json_response(std::move(page.body));
     view.reset();
-    co_await woken->changed(seen, deadline);
+    // A log that is replayed announces no changes.
+    const auto until = page.lagging ? std::min(deadline, runtime::clock::now() + lag_poll) : deadline;
+    co_await woken->changed(seen, until);
   }
   throw api_error(unavailable("GET", "The API is restarting; try again"));
 }

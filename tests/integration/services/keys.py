@@ -13,9 +13,11 @@ import sys
 import time
 
 import _paths  # noqa: F401
+import pair_tools
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, quietly, run_tests, select_tests
 from harness import USER, Workplace, wait_for
+from recovery_tools import Operator
 from timing import DEADLINE
 from trust_tools import Clock
 from vip_rig import Journal
@@ -205,6 +207,53 @@ def old_cursors(place, _):
         return page["Reset"]
     wait_for(reset, 30, "the compaction of tombstones", step=0.5)
     keys.expect(400, "GET", "?after=yesterday")
+    revision, history = keys.page()["Cursor"].split("-", 1)
+    expect(not keys.page(f"after={revision}-0")["Reset"], "the cursor of release 0.3.0 was not resumed")
+    ahead = f"{int(revision) + 1000}-{history}"
+    expect(keys.page(f"after={ahead}")["Reset"], "a cursor ahead of the newest state was resumed")
+    page = keys.page(f"after={ahead}&consistency=local")
+    expect((page["Reset"], page["Keys"], page["Cursor"]) == (False, [], ahead), "a lagging member would set its watcher back")
+
+
+def expect_reset_after_loss(keys, cursor):
+    """The lost revisions are used again, so only the cursor's history tells that it is invalid."""
+    while wait_for(lambda: quietly(lambda: keys.put("new")), 30, "a write") <= int(cursor.split("-")[0]):
+        pass
+    page = keys.page(f"after={cursor}")
+    expect(page["Reset"] and [one["Key"] for one in page["Keys"]] == ["kept", "new"], f"the watcher keeps a lost key: {page}")
+
+
+def cursors_in_a_pair(place, _):
+    first, second = pair_tools.pair(place)
+    Keys(first).put("kept")
+    shared = Keys(first).page()["Cursor"]
+    pair_tools.by_commands(first, second)
+    pair_tools.wait_whole(second, first)
+    expect(not Keys(second).page(f"after={shared}")["Reset"], "a switchover reset a watcher")
+    first.kill()
+    Keys(second).put("lost")
+    lost = Keys(second).page()["Cursor"]
+    second.kill()
+    first.start(wait=False)
+    pair_tools.wait_role(first, "passive")
+    pair_tools.become(first, "active", force=True)
+    expect_reset_after_loss(Keys(first), lost)
+    expect(not Keys(first).page(f"after={shared}")["Reset"], "a cursor from before the lost writes was reset")
+
+
+def cursors_after_recovery(place, cli):
+    cluster = Cluster(place, extra=STEADY).form()
+    active = cluster.active()
+    survivor = next(node for node in cluster.nodes if node is not active)
+    Keys(active).put("kept")
+    cluster.wait_at_rest()
+    survivor.terminate()
+    Keys(active).put("lost")
+    lost = Keys(active).page()["Cursor"]
+    for node in cluster.alive():
+        node.kill()
+    Operator(place, cli.binary).ok(None, "ha", "recover", "--base-root", survivor.root, typed="testers\n")
+    expect_reset_after_loss(Keys(survivor.start()), lost)
 
 
 def watches(place, cli):
@@ -269,7 +318,8 @@ def lifetimes(place, cli):
 
 
 def main():
-    tests = [conditions, quota, permissions, backups, many_watchers, command_line, old_cursors, watches, lifetimes]
+    tests = [conditions, quota, permissions, backups, many_watchers, command_line, old_cursors, cursors_in_a_pair,
+             cursors_after_recovery, watches, lifetimes]
     for test in select_tests(tests, sys.argv[4:]):
         with Workplace(sys.argv[1]) as place:
             run_tests([test], place, Cli(sys.argv[2], place.path / "home"))
