@@ -5,11 +5,11 @@
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/http/client_address.hpp"
 #include "actors/api/model/model.hpp"
-#include "actors/api/text/stored_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "store/cluster_records.hpp"
+#include "store/derived/outline.hpp"
 #include "util/hex.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
@@ -88,9 +88,8 @@ bool ends_agent_tokens(const msg::change& one) {
     return false;
   if (one.what == msg::change::action::remove)
     return true;
-  const auto before = json::parse_stored(one.original);
-  const auto after = json::parse_stored(one.object);
-  return !before || !after || json::text_at(*before, "Secret") != json::text_at(*after, "Secret");
+  return !one.original || !one.object ||
+         msg::field_text(*one.original, "Secret") != msg::field_text(*one.object, "Secret");
 }
 
 /// Other secrets change every day and open nothing here (store/cluster_records.hpp). These two are also written
@@ -135,8 +134,8 @@ bool changes_rights(const msg::mutation& put, const msg::object_view& before) {
   msg::change made{msg::change::action::update, put.prefix, put.key, {}, {}, nullptr, nullptr};
   const auto& agents = installed_model().agents;
   if (put.prefix == agents.kind || put.prefix == agents.owned_kind) { // nothing else is judged by its content
-    made.object = msg::object_ref(put.json.value(), {});
     made.original = before.get(put.prefix, put.key);
+    made.object = msg::outlined_record(put.json.value(), {}, made.original.get());
   }
   rights_change out;
   note_change(out, made, true);

@@ -6,6 +6,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/digest.hpp"
 #include "store/cluster_records.hpp"
+#include "store/derived/outline.hpp"
 #include "store/param_secret.hpp"
 #include "util/json_text.hpp"
 
@@ -50,11 +51,11 @@ std::optional<user_record> read_agent(const msg::object_view& view, std::string_
   if (const auto& agents = installed_model().agents; !uuid.empty() && uuid == agents.unregistered_key)
     return user_record{agents.name_prefix + std::string(uuid), std::string(uuid), {}, nullptr};
   out.object = view.get(installed_model().agents.kind, uuid);
-  const auto doc = json::parse_stored(out.object);
-  if (!doc || !doc->IsObject())
+  const auto secret = json::parse(out.object ? msg::field_text(*out.object, "Secret") : "");
+  if (!secret || !secret->IsString())
     return std::nullopt;
   out.name = std::string(installed_model().agents.name_prefix) + std::string(uuid);
-  out.secret = json::text_at(*doc, "Secret");
+  out.secret = json::text(*secret);
   return out.secret.empty() ? std::nullopt : std::optional(std::move(out));
 }
 

@@ -76,6 +76,17 @@ void each_field(const object_record& object, const std::function<bool(const json
   }
 }
 
+std::string_view field_text(const object_record& object, std::string_view name) {
+  std::string_view found;
+  const std::function<bool(const json::raw_member&)> seek = [&](const json::raw_member& one) {
+    if (one.name == name)
+      found = one.value;
+    return found.empty();
+  };
+  each_field(object, seek);
+  return found;
+}
+
 std::optional<json::member_cursor> find_param(const object_record& object, std::string_view name) {
   if (object.offsets().empty())
     return seek_member(params_text(object), name);

@@ -21,6 +21,9 @@ inline constexpr std::size_t min_outlined_bytes = 1024;
 /// Visits the top-level fields in stored order while the visitor returns true.
 void each_field(const object_record& object, const std::function<bool(const json::raw_member&)>& visit);
 
+/// The JSON text of a top-level field; empty if there is none.
+[[nodiscard]] std::string_view field_text(const object_record& object, std::string_view name);
+
 /// The JSON text of `Params`; empty if the object has no such map.
 [[nodiscard]] std::string_view params_text(const object_record& object);
 
