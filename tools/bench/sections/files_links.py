@@ -59,7 +59,7 @@ def until_safe(bench, hosts, ours):
             sync_disk(bench.work)
         taken, ends = timed_uploads(ours, size, bench.options.rounds, peers)
     shown = f"upload of {sized(size)} until durable, {GIGABIT}"
-    bench.table.add(shown, "ms", taken, plain, ("ratio", "<=", 1.2), peer="one TLS stream to a synced file")
+    bench.table.add(shown, "ms", taken, plain, ("ratio", "<=", 1.1), peer="one TLS stream to a synced file")
     if glued:
         bench.table.add(shown, "ms", taken, glued, peer="nginx, then rsync to one other host")
     add_last_byte(bench, size, GIGABIT, ends)
