@@ -224,9 +224,9 @@ key_response get_keys(request_context& ctx) {
   const auto option = [&ctx](std::string_view name) {
     return std::string(ctx.head().query_value(name).value_or(""));
   };
-  const key_query query{option("prefix"), option("after"), option("from"),
-                        option("values").empty() || ctx.query_flag("values"), ctx.query_flag("decode"),
-                        option("consistency") == "local"};
+  const key_query query{option("prefix"),         option("after"),
+                        option("from"),           option("values").empty() || ctx.query_flag("values"),
+                        ctx.query_flag("decode"), option("consistency") == "local"};
   const auto preference = preferred_wait(ctx.head().header("prefer"));
   if (preference.unreadable)
     refuse_key(http_status::bad_request, "", "Prefer: wait must be a duration such as 30 or 5m");

@@ -30,7 +30,7 @@ struct agent_model {
   /// Objects of this kind belong to the agent named in `owner_field`, and are hidden from other agents.
   std::string_view owned_kind;
   std::string_view owner_field;
-  std::string_view foreign_label; ///< for errors
+  std::string_view foreign_label;                     ///< for errors
   std::span<const std::string_view> indexed_fields{}; ///< each has a term with its name and exact value
 
   // A token may carry grants: names that change its claims. All four functions are set, or none.

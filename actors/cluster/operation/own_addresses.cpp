@@ -171,7 +171,8 @@ awaitable<std::string> own_addresses::check_reachable(std::map<std::string, bool
 bool own_addresses::changes_subnet(const std::string& address) const {
   const auto& state = *known_.state;
   return state.consensus_enabled && !state.load_balanced && !state.observer && !known_.is_enrolling() &&
-         !state.virt_addr.empty() && address != state.virt_addr && !net::share_subnet(state.virt_addr, address);
+         !state.virt_addr.empty() && address != state.virt_addr &&
+         !net::share_subnet(state.virt_addr, address);
 }
 
 awaitable<host_facts> own_addresses::host() {

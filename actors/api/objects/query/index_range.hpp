@@ -11,7 +11,7 @@ namespace holdfast::api {
 /// The rows of an index that begin with `start`, each of which stands for one object.
 struct index_range {
   std::string_view prefix;
-  std::string start; ///< ends with a separator
+  std::string start;         ///< ends with a separator
   replay::object_map rows{}; ///< of an index outside the store, for which `prefix` is empty
 
   /// The position of the first row in its prefix, and the number of rows. O(log² n).

@@ -36,7 +36,8 @@ object_ref outlined_record(std::string_view text, revision rev, const object_rec
     return {text, rev};
   const auto position = [&] { return static_cast<std::uint32_t>(text.size() - cursor->rest().size()); };
   const auto start = position();
-  if (previous != nullptr && !previous->offsets().empty() && cursor->rest().starts_with(params_text(*previous))) {
+  if (previous != nullptr && !previous->offsets().empty() &&
+      cursor->rest().starts_with(params_text(*previous))) {
     const auto old = previous->offsets();
     std::vector<std::uint32_t> offsets{start, old[1]};
     for (const auto at : old.subspan(outline_header_size))

@@ -16,7 +16,8 @@ inline constexpr std::size_t min_outlined_bytes = 1024;
 
 /// A record with the offsets of its params. O(size); the functions below take as long for any other record.
 /// Params that equal those of `previous` are only compared, which is much faster than reading them.
-[[nodiscard]] object_ref outlined_record(std::string_view text, revision rev, const object_record* previous = nullptr);
+[[nodiscard]] object_ref outlined_record(std::string_view text, revision rev,
+                                         const object_record* previous = nullptr);
 
 /// Visits the top-level fields in stored order while the visitor returns true.
 void each_field(const object_record& object, const std::function<bool(const json::raw_member&)>& visit);
