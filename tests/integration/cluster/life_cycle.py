@@ -26,6 +26,11 @@ BALANCER = "127.255.0.200"
 INIT = f"ha init --load-balancer {BALANCER} --force"  # --force saves the search for a former cluster
 
 
+def without_journal(output):
+    """The journal at the end of `status` also names findings that have ended."""
+    return output.partition("-- Journal --")[0]
+
+
 class Site:
     """Hosts on which root runs the CLI, and a cluster of one that some of them join."""
 
@@ -65,7 +70,7 @@ class Site:
         wait_for(lambda: self.shows(node, state), 20, f"{node.root.name} to be {state}", step=0.3)
         if column in ("removed", "member alone"):
             rule = "node-removed" if state == "removed" else "no-quorum"
-            wait_for(lambda: rule in self.run(node, "status")[1], 20, f"status to report {rule}", step=0.3)
+            wait_for(lambda: rule in without_journal(self.run(node, "status")[1]), 20, f"status to report {rule}", step=0.3)
         before = identity(node)
         words = {"ID": own_id(node), "IP": node.address, "URL": url_of(node), "ROOT": node.root, "TOKEN": self.token,
                  "ADDRESS": f"{node.address}:{node.consensus_port}", "LOGIN": f"{USER} {PASSWORD}", "BALANCER": BALANCER}
@@ -75,6 +80,7 @@ class Site:
             if wanted is WAY_OUT:
                 return None
             code, said = self.run(node, command.format(**words))
+            said = without_journal(said)
             forbidden = state == "removed" and re.search(NEVER_WHEN_REMOVED, said)
             return None if re.match(wanted, f"{code} {said}", re.S) and not forbidden else f"{command}: {code} {said[:900]}"
 
