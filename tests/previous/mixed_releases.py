@@ -173,6 +173,7 @@ def large_objects(place, old, holdfast):
     cluster = mixed.cluster
     older, newer = cluster.nodes
     older.daemon = old
+    cluster.add_node()
     form_for_switchovers(cluster)
     mixed.give_role(newer)
     create_fleet(newer, len(MACHINES))
