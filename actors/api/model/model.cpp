@@ -12,7 +12,9 @@ const data_model* the_model = nullptr;
 
 void install_model(const data_model& model) {
   the_model = &model;
-  replay::install_indexers(model.indexers);
+  auto indexers = model.indexers;
+  indexers.push_back({model.agents.kind, model.agents.terms});
+  replay::install_indexers(std::move(indexers));
 }
 
 const data_model& installed_model() {

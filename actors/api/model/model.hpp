@@ -30,7 +30,9 @@ struct agent_model {
   /// Objects of this kind belong to the agent named in `owner_field`, and are hidden from other agents.
   std::string_view owned_kind;
   std::string_view owner_field;
-  std::string_view foreign_label;                     ///< for errors
+  std::string_view foreign_label; ///< for errors
+  /// The terms by which the store indexes an agent (objects/query/index_range.hpp).
+  std::vector<std::string> (*terms)(const msg::object_record& agent) = nullptr;
   std::span<const std::string_view> indexed_fields{}; ///< each has a term with its name and exact value
 
   // A token may carry grants: names that change its claims. All four functions are set, or none.
@@ -63,7 +65,6 @@ struct data_model {
   const std::vector<kind>& kinds; ///< sorted by name
   agent_model agents;
   param_model params;
-  std::vector<replay::term_indexer> indexers; ///< see objects/query/index_range.hpp
   std::string_view claim_kind;  ///< its objects grant ExtraClaims, as those of agents.owned_kind may
   std::string_view pack_scope;  ///< the route and permission scope of content packs
   std::string_view pack_prefix; ///< where the store keeps them
@@ -80,6 +81,7 @@ struct data_model {
   void (*add_system_routes)(router& routes, system_services& with);
   /// Starts background work when this node becomes active.
   void (*activate)(const std::shared_ptr<active_term>& term);
+  std::vector<replay::term_indexer> indexers{}; ///< of other kinds than the agents
 };
 
 /// Before any thread uses the API. `model` lives as long as the process.

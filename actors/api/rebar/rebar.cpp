@@ -66,10 +66,9 @@ const data_model& rebar_model() {
   static const data_model model{
       .kinds = rebar_kinds(),
       .agents = {"machines", "machines/", machine_claims, "jobs", "Machine", "jobs of another machine",
-                 indexed_machine_fields, granted_machine_claims, default_machine_grants,
+                 machine_terms, indexed_machine_fields, granted_machine_claims, default_machine_grants,
                  changed_machine_grant, inherited_job_claims, unknown_machine},
       .params = {is_defined_param, check_written_params, param_decryptor, "params"},
-      .indexers = {{"machines", machine_terms}, {"reservations", reservation_terms}},
       .claim_kind = "tasks",
       .pack_scope = "contents",
       .pack_prefix = "_contents",
@@ -83,6 +82,7 @@ const data_model& rebar_model() {
       .add_routes = add_rebar_routes,
       .add_system_routes = add_pref_routes,
       .activate = start_maintenance,
+      .indexers = {{"reservations", reservation_terms}},
   };
   return model;
 }

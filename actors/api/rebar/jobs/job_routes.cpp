@@ -194,7 +194,7 @@ awaitable<http_response> purge(request_context& ctx) {
     return ctx.may("jobs", "delete", key) && !ctx.who->hidden("jobs", key);
   };
   planner plan = [&](const msg::view_ptr& view) {
-    return plan_job_purge(view, due_jobs(*view, ctx.shared->now(), may_delete)).plan;
+    return plan_job_purge(view, ctx.shared->now(), may_delete).plan;
   };
   auto answer = co_await run_write(ctx, std::move(plan));
   co_return answer;

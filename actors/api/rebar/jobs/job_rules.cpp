@@ -463,4 +463,9 @@ job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> job
   return out;
 }
 
+job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
+                         const std::function<bool(std::string_view key)>& may_delete) {
+  return plan_job_purge(view, due_jobs(*view, now, may_delete));
+}
+
 } // namespace holdfast::api

@@ -81,5 +81,8 @@ struct due_job {
 /// Removes up to most_purged of these jobs, and no more than one write holds. A job that has changed since it was
 /// found stays, and does not count as remaining.
 [[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs);
+/// The same for all due_jobs().
+[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
+                                       const std::function<bool(std::string_view key)>& may_delete);
 
 } // namespace holdfast::api

@@ -14,10 +14,14 @@ void install_indexers(std::vector<term_indexer> indexers) {
   installed_indexers = std::move(indexers);
 }
 
+void install_indexer(term_indexer indexer) {
+  install_indexers({indexer});
+}
+
 void update_terms(store_state& state, std::string_view prefix, std::string_view key,
                   const msg::object_record* before, const msg::object_record* after) {
   const auto indexer = std::ranges::find(installed_indexers, prefix, &term_indexer::prefix);
-  if (indexer == installed_indexers.end())
+  if (indexer == installed_indexers.end() || indexer->terms == nullptr)
     return;
   const auto old_terms = before ? indexer->terms(*before) : std::vector<std::string>();
   const auto new_terms = after ? indexer->terms(*after) : std::vector<std::string>();

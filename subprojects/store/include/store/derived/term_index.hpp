@@ -21,6 +21,8 @@ struct term_indexer {
 /// Applies to every store of the process. Call it before the first one exists; without it, nothing is indexed.
 /// Each prefix has at most one indexer, and no two of them return the same term.
 void install_indexers(std::vector<term_indexer> indexers);
+/// The same for a single prefix.
+void install_indexer(term_indexer indexer);
 
 /// `before` is null for a new object, and `after` for a deleted one.
 void update_terms(store_state& state, std::string_view prefix, std::string_view key,
