@@ -20,20 +20,20 @@ def serve_etcd(node):
 def gateway(node, method, **fields):
     connection = http.client.HTTPConnection(node.address, PORT, timeout=DEADLINE)
     try:
-        connection.request("POST", f"/v3/kv/{method}", json.dumps({"key": KEY, **fields}))
+        connection.request("POST", f"/v3/{method}", json.dumps(fields))
         return json.loads(connection.getresponse().read())
     finally:
         connection.close()
 
 
 def expect_etcd_gated(node):
-    for method in ("put", "range"):
-        response = wait_for(lambda m=method: quietly(lambda: gateway(node, m)), 30, "the etcd port")
+    for method in ("kv/put", "kv/range"):
+        response = wait_for(lambda m=method: quietly(lambda: gateway(node, m, key=KEY)), 30, "the etcd port")
         expect(response.get("code") == FAILED_PRECONDITION and "ha upgrade --finish" in response["message"], f"{method}: {response}")
     status, _, body = node.client().request("POST", "/api/v3/etcd/import", {"id": "1", "step": "BEGIN"})
     expect(status >= 400, f"an import began: {body!r}")
 
 
 def expect_etcd_works(node):
-    wait_for(lambda: quietly(lambda: gateway(node, "put", value=KEY)["header"]), 30, "an etcd write")
-    expect(gateway(node, "range")["kvs"][0]["value"] == KEY, "the etcd key has another value")
+    wait_for(lambda: quietly(lambda: gateway(node, "kv/put", key=KEY, value=KEY)["header"]), 30, "an etcd write")
+    expect(gateway(node, "kv/range", key=KEY)["kvs"][0]["value"] == KEY, "the etcd key has another value")

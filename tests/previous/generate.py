@@ -18,13 +18,16 @@ import _paths  # noqa: E402, F401
 from catch_up import generation
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, wait_member
+from etcd_gate import serve_etcd
 from harness import USER, wait_for
 from pair_tools import start_pair, wait_equal_logs
 from steady import STEADY_ACTIVE
+from stored_etcd import read_etcd, write_etcd
 from stored_set import CONSENSUS_PORT, NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 
 BINARY = {"Content-Type": "application/octet-stream"}
 TEXT = 'Grüße, 世界 "quoted"\n'
+LARGE = "unchanged part of a large object " * 100
 
 
 def objects(name, number, release):
@@ -92,6 +95,9 @@ def populate(place, client, name, number):
 def start(place):
     timing = () if place.release == "0.1.0" else STEADY_ACTIVE  # 0.1.0 has no such options
     place.add_nodes({"standalone": 1, "pair": 2, "cluster": 3, "backup": 3, "addresses": 1}[place.mode], "--log-limit", "256KiB", *timing)
+    if place.release >= "0.4.0":
+        for node in place.nodes:
+            serve_etcd(node)
     if place.mode == "standalone":
         place.nodes[0].start()
     elif place.mode == "pair":
@@ -108,6 +114,15 @@ def start(place):
             wait_member(cluster, node)
 
 
+def write_delta(place, client):
+    """Changes a large object of the snapshot, which a cluster logs as a delta."""
+    client.call("PATCH", "profiles/large", [{"op": "add", "path": "/Params/changed", "value": TEXT}])
+    if place.mode in ("cluster", "backup"):
+        node = place.nodes[0]
+        log = (node.root / "wal" / f"log.{generation(node)}").read_bytes()
+        expect(LARGE.encode() not in log, "the large object was logged whole")
+
+
 def write_history(place, client):
     """Half of the data ends in a snapshot. The log after it has the other half, and changes and deletes some of the first."""
     paths, deleted = populate(place, client, "snapshot", 1), ["profiles/deleted"]
@@ -120,6 +135,10 @@ def write_history(place, client):
         deleted.append("kv/deleted")
         if place.mode == "backup":
             place.cli("backup", "key", place.path / "recovery.key")
+    revisions = []
+    if place.release >= "0.4.0":
+        client.call("POST", "profiles", {"Name": "large", "Params": {"text": LARGE}})
+        revisions = ["0", write_etcd(place.nodes[0], "snapshot")]
     if place.mode == "backup":
         place.cli("backup", "run", place.path / "backup", "--once")
     wanted = generation(place.nodes[0]) + 1
@@ -131,18 +150,21 @@ def write_history(place, client):
     wait_for(compacted, 60, "a snapshot", step=0.5)  # slowly, so that the finished job's log becomes a file first
     paths += populate(place, client, "tail", 2)
     client.call("PATCH", "tasks/snapshot", [{"op": "replace", "path": "/Description", "value": "changed after the snapshot"}])
+    if place.release >= "0.4.0":
+        write_delta(place, client)
+        revisions.append(write_etcd(place.nodes[0], "tail"))
     for path in deleted:
         client.call("DELETE", path)
     for node in place.nodes[1:]:
         wait_equal_logs(place.nodes[0], node)
     expect(generation(place.nodes[0]) == wanted, "the tail of the log was compacted")
-    return paths, deleted
+    return paths, deleted, revisions
 
 
 def generate(place):
     start(place)
     client = place.nodes[0].client()
-    paths, deleted = write_history(place, client)
+    paths, deleted, revisions = write_history(place, client)
     if place.mode == "cluster" and place.release != "0.1.0":
         place.cli("files", "wait", "--all")
     expected = {
@@ -151,6 +173,8 @@ def generate(place):
         "logins": ["Basic " + base64.b64encode(f"{name}:password-{name}".encode()).decode() for name in ("snapshot", "tail")],
         "responses": {path: read(client, path) for path in paths + deleted},
     }
+    if revisions:
+        expected["etcd"] = read_etcd(place.nodes[0], revisions)
     missing = [path for path, response in expected["responses"].items() if "status" in response]
     expect(missing == deleted, f"not readable: {missing}")
     folders = [node.root.name for node in place.nodes]

@@ -20,6 +20,7 @@ from cluster_tools import expect, own_id, peer_ids, quietly
 from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
 from harness import USER, skip_part, wait_for
 from pair_tools import become, has, wait_whole
+from stored_etcd import read_etcd
 from stored_set import NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 from timing import DEADLINE
 
@@ -42,6 +43,8 @@ def differences(old, new, where):
 def compare(node, expected):
     client = node.client()
     found = [line for path, old in expected["responses"].items() for line in differences(old, read(client, path), path)]
+    if "etcd" in expected:
+        found += differences(expected["etcd"], read_etcd(node, expected["etcd"]["keys"]), "etcd")
     expect(not found, f"{node.address} differs:\n" + "\n".join(found))
     if expected["token"]:
         holder = node.client(authorization=f"Bearer {expected['token']}")
@@ -80,6 +83,12 @@ def start(place):
         wait_whole(*place.nodes)
 
 
+def drop_past_revisions(expected):
+    """A restore and a pair's unplanned failover compact the etcd keyspace."""
+    if "etcd" in expected:
+        expected["etcd"]["keys"] = {"0": expected["etcd"]["keys"]["0"]}
+
+
 def restore(place, expected):
     place.add_nodes(1)
     serve_etcd(place.nodes[0])
@@ -93,6 +102,7 @@ def restore(place, expected):
         node.client().call("PUT", "system/param-secret", json.dumps(expected["param-secret"]))
     expect(own_id(node) not in expected["ids"], "the restored node has the identity of a member")
     expected["token"] = None  # a restored node has new secrets
+    drop_past_revisions(expected)
     for path, response in expected["responses"].items():  # and no keys with a lifetime
         if path.endswith("/expiring"):
             expected["responses"][path] = {"status": 404}
@@ -131,6 +141,7 @@ def check(place, token_valid):
         check_password(node, expected["logins"][0])
     if place.mode == "cluster":
         expect(all(peer_ids(node) == sorted(expected["ids"]) for node in place.nodes), "the membership changed")
+    if place.mode == "cluster" and "etcd" not in expected:
         expect_etcd_gated(place.nodes[-1])
         client = place.nodes[0].client()
         wait_for(lambda: quietly(lambda: client.call("POST", "system/consensus/finishUpgrade", {})), 30, "the new log format", step=0.2)
@@ -147,6 +158,7 @@ def check(place, token_valid):
         wait_whole(active, standby)
         active.kill()
         become(standby, "active")
+        drop_past_revisions(expected)
         write_and_compare([standby], expected)
     # A member that cannot read its own log sets it aside and copies another member's, which would hide the failure.
     set_aside = [path for pattern in ("**/*.damaged-*", "*/diverged/*", "*/tftpboot/.holdfast/bad/*") for path in place.path.glob(pattern)]

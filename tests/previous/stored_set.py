@@ -34,6 +34,10 @@ NETWORKS = {
     "0.3.0-pair": "127.250.9",
     "0.3.0-backup": "127.250.10",
     "0.3.0-addresses": "10.250.11",  # one member with virtual IPs, in a network namespace of its own
+    "0.4.0-standalone": "127.250.12",
+    "0.4.0-cluster": "127.250.13",
+    "0.4.0-pair": "127.250.14",
+    "0.4.0-backup": "127.250.15",
 }
 VIRTUAL_IPS = ("10.250.11.200/24", "10.250.12.200/24")
 API_PORT, CONSENSUS_PORT = 9742, 9743
