@@ -24,13 +24,19 @@ def runs(sanitized, plain):
 
     def script(name, *arguments):
         return [sys.executable, next(TESTS.glob(f"**/{name}.py")), daemon, *arguments]
+
+    def scenario(name):
+        return [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / f"chaos/{name}.chaos"]
     scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
                "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
-               "isolation": [cli], "every_actor": ["active", "passive"]}
+               "isolation": [cli], "every_actor": ["active", "passive"],
+               "deltas": [cli], "rendering": [cli], "boot_members": [], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
+               "keys": [cli, plain / "tools/chaos/clock_shift.so", "many_watchers", "watches"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
-            "swarm": [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / "chaos/swarm-of-three.chaos"]}
+            "etcd_members": script("etcd/members", cli, "test_every_member", "test_watch_spans_a_snapshot", "test_actor_faults_and_stop"),
+            "etcd_faults": scenario("etcd-under-faults"), "swarm": scenario("swarm-of-three")}
 
 
 def reports_of(name, command, **variables):

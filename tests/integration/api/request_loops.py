@@ -110,6 +110,21 @@ def one_token(node):
         assert sorted(statuses) == [200, 422, 422, 422], statuses
 
 
+def filters(node):
+    """Clients that bring one param's index up to date at the same time each find their own last write, and not the one before."""
+    admin = node.client()
+    for number in range(300):  # a kind with fewer objects is scanned
+        admin.call("POST", "profiles", {"Name": f"racked{number}", "Params": {"rack": "none"}})
+
+    def move(number):
+        client, name = node.client(), f"racked{number}"
+        for count in range(40):
+            client.call("PUT", f"profiles/{name}", {"Params": {"rack": f"r{number}-{count}"}})
+            found = [[row["Name"] for row in client.call("GET", f"profiles?rack=r{number}-{each}")] for each in (count - 1, count)]
+            assert found == [[], [name]], found
+    side_by_side(move, 4)
+
+
 def rights(node):
     """A right that was taken away, by a write on whichever loop, is gone for the next request on all of them."""
     admins = [node.client() for _ in range(3)]
@@ -245,7 +260,7 @@ def allocations(place, library):
 def main():
     with Workplace(sys.argv[1]) as place:
         node = place.node(extra=LOOPS).start()
-        for part in (spread, one_object, one_token, rights, pipelined, reads_alone):
+        for part in (spread, one_object, one_token, filters, rights, pipelined, reads_alone):
             part(node)
         assert node.terminate() == 0
     for part in (role_moves, hung_loop):
