@@ -12,7 +12,7 @@ constexpr double about_as_fast = 0.9;
 
 void upload_chain::look(instant now, std::uint64_t majority_has,
                         const std::vector<std::string>& furthest_first) {
-  if (since_ != instant{} && now - since_ < trial)
+  if (since_ != instant{} && now - since_ < (order_.empty() ? baseline : trial))
     return;
   const auto passed = std::chrono::duration<double>(now - since_).count();
   const double rate =

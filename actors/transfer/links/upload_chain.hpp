@@ -1,6 +1,6 @@
 // From whom each member copies an upload while it arrives. Pure.
 //
-// At first all copy from the member that receives it, and its own link carries every byte once for each of them. After 2 s
+// At first all copy from the member that receives it, and its own link carries every byte once for each of them. After 1 s
 // they are chained: the one that is furthest copies from the receiver, the next from that one, and so on. Where the receiver's
 // link was the limit, the majority has everything in a fraction of the time. But a slow copy holds up those behind it. So the
 // chain is kept only while the majority gets on about as fast as it did without.
@@ -19,6 +19,8 @@ namespace holdfast::transfer {
 class upload_chain {
 public:
   using instant = std::chrono::steady_clock::time_point;
+  /// How long the rate without a chain is measured. It is short because the upload runs at half speed or less meanwhile.
+  static constexpr std::chrono::seconds baseline{1};
   static constexpr std::chrono::seconds trial{2};
   static constexpr std::chrono::seconds rest{10}; ///< after a chain that was slower
 

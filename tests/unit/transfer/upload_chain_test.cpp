@@ -26,16 +26,17 @@ msg::files_setup four_members() {
 
 } // namespace
 
-TEST_CASE("PRE-06 after two seconds each member copies from the one before it, and goes on while that is no "
+TEST_CASE("PRE-06 after a second each member copies from the one before it, and goes on while that is no "
           "slower") {
   const auto setup = four_members();
   const std::vector<std::string> order{"c", "b", "d"};
   const upload_chain::instant start{1h};
   upload_chain chain;
   chain.look(start, 0, order);
-  chain.look(start + 1s, 5 * copied_mib, order);
+  chain.look(start + 500ms, 2 * copied_mib, order);
   CHECK(chain.source_of("b", setup).empty());
-  chain.look(start + 2s, 10 * copied_mib, order);
+  chain.look(start + 1s, 5 * copied_mib, order);
+  chain.look(start + 2s, 6 * copied_mib, order); // too early to judge: the copies have just reconnected
   CHECK(chain.source_of("c", setup).empty());
   CHECK(chain.source_of("b", setup) == "c");
   CHECK(chain.source_of("d", setup) == "b");
