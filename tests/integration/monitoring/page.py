@@ -325,6 +325,23 @@ def reads_without_a_quorum(cluster, browser):
     browser.sees("3 of 3 up")
 
 
+def an_accepted_switchover_is_not_done(_, browser):
+    """The virtual IP responds before the role moves. Here the page gets that response, and the role stays."""
+    browser.go("overview", "Recent events")
+    browser.run("""const real = fetch;
+        window.fetch = async (url, options) => {
+          if (!url.includes('/transfer/')) return real(url, options);
+          window.fetch = real;
+          const text = async () => { setTimeout(() => requestAnimationFrame(() => window.handled = true)); return '"id"'; };
+          return {ok: true, headers: new Headers({'X-Holdfast-Pending': 'switchover'}), text};
+        };""")
+    browser.use("Switch over")
+    browser.use("Reason", "never moves")
+    wait_for(lambda: browser.run("return window.handled"), 20, "the page to handle the response")
+    expect("In progress" in browser.text("dialog"), browser.text("dialog"))
+    close_task(browser)
+
+
 def tasks_say_what_will_happen_and_do_it(cluster, browser):
     first = cluster.active()
     passive = next(node for node in cluster.nodes if node is not first)
@@ -572,7 +589,7 @@ def main():
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
                        edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
-                       shows_the_etcd_keyspace_where_it_is_used,
+                       shows_the_etcd_keyspace_where_it_is_used, an_accepted_switchover_is_not_done,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,
                        shows_the_progress_of_machines, follows_a_log_through_a_failover, shows_machines_as_far_as_permitted,
                        goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, reads_without_a_quorum,

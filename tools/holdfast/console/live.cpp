@@ -189,6 +189,8 @@ private:
       state_.asks = asking::consent;
     } else if (http_status::is_error(answer.status)) {
       throw failure{error_text(answer)};
+    } else if (!answer.header("x-holdfast-pending").empty()) {
+      state_.notice = "The switchover was accepted. The journal shows its outcome.";
     } else {
       const auto said = or_empty(line::parse(printable(answer.body))).text("Text");
       state_.notice = said.empty() ? "Done." : said;

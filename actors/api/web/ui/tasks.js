@@ -8,8 +8,10 @@
 //   run(values, query)  sends it; `query` holds the reason
 //   command(result) a command to show, made from what run() returned
 //   done(values)    true once the stream shows the result, for its answer may be lost when the address moves
-import {call, logIn, segment, session} from './api.js';
+import {Refusal, call, logIn, request, segment, session} from './api.js';
 import {activeMember, answers, lagOf, memberOf, model, spare, votes} from './model.js';
+
+const SWITCHOVER_MS = 20000;
 
 function successors() {
   const ill = one => Number(!!one.node.Illness || !!one.node.Draining);
@@ -30,7 +32,13 @@ export const handOver = member => ({
     return [nobodyFollows(member), next?.node.Illness && `${next.name} is unhealthy (${next.node.Illness}) and may give up the role.`,
       next?.node.Draining && `${next.name} is being drained.`];
   },
-  run: ({to}, query) => call('POST', `system/consensus/transfer/${segment(to)}`, {query}),
+  async run({to}, query) {
+    const {headers} = await request('POST', `system/consensus/transfer/${segment(to)}`, {query});
+    if (!headers.has('X-Holdfast-Pending')) return;
+    // The virtual IP responds before the role moves, so only `done` can report success.
+    await new Promise(resolve => setTimeout(resolve, SWITCHOVER_MS));
+    throw new Refusal(0, `The switchover was accepted, but ${memberOf(to)?.name ?? 'the successor'} has not become active.`);
+  },
   done: ({to}) => activeMember()?.id === to,
 });
 
