@@ -367,7 +367,7 @@ if __name__ == "__main__":
     need_program("openssl")
     DAEMON, HOLDFAST, CLOCK_SHIFT = map(os.path.abspath, sys.argv[1:4])
     try:
-        LAST_RELEASE = os.environ.get("HOLDFAST_LAST_RELEASE") or (SOAK and last_release(DAEMON))
+        LAST_RELEASE = os.environ.get("HOLDFAST_LAST_RELEASE") or (SOAK and last_release(DAEMON, "0.3.0"))
     except SystemExit:  # it has said why this part is skipped
         LAST_RELEASE = None
     chosen = sys.argv[4:]
