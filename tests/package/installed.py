@@ -223,7 +223,7 @@ def one_file_serves_all(site):
     behind.run("systemctl stop holdfastd")
     admin = Client(holder.address, 8092, timeout=30)
     for number in range(600):
-        admin.call("PUT", "profiles/global", {"Name": "global", "Description": f"{number} " + "x" * 4000})
+        admin.call("PUT", "profiles/global", {"Name": "global", "Description": "ab"[number % 2] * 4000})  # no delta is smaller
     behind.run("systemctl start holdfastd")
     site.holder()
     behind.run("journalctl -u holdfastd -o cat | grep snapshot")

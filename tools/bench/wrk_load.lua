@@ -69,10 +69,10 @@ function init(args)
     gets[i] = system.get("bench-" .. i, auth)
   end
   if mode == "get" then return end
-  -- Every key has many values, so that a write nearly always changes what stands there.
+  -- Every key has many values, so that a write nearly always changes what stands there, throughout: no delta is smaller.
   for i = 1, keys * variants do
     puts[i] = system.put("bench-" .. ((i - 1) % keys + 1),
-      string.rep("x", size - 8) .. string.format("%08d", i), auth)
+      string.rep(string.format("%08d", i), math.ceil(size / 8)):sub(1, size), auth)
   end
 end
 

@@ -4,7 +4,9 @@
     costly.py DAEMON
 """
 import base64
+import itertools
 import json
+import string
 import sys
 import threading
 import time
@@ -15,6 +17,7 @@ from harness import Workplace
 from timing import figure, sized
 
 ATTACKERS = sized(1, 2)
+LETTERS = itertools.cycle(string.ascii_lowercase)  # a repeated value would be logged as a small delta
 LONGEST = 3.0  # seconds for an honest request; without workers of their own the costly ones took minutes
 
 
@@ -45,7 +48,7 @@ def costly():
     yield "GET", f"profiles?Description={pattern}", None
     yield "POST", "contents", {"meta": {"Name": "chain"}, "sections": {"profiles": chain}}
     yield "POST", "profiles", {"Name": "wide", "Profiles": list(chain)}
-    yield "PUT", "profiles/largest", {"Name": "largest", "Description": "a" * 7_500_000}
+    yield "PUT", "profiles/largest", {"Name": "largest", "Description": next(LETTERS) * 7_500_000}
 
 
 def attack(node, answers):

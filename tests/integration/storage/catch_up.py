@@ -36,9 +36,10 @@ class Load:
 
     def write(self, node=None):
         self.number += 1
+        filler = "abc"[self.number % 3] * self.size  # differs from the object's last value, or only a small delta would be logged
         client = (node or self.cluster.active()).client()
         client.call("PATCH", f"profiles/busy-{self.size}-{self.number % 4}", [
-            {"op": "replace", "path": "/Description", "value": f"{self.number}-" + "y" * self.size}])
+            {"op": "replace", "path": "/Description", "value": f"{self.number}-" + filler}])
 
     def until_cut(self, times=1, nodes=None):
         node = self.cluster.active()

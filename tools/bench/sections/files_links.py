@@ -120,7 +120,7 @@ def large_entries(bench):
         for number in range(bench.options.rounds):
             with contextlib.closing(ours.writer(ours.leader(), 30)) as put:
                 began = time.monotonic()
-                failed += not put("bench-1", str(number).ljust(size, "x"))
+                failed += not put("bench-1", "ab"[number % 2] * size)  # no delta is smaller
                 taken.append(since(began))
         ours.cluster.wait_at_rest(60)
         elections, carried = terms(ours) - before, hosts.carried(follower.host) - carried
