@@ -44,10 +44,11 @@ def last_good(site):
     """The third member never sees the good version among the keys."""
     first, second, late = site.servers
     app = {"where": "active", "ttl": "10s", "config": "app/", "user": "nobody", "start_timeout": "1h", "run": ["/bin/sh", "-c", APP]}
+    expect_exit(first.push("app/", {"v": "old"}, ""), 0)  # a service without a configuration would move the role
     for server in (first, second):
         server.define("app", **app)
     wait_listed(first, 2)
-    expect_exit(first.push("app/", {"v": "old"}), 0)
+    wait_running(first, "app", "old")
     expect_exit(first.push("app/", {"v": "good", "key": "hunter2"}, "--wait --timeout 2m --seal key"), 0)
     for version in ("typo1", "typo2"):
         expect_exit(first.push("app/", {"v": version}), 1, "rolled back", "status 1")
@@ -73,6 +74,8 @@ def last_good(site):
 def order(site):
     """`app` comes after `db`. `eager` does not, and exits until `db` is ready. The test decides when that is."""
     events = site.folder / "events"
+    first, second, _ = site.servers
+    expect_exit(first.push("eager/", {"v": "old"}, ""), 0)  # a service without a configuration would move the role
     for server in site.servers:
         ready = server.system / "ready"
         server.define("db", where="active", ttl="20s", start_timeout="1h", stop_timeout="1m", check=["/usr/bin/test", "-e", ready],
@@ -82,11 +85,10 @@ def order(site):
                                             f"echo app-{server.k}-starts >>{events}; sleep 1000 & wait"])
         server.define("eager", where="active", ttl="20s", start_timeout="1h", config="eager/", user="nobody",
                       run=["/bin/sh", "-c", f"test -e {ready} || exit 1; {APP}"])
-    first, second, _ = site.servers
     (first.system / "ready").touch()
     wait_listed(first, 9)
-    for version in ("old", "new"):
-        expect_exit(first.push("eager/", {"v": version}), 0)
+    wait_running(first, "eager", "old")
+    expect_exit(first.push("eager/", {"v": "new"}), 0)
     wait_for(lambda: lines_of(events) == ["app-1-starts"], 10, "the first start")
     transfer(first, second.name)
     wait_for(lambda: second.service("eager")["Restarts"] >= 5, 20, "five exits")
