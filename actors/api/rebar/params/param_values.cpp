@@ -37,9 +37,11 @@ struct member_index {
 
   /// Null if `object` has no such member. Members must only be appended between calls.
   member_index* find(const value& object, std::string_view name) {
-    msg::work_meter::spend(16 * (1 + object.MemberCount() - members.size()));
-    for (auto at = static_cast<rapidjson::SizeType>(members.size()); at < object.MemberCount(); ++at)
+    msg::work_meter::spend(16);
+    for (auto at = static_cast<rapidjson::SizeType>(members.size()); at < object.MemberCount(); ++at) {
+      msg::work_meter::spend(16);
       members[std::string(json::text(object.MemberBegin()[at].name))].position = at;
+    }
     const auto found = members.find(name);
     return found == members.end() ? nullptr : &found->second;
   }
