@@ -311,7 +311,8 @@ gt::value path_for(const record& env, std::string_view protocol, std::string_vie
 
 gt::value join_initrds(const record& env, std::string_view protocol, std::string_view arch) {
   std::string out;
-  for (const auto initrd : initrds_for(env, arch).as_list())
+  const auto initrds = initrds_for(env, arch);
+  for (const auto initrd : initrds.as_list())
     out.append(out.empty() ? "" : " ").append(path_for(env, protocol, initrd.as_string(), arch).as_string());
   return env.scope.text(out);
 }

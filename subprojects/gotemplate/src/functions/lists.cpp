@@ -94,7 +94,8 @@ value sort_alpha(context& ctx, arguments a) {
   if (subject.kind() == type::string_list && subject.as_list().empty())
     return subject;
   list_builder sorted(ctx);
-  for (const value item : coerce_to_strings(ctx, subject.is_list() ? subject : ctx.to_string(a[0])).as_list())
+  const value items = coerce_to_strings(ctx, subject.is_list() ? subject : ctx.to_string(a[0]));
+  for (const value item : items.as_list())
     sorted.push(item);
   std::ranges::sort(sorted.items(), [&](value left, value right) {
     ctx.charge(1 + std::min(left.as_string().size(), right.as_string().size()) / 64);

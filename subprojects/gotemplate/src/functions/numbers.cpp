@@ -118,7 +118,8 @@ value sequence_text(context& ctx, arguments a) {
   const std::int64_t direction = last < start ? -1 : 1;
   const std::int64_t step = a.size() == 3 ? a[1].as_int() : direction;
   text_builder out(ctx);
-  for (const value number : integer_range(ctx, start, wrapping_add(last, direction), step).as_list()) {
+  const value numbers = integer_range(ctx, start, wrapping_add(last, direction), step);
+  for (const value number : numbers.as_list()) {
     out.append(out.view().empty() ? "" : " ");
     out.append(std::to_string(number.as_int()));
   }

@@ -230,7 +230,8 @@ value split_to_dict(context& ctx, value separator, std::int64_t limit, value tex
 value join_list(context& ctx, arguments a) {
   text_builder out(ctx);
   std::string_view separator;
-  for (const value item : coerce_to_strings(ctx, a[1]).as_list()) {
+  const value items = coerce_to_strings(ctx, a[1]);
+  for (const value item : items.as_list()) {
     out.append(std::exchange(separator, a[0].as_string()));
     out.append(item.as_string());
   }
