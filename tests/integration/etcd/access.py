@@ -44,7 +44,8 @@ def openssl(folder, *words):
 
 def certificate(folder, name, subject, authority=None, *extensions):
     """Returns the arguments of Grpc.of() that present it."""
-    signer = ["-CA", f"{authority}.crt", "-CAkey", f"{authority}.key", "-addext", "basicConstraints=CA:FALSE"] if authority else []
+    signer = ["-CA", f"{authority}.crt", "-CAkey", f"{authority}.key"] if authority else []
+    extensions += (f"basicConstraints=CA:{'FALSE' if authority else 'TRUE'}",)
     openssl(folder, "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
             "-keyout", f"{name}.key", "-out", f"{name}.crt", *signer, *(word for one in extensions for word in ("-addext", one)))
     return {"user": None, "key": (folder / f"{name}.key").read_bytes(), "certificate": (folder / f"{name}.crt").read_bytes()}

@@ -123,6 +123,9 @@ class Server:
     def by_gateway(self, name, fields):
         request = json_format.MessageToJson(MESSAGES[METHODS[name][1]](**fields), preserving_proto_field_name=True)
         status, document = self.gateway.request(METHODS[name][3], request)
+        # Newer gateways do not repeat the message as "error".
+        if document.get("error") == document.get("message"):
+            document.pop("error", None)
         # etcd 3.5 has 400 for a failed precondition.
         return {"status": 400 if status == 412 else status, **normalized(document)}
 

@@ -231,7 +231,8 @@ def credentials(place):
                         "-keyout", f"{name}.key", "-out", f"{name}.crt", *options], cwd=place.path, check=True, capture_output=True)
         return place.path / f"{name}.crt", place.path / f"{name}.key"
 
-    ca, other, issued = make("ca")[0], make("other"), ("-CA", "ca.crt", "-CAkey", "ca.key")
+    authority = ("-addext", "basicConstraints=CA:TRUE")
+    ca, other, issued = make("ca", *authority)[0], make("other", *authority), ("-CA", "ca.crt", "-CAkey", "ca.key")
     server, client = make("server", *issued, "-addext", "subjectAltName=IP:127.0.0.1"), make("nobody", *issued)
     target, port, password = Target(place, place.node()), free_port(), place.path / "password"
     target.node.start()

@@ -39,7 +39,7 @@ def send(site: Site, request: Request, variables: Variables) -> bytes:
             stream.send(path)
             return json.dumps(stream.event()).encode()
     if method == "WATCH":
-        client, response = site.watch_etcd([json.loads(body)])
+        client, response = site.watch_etcd([json.loads(body or "{}")])
         with contextlib.closing(client):
             lines: bytes = response.readline() + response.readline()
             assert b'"events"' in lines, f"the watch has no event: {lines!r}"
