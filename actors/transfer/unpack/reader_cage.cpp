@@ -38,7 +38,7 @@ bool load_reader_filter() {
 } // namespace
 
 void shut_reader_in() {
-#ifdef __SANITIZE_ADDRESS__
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
   constexpr rlim_t most_memory = RLIM_INFINITY; // the sanitizer's shadow memory counts against the limit
 #else
   constexpr rlim_t most_memory = rlim_t{1} << 30;
