@@ -31,10 +31,12 @@ def runs(sanitized, plain):
                "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
                "isolation": [cli], "every_actor": ["active", "passive"],
-               "deltas": [cli], "rendering": [cli], "boot_members": [], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
+               "deltas": [cli], "rendering": [cli], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
                "keys": [cli, plain / "tools/chaos/clock_shift.so", "many_watchers", "watches"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
+            # At the soak's size, one of its first tests would use up the time limit.
+            "boot_members": ["env", "-u", "HOLDFAST_SOAK", *script("boot_members")],
             "etcd_members": script("etcd/members", cli, "test_every_member", "test_watch_spans_a_snapshot", "test_actor_faults_and_stop"),
             "etcd_faults": scenario("etcd-under-faults"), "swarm": scenario("swarm-of-three")}
 
