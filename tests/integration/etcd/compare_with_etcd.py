@@ -106,7 +106,8 @@ def as_document(message):
 
 
 class Server:
-    def __init__(self, port):
+    def __init__(self, port, is_etcd):
+        self.is_etcd = is_etcd
         self.grpc, self.gateway = Grpc(f"127.0.0.1:{port}"), Gateway("127.0.0.1", port, tls=False)
 
     def by_grpc(self, name, fields):
@@ -123,9 +124,9 @@ class Server:
     def by_gateway(self, name, fields):
         request = json_format.MessageToJson(MESSAGES[METHODS[name][1]](**fields), preserving_proto_field_name=True)
         status, document = self.gateway.request(METHODS[name][3], request)
-        # Newer gateways do not repeat the message as "error".
-        if document.get("error") == document.get("message"):
-            document.pop("error", None)
+        # Newer versions of etcd do not repeat the message as "error". Holdfast must, for clients of the older ones.
+        if self.is_etcd and "message" in document:
+            document.setdefault("error", document["message"])
         # etcd 3.5 has 400 for a failed precondition.
         return {"status": 400 if status == 412 else status, **normalized(document)}
 
@@ -182,7 +183,7 @@ def main(daemon, seed="1", count="3000"):
     with Workplace(daemon) as place, real_etcd(place) as their_port:
         port = free_port()
         place.node(extra=["--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER]).start()
-        servers = Server(port), Server(their_port)
+        servers = Server(port, is_etcd=False), Server(their_port, is_etcd=True)
         patiently(servers[0].grpc.header)
         compare(servers, int(seed), int(count))
 
