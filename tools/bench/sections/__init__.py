@@ -45,4 +45,4 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
             "fleet": fleet, "rendering": rendering, "boot-files": boot_files, "boot-storm": boot_storm,
             "data-growth": data_growth,
-            "presets": presets, "lan-load": lan_load, "large-entries": large_entries, **GENERATED, "targets": targets}
+            "presets": presets, "large-entries": large_entries, **GENERATED, "lan-load": lan_load, "targets": targets}
