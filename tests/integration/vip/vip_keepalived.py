@@ -78,6 +78,9 @@ class Node:
         self.signal(signal.SIGKILL)
         self.process.wait()
         wait_for(lambda: not self.processes(), 10, f"keepalived on node {self.k} to end")
+        # keepalived does not start while a pid file names an existing process, even a zombie.
+        for name in ("pid", "vrrp_pid"):
+            pathlib.Path(f"{self.conf}.{name}").unlink(missing_ok=True)
         sh(f"ip -n {self.rig.ns(self.k)} addr del {self.rig.vip}/32 dev c0", check=False)
         self.start()
 
