@@ -380,12 +380,15 @@ msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pai
   return out;
 }
 
-void warn_of_misspelled_filter(list_query& query, const msg::object_view& view) {
+bool names_nothing(const filter& f, const msg::object_view& view) {
   const auto stop = [](const kind&, std::string_view, json::document&) { return false; };
-  const auto unknown = std::ranges::find_if(query.filters, [&](const filter& one) {
-    return one.may_be_misspelled && negative(one.op) &&
-           !installed_model().params.is_defined(view, one.param) && each_param_holder(view, one.param, stop);
-  });
+  return f.may_be_misspelled && !installed_model().params.is_defined(view, f.param) &&
+         each_param_holder(view, f.param, stop);
+}
+
+void warn_of_misspelled_filter(list_query& query, const msg::object_view& view) {
+  const auto unknown = std::ranges::find_if(
+      query.filters, [&](const filter& one) { return negative(one.op) && names_nothing(one, view); });
   if (unknown != query.filters.end())
     query.warnings.push_back(fmt::format("no field or param is named {0}, so its filter matches every "
                                          "object. Check its spelling, or write Params.{0}",

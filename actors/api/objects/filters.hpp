@@ -72,8 +72,11 @@ using query_pairs = std::span<const std::pair<std::string, std::string>>;
 [[nodiscard]] msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pairs query,
                                                                    std::string_view method);
 
-/// Adds a warning if a filter matches every object because nothing at all has its name. That cannot be an error, because the
-/// same request would then fail or succeed depending on the stored params.
+/// True if no field, defined param or stored object has the filter's name, and it is written without `Params.`.
+[[nodiscard]] bool names_nothing(const filter& f, const msg::object_view& view);
+
+/// Adds a warning if a filter matches every object because it names nothing. A read does not fail, because the same request
+/// would then fail or succeed depending on the stored params.
 void warn_of_misspelled_filter(list_query& query, const msg::object_view& view);
 
 /// True when the object passes every filter.

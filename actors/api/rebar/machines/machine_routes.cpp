@@ -28,13 +28,17 @@ std::string pool_asked(const request_context& ctx) {
   return std::string(ctx.param("key"));
 }
 
+bool is_text_list(const json::value& v) {
+  return v.IsArray() && std::all_of(v.Begin(), v.End(), [](const json::value& one) { return one.IsString(); });
+}
+
 json::document read_pool_wishes(const std::string& body) {
   auto wishes = json::parse(body.empty() ? std::string_view("{}") : body);
   if (!wishes || !wishes->IsObject())
     throw api_error(undecodable("POST", wishes ? "the body must be an object" : wishes.error()));
   // A list that is passed over for its type would move other machines than those that were meant.
   for (const char* name : {"pool/machine-list", "pool/filter"})
-    if (const auto* list = json::member(*wishes, name); list && !list->IsArray() && !list->IsNull())
+    if (const auto* list = json::member(*wishes, name); list && !list->IsNull() && !is_text_list(*list))
       throw api_error(undecodable("POST", std::string(name) + " must be a list of strings"));
   return std::move(*wishes);
 }

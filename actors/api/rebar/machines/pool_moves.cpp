@@ -137,6 +137,18 @@ private:
     return given && given->IsUint() && given->GetUint() != 0 ? given->GetUint() : otherwise;
   }
 
+  /// A name that is misspelled, or that is an option of lists, would select machines that the client meant to exclude.
+  void require_known_filter(const owned_query::value_type& pair) {
+    const auto& name = pair.first;
+    const auto alone = parse_list_query(*request_.desc, {&pair, 1}, request_.method);
+    if (name == "sort" || name == "reverse")
+      warnings_.push_back(name + " has no effect in pool/filter");
+    else if (!alone || alone->filters.empty() || names_nothing(alone->filters.front(), draft_.base()))
+      refuse("Filter not found: " + name + ". Check its spelling, or write Params." + name +
+                 ". Nothing was changed",
+             http_status::not_acceptable);
+  }
+
   [[nodiscard]] std::vector<filter> wished_filters() {
     owned_query pairs;
     for (const auto& text : json::texts_at(order_.wishes, "pool/filter"))
@@ -144,8 +156,9 @@ private:
     auto query = parse_list_query(*request_.desc, pairs, request_.method);
     if (!query)
       throw api_error(query.error());
-    warn_of_misspelled_filter(*query, draft_.base());
-    warnings_ = std::move(query->warnings);
+    if (order_.moved == 0) // the first step may remove the param from its last holder
+      for (const auto& pair : pairs)
+        require_known_filter(pair);
     return std::move(query->filters);
   }
 
