@@ -73,6 +73,10 @@ def test_checksums(server, _):
         contains(server.errors(env).lower(), part)
     server.refuses("sum/boot/vmlinuz", 404)
     server.wait_unavailable(key_of(machine), "sum")
+    for form in ("sha256:{}", "SHA256={}", "{}  sum.iso\r\n", "{} *a=b.iso", "SHA256 (a: (1).iso) = {}", "SHA2-256(sum.iso)= {}"):
+        for image in (other, right):
+            server.change(env, **{"OS/IsoSha256": form.format(sha256(image))})
+            equal((form, not server.errors(env)), (form, image is other))
     server.change(env, **{"OS/IsoSha256": sha256(other)})
     equal(server.errors(env), "")
     server.wait_available(key_of(machine))

@@ -47,6 +47,18 @@ boot_image image_for(const json::value& env, std::string_view arch, const json::
   return out;
 }
 
+/// Accepts `HEX`, `sha256:HEX`, and a line of a checksum file: `HEX  name`, `HEX *name` or `SHA256 (name) = HEX`.
+bool states_digest(std::string_view checksum, std::string_view digest) {
+  const auto lower = util::to_lower(util::trim(checksum));
+  std::string_view text = lower;
+  if (text.starts_with("sha256") || text.starts_with("sha-256") || text.starts_with("sha2-256")) {
+    const auto label_end = text.find_first_of("(:=");
+    const bool has_name = label_end != std::string_view::npos && text[label_end] == '(';
+    text = util::trim(text.substr((has_name ? text.rfind('=') : label_end) + 1));
+  }
+  return text.substr(0, text.find_first_of(" \t")) == digest;
+}
+
 std::string iso_defect(const transaction_draft& store, const boot_image& image,
                        std::vector<reliance>& relied) {
   const auto iso = status_of_iso(store, image);
@@ -105,7 +117,7 @@ iso_status status_of_iso(const transaction_draft& store, const boot_image& image
   if (!file)
     return {};
   const auto digest = to_string(file->content.id);
-  if (!image.sha256.empty() && !util::equal_ignoring_case(util::trim(image.sha256), digest))
+  if (!image.sha256.empty() && !states_digest(image.sha256, digest))
     return {iso_state::wrong_checksum, file->content,
             fmt::format("has the SHA-256 {}, not {}: upload the right ISO, or correct the checksum", digest,
                         image.sha256)};
