@@ -150,6 +150,7 @@ components:
     path: {name: path, in: path, required: true, schema: {type: string}}
     command: {name: command, in: path, required: true, schema: {type: string}}
     consistency: {name: consistency, in: query, schema: {type: string, enum: [linear, local]}, description: "linear (default): proven current. local: what this node has applied."}
+    strict: {name: strict, in: query, schema: {type: boolean}, description: "Refuse a template that does not parse, instead of storing it with a warning."}
     force: {name: force, in: query, schema: {type: boolean}, description: "Counts for the stage of a machine, moves in pools, the secret of secure params and the removal of a member."}
     idempotency: {name: Idempotency-Key, in: header, schema: {type: string, maxLength: 200}, description: "A repeat of the request with the same key gets the first answer and changes nothing, also after a failover; another request with a used key is refused with 422."}
     ifNoneMatch: {name: If-None-Match, in: header, schema: {type: string}, description: "ETags in quotes."}
@@ -221,7 +222,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     post:
       summary: "Create an object. Jobs: 201 a new job, 202 the incomplete one goes on, 204 no task is left."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
       responses:
         "201": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
@@ -239,14 +240,14 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     put:
       summary: "Replace an object."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
         default: {$ref: "#/components/responses/Error"}
     patch:
       summary: "Change an object; 409 when a test fails."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Patch"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
@@ -613,7 +614,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     post:
       summary: "Add a content pack."
-      parameters: [{name: replaceWritable, in: query, schema: {type: string}}]
+      parameters: [{name: replaceWritable, in: query, schema: {type: string}}, {$ref: "#/components/parameters/strict"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Content"}}}}
       responses:
         "201": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
@@ -627,7 +628,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     put:
       summary: "Replace a content pack."
-      parameters: [{name: replaceWritable, in: query, schema: {type: string}}]
+      parameters: [{name: replaceWritable, in: query, schema: {type: string}}, {$ref: "#/components/parameters/strict"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Content"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}

@@ -134,18 +134,23 @@ def test_errors_at_upload(api, cli):
     for text, message in (("a\n{{if .X}}", "2:3: missing {{end}}"), ("{{ nope 1 }}", "1:4: unknown function: nope"),
                           ('{{env "HOME"}}', "1:3: function is not available"), ("{{" + "(" * 200 + "}}", "depth limit"),
                           ("{{1}}" + "x" * (1 << 20), "source exceeds")):
-        api.refused(422, message, "POST", "templates", {"ID": "bad", "Contents": text})
-        api.refused(422, message, "POST", "tasks", {"Name": "bad", "Templates": [{"Name": "s", "Contents": text}]})
-        api.refused(422, message, "POST", "stages", {"Name": "bad", "Templates": [{"Name": "s", "Path": text, "Contents": "x"}]})
-        api.refused(422, message, "POST", "bootenvs", {"Name": "bad", "BootParams": text})
+        for kind, body in (("templates", {"ID": "bad", "Contents": text}), ("bootenvs", {"Name": "bad", "BootParams": text}),
+                           ("tasks", {"Name": "bad", "Templates": [{"Name": "s", "Contents": text}]}),
+                           ("stages", {"Name": "bad", "Templates": [{"Name": "s", "Path": text, "Contents": "x"}]})):
+            api.refused(422, message, "POST", kind + "?strict=true", body)
+            assert message in warnings_of(api, "POST", kind, body)
+            assert message in warnings_of(api, "PUT", kind + "/bad?strict=true", body | {"Description": "no new fault"})
+            warnings_of(api, "DELETE", kind + "/bad", None)
     assert "absent does not exist" in warnings_of(api, "POST", "templates", {"ID": "early", "Contents": '{{template "absent"}}'})
 
     def pack(text):
         return {"meta": {"Name": "vendor", "RequiredFeatures": "sprig,elevated-tasks"},
                 "sections": {"templates": {"own": {"ID": "own", "Contents": text}}}}
 
-    api.refused(422, "templates:own: own: Template own:1:3", "POST", "contents", pack("{{end}}"))
-    (warning,) = api.post("contents", pack("{{randAlpha 5}}"))["Warnings"]
+    api.refused(422, "templates:own: own: Template own:1:3", "POST", "contents?strict=true", pack("{{end}}"))
+    assert "rendering it will fail" in api.post("contents", pack("{{end}}"))["Warnings"][0]
+    warnings_of(api, "DELETE", "contents/vendor", None)
+    (warning,) = api.post("contents?strict=true", pack("{{randAlpha 5}}"))["Warnings"]
     assert warning.startswith("templates:own: Template own:1:3: function is not available"), warning
 
 

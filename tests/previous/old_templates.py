@@ -46,7 +46,7 @@ def check(node):
         equal(client.call("PATCH", path, replace("/Description", "edited"))["Available"], True)
     client.call("PUT", "contents/old", PACK)
     equal({row["Key"] for row in client.call("GET", "system/validation")["Defects"]}, {"jinja", "packed"})
-    equal(status_of(client, "POST", "templates", {"ID": "copy", "Contents": JINJA}), 422)
+    equal(status_of(client, "POST", "templates?strict=true", {"ID": "copy", "Contents": JINJA}), 422)
 
     agent = node.client(authorization="Bearer " + client.call("GET", "profiles/global/params/token"))
     machine = client.call("GET", "machines/Name:m1")

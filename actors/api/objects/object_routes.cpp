@@ -272,6 +272,7 @@ write_request write_request_of(request_context& ctx, const kind& desc, std::stri
   request.method = ctx.head().method_name;
   request.body = std::move(body);
   request.force = ctx.force();
+  request.strict = ctx.query_flag("strict");
   request.now = ctx.shared->now();
   if (request.key.empty()) // only a creation needs them
     request.fresh = draw_fresh_values();

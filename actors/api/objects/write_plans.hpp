@@ -41,6 +41,7 @@ struct write_request {
   std::function<void(std::string_view action, std::string_view key)> check;
   /// Who gets the answer, which shows only what he may see. Outlives the request. Null: nobody.
   const identity* asker = nullptr;
+  bool strict = false; ///< `?strict=true`: the kind's rules may refuse what they otherwise warn about
 };
 
 struct write_plan {

@@ -2,7 +2,6 @@
 
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
-#include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "util/work_meter.hpp"
@@ -160,7 +159,7 @@ texts tenant_defects(std::string_view key, const json::value& object, const tran
 
 std::vector<std::string> template_defects(const kind& desc, const json::value& object) {
   const auto templates = json::array_at(object, "Templates");
-  auto out = template_syntax_defects(desc, object);
+  texts out;
   std::set<std::string_view> seen;
   std::size_t at = 0, with_os = 0;
   for (const auto& entry : templates) {

@@ -33,7 +33,8 @@ std::vector<std::string> stored_template_warnings(const json::value& object, con
 void check_template_inputs(transaction_draft& draft, const write_request& request, const json::value* before,
                            json::value& after, json::allocator&) {
   check_included_profiles(draft.base(), request.asker, before, after);
-  refuse_unavailable_functions(*request.desc, before, after);
+  if (request.strict)
+    require_parsable_templates(*request.desc, before, after);
 }
 
 rules_table special_rules() {

@@ -7,6 +7,7 @@
 #include "actors/api/rebar/boot/boot_audit.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
+#include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
@@ -21,6 +22,8 @@ namespace {
 std::vector<std::string> audit_object(const kind& desc, std::string_view key, const json::value& object,
                                       const transaction_draft& draft) {
   auto found = tolerated_defects(desc, key, object, draft);
+  for (const auto& text : template_syntax_defects(desc, object))
+    found.push_back(std::string(key) + ": " + text);
   if (json::flag_at(object, "ReadOnly")) // the remaining rules do not apply to content packs
     return found;
   if (desc.rules->audit)

@@ -98,7 +98,7 @@ def test_failures(author):
 
 def test_upload(author):
     def upload(text):
-        command = [*author.command[:2], "templates", "upload", "-", "as", "uploaded.tmpl"]
+        command = [*author.command[:2], "templates", "upload", "-", "as", "uploaded.tmpl", "--strict-templates"]
         return subprocess.run(command, input=text, capture_output=True, timeout=DEADLINE,
                               env={"HOME": str(author.place.path), "RS_ENDPOINT": url_of(author.node), "RS_TOKEN": author.token})
 

@@ -78,6 +78,9 @@ void session::decorate(request& what) const {
   what.repeatable = may_be_repeated(what.path);
   if (local)
     what.parameters.emplace_back("consistency", "local");
+  for (const char* prefix : {"bootenvs", "contents", "stages", "tasks", "templates"})
+    if (settings_.strict_templates && !only_reads(what) && what.path.starts_with(prefix))
+      what.parameters.emplace_back("strict", "true");
   what.headers.emplace_back("Authorization", authorization());
   what.headers.emplace_back("Accept", "application/json");
   what.headers.emplace_back("Cache-Control", "no-store");

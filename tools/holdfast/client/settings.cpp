@@ -64,6 +64,7 @@ void apply(settings& s, const environment& get) {
   text("RS_CA", s.ca_file);
   text("RS_BASE_ROOT", s.base_root);
   flag("RS_INSECURE", s.insecure);
+  flag("RS_STRICT_TEMPLATES", s.strict_templates);
   if (const auto v = util::to_lower(util::trim(get("RS_VALUES"))); !v.empty()) {
     if (v != "yaml" && v != "json")
       throw failure{"RS_VALUES must be yaml or json, not '" + v + "'"};

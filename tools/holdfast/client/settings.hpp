@@ -47,6 +47,7 @@ struct settings {
   std::string base_root{}; ///< of the member on this host (local_member.hpp); empty: its token is not used
   bool needs_user = false; ///< the command cannot use that token; the member's certificate is still trusted
   value_types types = value_types::unset;
+  bool strict_templates = false;
   std::vector<std::string> warnings{}; ///< about variables that load_settings() could not read
 };
 

@@ -55,6 +55,7 @@ void add_global_flags(CLI::App& app, context& c) {
          "--as-json", [&s] { s.types = value_types::json; },
          "values that are not JSON are strings, and a param value never names a file")
       ->excludes(as_yaml);
+  app.add_flag("--strict-templates", s.strict_templates, "refuse to store a template that does not parse");
   app.add_option("-t,--trace", s.trace, "server log level for this request");
   app.add_option("-Z,--trace-token", s.trace_token, "marker for this request's lines in the server log");
   app.add_option("-u,--url-proxy", s.url_proxy, "path of a managed endpoint");

@@ -260,6 +260,10 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
       return;
     }
     try {
+      if (request.strict) {
+        const auto before = json::parse_stored(draft.base().get(desc.name, key));
+        require_parsable_templates(desc, before ? &*before : nullptr, object, true);
+      }
       put_object(draft, desc, key, object, object.GetAllocator(), name, true);
     } catch (const api_error& refused) {
       for (const auto& text : refused.body().messages)

@@ -33,6 +33,7 @@ struct content_request {
   /// Called before the pack creates, updates or deletes a user, a role or a tenant; throws to refuse. It gets
   /// "*" three times when the pack needs every right. Empty: nothing is checked.
   std::function<void(std::string_view prefix, std::string_view action, std::string_view key)> check;
+  bool strict = false; ///< templates must parse
 };
 
 /// POST (name empty) or PUT of a pack; the answer is its summary.

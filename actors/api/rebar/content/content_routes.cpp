@@ -69,6 +69,7 @@ content_request request_of(request_context& ctx) {
 awaitable<http_response> put_content(request_context& ctx) {
   auto request = request_of(ctx);
   request.replace_writable = ctx.query_flag("replaceWritable");
+  request.strict = ctx.query_flag("strict");
   request.features = claimed_features();
   request.body = co_await ctx.json_body();
   planner plan = [&request](const msg::view_ptr& view) { return plan_content_put(view, request); };

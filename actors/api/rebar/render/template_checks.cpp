@@ -52,31 +52,44 @@ parse_report parse_templates(std::string_view kind, const json::value& object) {
   return out;
 }
 
-std::vector<std::string> failure_texts(const parse_report& report, bool unavailable) {
+std::vector<std::string> failure_texts(const parse_report& report) {
   std::vector<std::string> out;
+  out.reserve(report.failures.size());
   for (const auto& failure : report.failures)
-    if ((failure.kind() == gt::error_kind::unavailable) == unavailable)
-      out.push_back(std::string("Template ") + failure.what());
+    out.push_back(std::string("Template ") + failure.what());
   return out;
 }
 
 } // namespace
 
 std::vector<std::string> template_syntax_defects(const kind& desc, const json::value& object) {
-  return failure_texts(parse_templates(desc.name, object), false);
+  auto report = parse_templates(desc.name, object);
+  std::erase_if(report.failures,
+                [](const gt::error& one) { return one.kind() == gt::error_kind::unavailable; });
+  return failure_texts(report);
 }
 
-void refuse_unavailable_functions(const kind& desc, const json::value* before, const json::value& after) {
-  auto found = failure_texts(parse_templates(desc.name, after), true);
+void require_parsable_templates(const kind& desc, const json::value* before, const json::value& after,
+                                bool in_pack) {
+  const auto defects = [&](const json::value& object) {
+    return in_pack ? template_syntax_defects(desc, object)
+                   : failure_texts(parse_templates(desc.name, object));
+  };
+  auto found = defects(after);
   if (before && !found.empty())
-    subtract_texts(found, failure_texts(parse_templates(desc.name, *before), true));
-  refuse_invalid(desc, key_of(desc, after), std::move(found));
+    subtract_texts(found, defects(*before));
+  const auto key = key_of(desc, after);
+  for (auto& text : found)
+    text.insert(0, key + ": ");
+  refuse_invalid(desc, key, std::move(found));
 }
 
 std::vector<std::string> template_warnings(std::string_view kind, const json::value& object,
                                            const std::function<bool(std::string_view id)>& has_template) {
   const auto report = parse_templates(kind, object);
-  auto out = failure_texts(report, true);
+  auto out = failure_texts(report);
+  for (auto& text : out)
+    text += "; it is stored, but rendering it will fail";
   if (!report.has_definitions)
     for (const auto& name : report.included)
       if (!report.entry_names.contains(name) && !has_template(name))
