@@ -911,7 +911,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/drain:
     post:
-      summary: "The member that is asked is no candidate for the active role for `Seconds` (at most 86400; 0 ends it), and hands the role over when another one can take it; superusers alone."
+      summary: "The member that is asked is no candidate for the active role for `Seconds` (at most 86400; 0 ends it), and hands the role over when another one can take it; superusers alone. With `UntilRestart`, a restart ends the drain."
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}

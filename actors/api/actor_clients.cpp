@@ -215,10 +215,10 @@ awaitable<std::string> actor_node_client::control(msg::actor_command verb, std::
   co_return "the supervisor does not respond: " + asked.error;
 }
 
-awaitable<std::string> actor_node_client::drain(std::uint32_t seconds) {
+awaitable<std::string> actor_node_client::drain(std::uint32_t seconds, bool until_restart) {
   // Saved first, because the response must not wait for the disk while the virtual IP moves. A member whose disk fails is
   // drained all the same.
-  const auto unsaved = co_await parts_.save_drain(seconds);
+  const auto unsaved = co_await parts_.save_drain(until_restart ? 0 : seconds);
   auto asked = co_await ask_.ask(parts_.consensus, read_limit, msg::drain_atom::value, seconds);
   if (asked && !unsaved.empty())
     co_return "the change applies, but a restart may undo it (" + unsaved + ")";

@@ -84,7 +84,7 @@ public:
   boost::asio::awaitable<msg::cluster_answer> cluster(msg::cluster_call call) override;
   boost::asio::awaitable<msg::health_answer_ptr> health(msg::health_query query) override;
   boost::asio::awaitable<std::string> control(msg::actor_command verb, std::string name) override;
-  boost::asio::awaitable<std::string> drain(std::uint32_t seconds) override;
+  boost::asio::awaitable<std::string> drain(std::uint32_t seconds, bool until_restart) override;
   boost::asio::awaitable<msg::trust_status> trust() override;
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order) override;
   boost::asio::awaitable<msg::standby_answer> standby(msg::standby_call call) override;

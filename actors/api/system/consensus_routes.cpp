@@ -257,13 +257,16 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
     throw refuse("Seconds must be an integer up to " + std::to_string(longest) + "; 0 ends the drain",
                  http_status::unprocessable_content);
   const std::uint32_t seconds = given->GetUint();
+  if (const auto* flag = json::member(*wish, "UntilRestart"); flag && !flag->IsBool())
+    throw refuse("UntilRestart must be true or false", http_status::unprocessable_content);
+  const bool until_restart = json::flag_at(*wish, "UntilRestart");
   const auto state = with.node.ha_state();
   if (with.node.life_cycle() == "removed")
     throw refuse("This node was removed from the cluster and has no role: run this command on a member",
                  http_status::conflict);
   if (!state->consensus_enabled)
     throw refuse("This node is not in a cluster: no other node can take its role", http_status::conflict);
-  const auto why = co_await with.node.drain(seconds);
+  const auto why = co_await with.node.drain(seconds, until_restart);
   if (!why.empty())
     throw refuse("Member " + state->consensus_id + " did not confirm it: " + why + ": try again in a moment",
                  http_status::service_unavailable);
@@ -274,8 +277,11 @@ awaitable<net::http_response> post_drain(request_context& ctx, system_services& 
                    ? "This member is eligible for the active role again."
                    : "This member is not eligible for the active role for " + std::to_string(seconds) + " s.")
       .info();
-  co_return json_response(
-      msg::json_object().text("ConsensusID", state->consensus_id).number("Seconds", seconds).take());
+  msg::json_object out;
+  out.text("ConsensusID", state->consensus_id).number("Seconds", seconds);
+  if (until_restart)
+    out.flag("UntilRestart", true);
+  co_return json_response(out.take());
 }
 
 /// STA-07, STA-08, B-04. Without a cluster or pair the answer is false at once: no other member can catch up.

@@ -63,7 +63,7 @@ public:
   /// An empty string, or why it was refused.
   virtual boost::asio::awaitable<std::string> control(msg::actor_command verb, std::string name) = 0;
   /// Makes this member no candidate for the active role for so many seconds; 0 ends that. An empty string, or why not.
-  virtual boost::asio::awaitable<std::string> drain(std::uint32_t /*seconds*/) {
+  virtual boost::asio::awaitable<std::string> drain(std::uint32_t /*seconds*/, bool /*until_restart*/) {
     co_return "this node has no consensus";
   }
   /// The actor `cluster`: enrolment, removal, hand-over (messages/cluster.hpp). Without one: 501.

@@ -103,6 +103,10 @@ def drain_lasts(place):
     expect(cluster.active() is first, "the drained member became active")
     drain(0)
     expect(not drained_after_restart(), "a restart revived a cancelled drain")
+    for flags, lasts in (([], True), (["--through-restarts"], True), (["--until-restart"], False)):
+        code, _, error = wait_for(lambda f=flags: (done := cli.run(first, "ha", "drain", "server-2", *f))[0] == 0 and done, 20, "the drain")
+        expect(("--until-restart" in error) == (not flags) and health(second)["Draining"], f"{flags}: {code} {error}")
+        expect(drained_after_restart() == lasts, f"{flags}: the drain after a restart")
     drain(600)
     expect(drained_after_restart(days=-0.02), "a clock that went back ended the drain")
     expect(re.findall(r"event=drain_resumed seconds=(\d+)", second.log_text())[-1] == "600", "the drain grew")

@@ -238,7 +238,9 @@ void add_upgrade_commands(CLI::App& ha, context& c) {
   auto member = std::make_shared<std::string>();
   const auto post = [member, &c](const std::string& path, const std::string& body) {
     const document peers = c.server().members();
-    c.print(session_with(c, member_among(c, peers, *member), restart_call_limit)->send("POST", path, body));
+    auto response = session_with(c, member_among(c, peers, *member), restart_call_limit)->send("POST", path, body);
+    c.print(response);
+    return response;
   };
   auto* restart = ha.add_subcommand("restart", "restart one member gracefully, unless writes would stop");
   restart->add_option("member", *member, "member name or ConsensusID")->required();
@@ -248,8 +250,19 @@ void add_upgrade_commands(CLI::App& ha, context& c) {
       "drain", "move the active role off a member and keep it off for a time, as before a reboot");
   drain->add_option("member", *member, "member name or ConsensusID")->required();
   drain->add_option("--for", *span, "duration; 0 ends the drain; default: 1h");
-  drain->callback([post, span] {
-    post("system/drain", fmt::format(R"({{"Seconds":{}}})", (duration_ms(*span) + 999) / 1000));
+  auto until_restart = std::make_shared<bool>(false);
+  auto* chosen = drain->add_flag("--until-restart,!--through-restarts", *until_restart,
+                                 "whether a restart of the member ends the drain; by default it does not");
+  drain->callback([post, span, until_restart, chosen, &c] {
+    const auto seconds = (duration_ms(*span) + 999) / 1000;
+    const auto response = post("system/drain", fmt::format(R"({{"Seconds":{}{}}})", seconds,
+                                                           *until_restart ? R"(,"UntilRestart":true)" : ""));
+    if (seconds > 0 && *until_restart && !json::flag_at(response, "UntilRestart"))
+      throw failure{"the member is drained, but --until-restart needs Holdfast 0.5.0 there: after its restart, "
+                    "end the drain with --for 0"};
+    if (seconds > 0 && chosen->count() == 0)
+      c.warnings()("a restart does not end the drain; --for 0 does. Give --through-restarts to confirm, or "
+                   "--until-restart");
   });
 }
 
