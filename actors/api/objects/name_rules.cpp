@@ -78,22 +78,6 @@ bool valid_name(key_rule rule, std::string_view name) {
   return count >= 2;
 }
 
-std::string name_rule_text(key_rule rule) {
-  if (rule == key_rule::any)
-    return "it must not be empty";
-  if (rule == key_rule::uuid)
-    return "it must be a UUID";
-  if (rule == key_rule::address)
-    return "it must be an IPv4 address";
-  std::string text = may_start_with_number(rule) ? "it must start with a letter or digit"
-                                                 : "it must start with a letter";
-  text += ", have at least two characters, and contain only letters, digits, spaces and";
-  for (const char c : extra_characters(rule))
-    if (c != ' ')
-      text += {' ', c};
-  return text;
-}
-
 std::optional<std::string> address_key(std::string_view text) {
   in_addr parsed{};
   if (inet_pton(AF_INET, std::string(text).c_str(), &parsed) != 1)

@@ -12,8 +12,6 @@ namespace holdfast::api {
 
 /// True when `name` keeps the rule. Letters and numbers are Unicode's; text that is not UTF-8 never does.
 [[nodiscard]] bool valid_name(key_rule rule, std::string_view name);
-/// The rule in words, as in "it must be a UUID".
-[[nodiscard]] std::string name_rule_text(key_rule rule);
 
 /// Upper-case hex of a dotted IPv4 address ("192.168.100.100" → "C0A86464"); nothing when it is not one.
 [[nodiscard]] std::optional<std::string> address_key(std::string_view text);

@@ -70,7 +70,7 @@ private:
     const auto check = [this](std::string_view what, key_rule rule, std::string_view text) {
       const bool valid = valid_name(rule, text);
       if (!valid)
-        refuse("Invalid " + std::string(what) + " `" + std::string(text) + "`: " + name_rule_text(rule));
+        refuse("Invalid " + std::string(what) + " `" + std::string(text) + "`");
       return valid;
     };
     if (check(field, named ? key_rule::number_name : desc_.rule, name) && named)

@@ -178,9 +178,7 @@ TEST_CASE("contract 2: refusals of machines") {
   };
   check_error(w.post("machines", R"({"Uuid":")" + id + R"(","Name":"bad/name"})"), "machines", id,
               "ValidationError",
-              {id + ": Invalid Name `bad/name`: it must start with a letter or digit, have at least two "
-                    "characters, and contain only letters, digits, spaces and - _ ."},
-              422);
+              {id + ": Invalid Name `bad/name`"}, 422);
   refused(R"(,"Stage":"baz","BootEnv":"bar")", {"Stage baz does not exist", "Bootenv bar does not exist"});
   refused(R"(,"Profiles":["foo"])", {id + ": Profile foo (at 0) does not exist"});
   refused(R"(,"Tasks":["foo"])", {id + ": Task foo (at 0) does not exist"});

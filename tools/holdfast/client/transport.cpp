@@ -1,5 +1,7 @@
 #include "tools/holdfast/client/transport.hpp"
 
+#include "tools/holdfast/input/name_hint.hpp"
+
 namespace holdfast::cli {
 
 std::string reply::header(const std::string& name) const {
@@ -28,9 +30,10 @@ std::string error_text(const reply& answer) {
     text = and_then(model + (key.empty() ? "" : "/" + key));
   const auto& messages = body["Messages"];
   if (messages.Size() == 1 && messages[0].IsString())
-    return and_then(messages[0].GetString());
+    return and_then(with_name_hint(model, messages[0].GetString()));
   for (const auto& message : messages.GetArray())
-    text += std::string{"\n  "} + (message.IsString() ? message.GetString() : to_compact(message));
+    text += std::string{"\n  "} +
+            (message.IsString() ? with_name_hint(model, message.GetString()) : to_compact(message));
   return text;
 }
 
