@@ -154,6 +154,14 @@ std::set<std::string> apply_options(msg::ha_state& state, const ha_options& from
     out.refusal.clear();
   else
     check_options(next, host, out);
+  // Nothing uses the options while HA is off, so leftover ones must not stop a node that has run before.
+  const bool joins = std::ranges::count(from.given, "--ha-join-token-file", &given_option::flag) > 0;
+  if (out.by_options && !next.enabled && !joins) {
+    out.warnings.push_back(out.refusal + ". HA is off, so all --ha-* options are ignored: correct or remove them");
+    out.refusal.clear();
+    out.by_options = out.awaits_network = false;
+    return applied;
+  }
   state = std::move(next);
   return applied;
 }

@@ -41,9 +41,14 @@ def late_options(place):
     node = place.node().start()
     before = node.state_file()
     address = f"{node.address}:{node.consensus_port}"
-    for wrong in (["--ha-address", "192.0.2.9"], ["--ha-consensus-addr", "192.0.2.1:8093"]):
-        restart(node, wrong)
-        expect(node.wait_end(20) == USAGE and node.state_file() == before, f"{wrong}: {node.log_tail(3)}")
+    for number, wrong in enumerate((["--ha-address", "192.0.2.9"], ["--ha-consensus-addr", "192.0.2.1:8093"],
+                                    ["--ha-address", "192.0.2.9/24", "--ha-load-balanced"])):
+        restart(node, [*wrong, "--ha-enabled=false"])
+        health(node)
+        expect(node.log_text().count("HA is off") == number + 1 and node.state_file() == before, f"{wrong}: {node.log_tail(9)}")
+        for uses_them in (["--ha-enabled"], ["--ha-join-token-file", place.path / "token"]):
+            restart(node, [*wrong, *uses_them])
+            expect(node.wait_end(20) == USAGE and node.state_file() == before, f"{wrong}: {node.log_tail(3)}")
     restart(node, ["--ha-observer", "--ha-id", "site", "--ha-consensus-addr", address, "--ha-load-balanced", "--ha-address", "192.0.2.9"])
     health(node)
     wanted = {"Observer": True, "HaID": "site", "ConsensusAddr": address, "LoadBalanced": True, "VirtAddr": "192.0.2.9",
