@@ -83,9 +83,14 @@ def test_two_meanings(place, holdfast):
     stores(["update", "global", "Description: no\nMeta: {zip: 01234}\nParams: {any: true}"], True, False)
     stores(["update", "global", '{"Params": {"any": edge}}'], "edge", True)
     stores(["update", "global", "Params:\n"], "edge", True)
-    for text in ('{"Params": null}', "Params: null"):
-        stores([*set_to, "word"], "word", False)
+    for text in ('{"Params": null}', "Params: null", "params: ~"):
+        for flags, wanted, warns in (([], None, True), (["--null", "keep"], "word", False), (["--null", "clear"], None, False)):
+            stores([*set_to, "word"], "word", False)
+            stores(["update", "global", text, *flags], wanted, warns)
         stores(["update", "global", text], None, False)
+    stores([*set_to, "word"], "word", False)
+    stores(["update", "global", "Params: {any: null}", "--null", "keep"], None, False)
+    stores(["patch", json.dumps(client.call("GET", "profiles/global")), "Description: null"], None, True)
     operator.fails(node, "profiles", *set_to, "1", "--as-json", "--as-yaml", saying="excludes")
     operator.fails(node, "profiles", "create", "10g-nics", saying="Invalid Name `10g-nics`: it must start with a letter,")
 

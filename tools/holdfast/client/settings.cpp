@@ -65,6 +65,8 @@ void apply(settings& s, const environment& get) {
   text("RS_BASE_ROOT", s.base_root);
   flag("RS_INSECURE", s.insecure);
   flag("RS_STRICT_TEMPLATES", s.strict_templates);
+  if (const auto v = get("RS_NULL"); !v.empty())
+    s.nulls = read_null_meaning("RS_NULL", v);
   if (const auto v = util::to_lower(util::trim(get("RS_VALUES"))); !v.empty()) {
     if (v != "yaml" && v != "json")
       throw failure{"RS_VALUES must be yaml or json, not '" + v + "'"};
@@ -73,6 +75,13 @@ void apply(settings& s, const environment& get) {
 }
 
 } // namespace
+
+null_meaning read_null_meaning(const std::string& name, const std::string& text) {
+  const auto word = util::to_lower(util::trim(text));
+  if (word != "clear" && word != "keep")
+    throw failure{name + " must be clear or keep, not '" + text + "'"};
+  return word == "clear" ? null_meaning::clear : null_meaning::keep;
+}
 
 bool read_bool(const std::string& name, const std::string& text) {
   const auto flag = util::parse_bool(text);

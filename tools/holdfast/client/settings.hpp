@@ -18,6 +18,9 @@ namespace holdfast::cli {
 
 inline constexpr std::chrono::seconds looking_limit{2};
 
+/// What `null` for a field means in `update` and `patch`. `unset` clears it with a warning.
+enum class null_meaning { unset, clear, keep };
+
 struct settings {
   std::vector<std::string> endpoints; ///< tried in turn; the first that authenticates wins
   std::string username = "rocketskates";
@@ -48,6 +51,7 @@ struct settings {
   bool needs_user = false; ///< the command cannot use that token; the member's certificate is still trusted
   value_types types = value_types::unset;
   bool strict_templates = false;
+  null_meaning nulls = null_meaning::unset;
   std::vector<std::string> warnings{}; ///< about variables that load_settings() could not read
 };
 
@@ -68,6 +72,9 @@ void set_fingerprints(settings& s, const std::string& list);
 
 /// Blank- or comma-separated words.
 [[nodiscard]] std::vector<std::string> split_words(const std::string& text, const char* separators);
+
+/// "clear" or "keep". Throws failure, naming the setting.
+[[nodiscard]] null_meaning read_null_meaning(const std::string& name, const std::string& text);
 
 /// util::parse_bool. Throws failure, naming the setting.
 [[nodiscard]] bool read_bool(const std::string& name, const std::string& text);

@@ -56,6 +56,9 @@ void add_global_flags(CLI::App& app, context& c) {
          "values that are not JSON are strings, and a param value never names a file")
       ->excludes(as_yaml);
   app.add_flag("--strict-templates", s.strict_templates, "refuse to store a template that does not parse");
+  app.add_option_function<std::string>(
+      "--null", [&s](const std::string& word) { s.nulls = read_null_meaning("--null", word); },
+      "clear or keep a field that is null in update and patch; default: clear, with a warning");
   app.add_option("-t,--trace", s.trace, "server log level for this request");
   app.add_option("-Z,--trace-token", s.trace_token, "marker for this request's lines in the server log");
   app.add_option("-u,--url-proxy", s.url_proxy, "path of a managed endpoint");

@@ -237,7 +237,18 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
 }
 
 document read_changes(const context& c, const std::string& prefix, const std::string& argument) {
-  return parse_object_changes(prefix, read_input(argument, c.config.types), c.warnings());
+  auto changes = parse_object_changes(prefix, read_input(argument, c.config.types), c.warnings());
+  if (c.config.nulls == null_meaning::keep)
+    drop_null_fields(changes);
+  return changes;
+}
+
+void merge_changes(const context& c, document& object, const value& changes) {
+  if (c.config.nulls == null_meaning::unset)
+    for (const auto& name : cleared_fields(object, changes))
+      c.warnings()("null clears " + name + ", which release 0.3.0 left unchanged. Give --null clear to " +
+                   "confirm, or --null keep to leave such fields unchanged");
+  merge(object, changes, object.GetAllocator());
 }
 
 void add_update(CLI::App& group, const object_kind& kind, context& c) {
@@ -248,8 +259,7 @@ void add_update(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   verb->callback([w, prefix, &c] {
     const document changes = read_changes(c, prefix, w->first);
-    c.print(edit_object(c, join(prefix, w->id),
-                        [&changes](document& object) { merge(object, changes, object.GetAllocator()); }));
+    c.print(edit_object(c, join(prefix, w->id), [&](document& object) { merge_changes(c, object, changes); }));
   });
 }
 
@@ -274,7 +284,7 @@ void add_patch(CLI::App& group, const object_kind& kind, context& c) {
       throw failure{std::string{"the object given has no "} + field};
     document after;
     after.CopyFrom(before, after.GetAllocator());
-    merge(after, changes, after.GetAllocator());
+    merge_changes(c, after, changes);
     c.print(c.server().send("PATCH", join(prefix, before[field].GetString()),
                             to_compact(make_patch(before, after))));
   });

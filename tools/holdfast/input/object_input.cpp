@@ -193,4 +193,21 @@ document parse_object_changes(std::string_view kind, const input_text& input, co
   return changes;
 }
 
+void drop_null_fields(value& changes) {
+  for (auto field = changes.MemberBegin(); field != changes.MemberEnd();)
+    field = field->value.IsNull() ? changes.EraseMember(field) : field + 1;
+}
+
+std::vector<std::string> cleared_fields(const value& object, const value& changes) {
+  const auto is_empty = [](const value& v) {
+    return v.IsNull() || v.IsFalse() || (v.IsNumber() && v.GetDouble() == 0) || v == "" ||
+           (v.IsArray() && v.Empty()) || (v.IsObject() && v.ObjectEmpty());
+  };
+  std::vector<std::string> out;
+  for (const auto& [name, change] : changes.GetObject())
+    if (const auto* old = json::member(object, json::text(name)); change.IsNull() && old && !is_empty(*old))
+      out.push_back(string_of(name));
+  return out;
+}
+
 } // namespace holdfast::cli

@@ -15,4 +15,10 @@ namespace holdfast::cli {
 [[nodiscard]] document parse_object_changes(std::string_view kind, const input_text& input,
                                             const warning_sink& warn);
 
+/// Removes the fields that are `null` from a merge patch. `null` inside a map still removes that key.
+void drop_null_fields(value& changes);
+
+/// The fields of `object` that have content and are `null` in the merge patch.
+[[nodiscard]] std::vector<std::string> cleared_fields(const value& object, const value& changes);
+
 } // namespace holdfast::cli
