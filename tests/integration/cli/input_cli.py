@@ -126,6 +126,28 @@ def test_secure_values(place, holdfast):
         expect("hush" not in operator.fails(node, "profiles", "set", "global", "param", "any", "to", named, saying="--as-json"), "a leak")
 
 
+def test_secure_collections(place, holdfast):
+    """A map or list keeps its structure where the schema describes it or a flag asks. Scalars stay as typed."""
+    node, operator = place.node().start(), Operator(place, holdfast)
+    client = node.client()
+    text, parsed, file = '{"user":"hush"}', {"user": "hush"}, write_file(place.path / "cred.yaml", "user: hush\r\n")
+
+    def reference(target):
+        return {"$ref": "#/definitions/it", "definitions": {"it": target}}
+    for number, (schema, word, wanted, *flags) in enumerate([
+            (None, text, parsed, "--as-json"), (None, "[1]", [1], "--as-json"), (None, file, parsed, "--as-yaml"),
+            (None, "a: b", "a: b", "--as-json"), (None, file, "user: hush"), (None, '{"hush', '{"hush', "--as-yaml"),
+            ({"required": ["user"]}, text, parsed), ({"required": ["user"]}, file, parsed), ({"required": ["user"]}, "012", "012"),
+            ({"minItems": 1}, "[a]", ["a"]), ({"minItems": 1}, text, text), ({"type": ["string", "object"]}, text, parsed),
+            (reference({"type": "object"}), text, parsed), (reference({"type": "integer"}), "12", 12),
+            (reference({"type": "string"}), text, text, "--as-json"), ({"type": "string"}, text, text, "--as-yaml"),
+            ({"oneOf": [{"type": "string"}, {"type": "array"}]}, "[1]", [1]), ({"allOf": [{}, {"required": ["user"]}]}, text, parsed)]):
+        client.call("POST", "params", {"Name": f"p{number}", "Secure": True, "Schema": schema})
+        output = operator.ok(node, "profiles", "set", "global", "param", f"p{number}", "to", word, *flags)
+        equal((schema, client.call("GET", f"profiles/global/params/p{number}?decode=true")), (schema, wanted))
+        expect(not any("hush" in line for line in output.splitlines() if "warning: " in line), output)
+
+
 def test_settings(place, holdfast):
     operator = Operator(place, holdfast)
     first = write_file(place.path / "password", "first\r\n".encode("utf-16"))
@@ -182,5 +204,6 @@ def test_certificates(place, holdfast):
 
 
 if __name__ == "__main__":
-    run_apart((test_documents, test_values, test_two_meanings, test_secure_values, test_settings, test_packs, test_certificates),
+    run_apart((test_documents, test_values, test_two_meanings, test_secure_values, test_secure_collections,
+               test_settings, test_packs, test_certificates),
               *sys.argv[1:3], chosen=sys.argv[3:])

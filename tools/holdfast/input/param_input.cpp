@@ -154,38 +154,19 @@ std::string doubt_about(const input_text& input, const std::string& argument, co
          "the text";
 }
 
-/// Whether an earlier release gave this secure value a type, which it no longer gets.
-bool had_type(const input_text& input, bool is_document) {
+/// How a secure value would be read if it were not secure, as release 0.3.0 did. Errors would quote it.
+document read_as_ordinary(const input_text& input, bool is_document, const warning_sink& warn) {
   try {
-    return !value_of(input, is_document, {}, [](const std::string&) {}).IsString();
+    return value_of(input, is_document, {}, warn);
   } catch (const failure&) {
-    return false;
+    return string_document(input.text);
   }
 }
 
-bool accepts_no_string(const value& schema) {
-  const auto is_string_type = [](const value& name) { return name == "string"; };
-  const auto list = [&schema](const char* keyword) {
-    const auto* found = json::member(schema, keyword);
-    return found != nullptr && found->IsArray() && !found->Empty() ? found : nullptr;
-  };
-  if (!schema.IsObject())
-    return false;
-  if (const auto* types = list("type"))
-    return std::none_of(types->Begin(), types->End(), is_string_type);
-  if (const auto* type = json::member(schema, "type"))
-    return !is_string_type(*type);
-  if (const auto* values = list("enum"))
-    return std::none_of(values->Begin(), values->End(), [](const value& one) { return one.IsString(); });
-  if (const auto* only = json::member(schema, "const"))
-    return !only->IsString();
-  for (const char* keyword : {"anyOf", "oneOf"})
-    if (const auto* choices = list(keyword))
-      return std::all_of(choices->Begin(), choices->End(), accepts_no_string);
-  if (const auto* parts = list("allOf"))
-    return std::any_of(parts->Begin(), parts->End(), accepts_no_string);
-  // These keywords let strings pass, but their author expects a map or a list.
-  return schema.HasMember("properties") || schema.HasMember("items");
+/// Scalars are never converted, because a password such as 012345 must stay as typed.
+bool keeps_structure(const value& parsed, const param_traits& param, value_types types) {
+  const auto fit = parsed.IsObject() ? param.maps : parsed.IsArray() ? param.lists : schema_fit::refused;
+  return fit == schema_fit::described || (fit == schema_fit::allowed && types != value_types::unset);
 }
 
 } // namespace
@@ -193,10 +174,13 @@ bool accepts_no_string(const value& schema) {
 param_traits traits_of(const value& definition) {
   param_traits out;
   out.secure = msg::flag_at(definition, "Secure");
-  if (const auto* schema = json::member(definition, "Schema"); schema != nullptr && schema->IsObject())
-    out.type = msg::text_at(*schema, "type") == "string" ? param_traits::wanted::string
-               : accepts_no_string(*schema)              ? param_traits::wanted::other
-                                                         : param_traits::wanted::any;
+  if (const auto* schema = json::member(definition, "Schema"); schema != nullptr && schema->IsObject()) {
+    out.type = msg::text_at(*schema, "type") == "string"                        ? param_traits::wanted::string
+               : fit_of(*schema, rapidjson::kStringType) == schema_fit::refused ? param_traits::wanted::other
+                                                                                : param_traits::wanted::any;
+    out.maps = fit_of(*schema, rapidjson::kObjectType);
+    out.lists = fit_of(*schema, rapidjson::kArrayType);
+  }
   return out;
 }
 
@@ -224,13 +208,20 @@ document read_param_value(const std::string& argument, const param_traits& param
     warn("the secure value is doubtful YAML; write it as JSON");
   };
   const bool is_document = !input.is_literal && names_document(argument);
+  if (param.secure && param.type == param_traits::wanted::any) {
+    const auto ordinary = read_as_ordinary(input, is_document, [](const std::string&) {});
+    if (keeps_structure(ordinary, param, types))
+      return read_as_ordinary(input, is_document, without_keys);
+    if (!ordinary.IsString())
+      warn(std::string("a secure value is stored as a string unless its schema asks for another type. Give "
+                       "the param's Schema a type") +
+           (keeps_structure(ordinary, param, value_types::yaml) ? ", or give --as-yaml to store a map or list"
+                                                                : ""));
+  }
   auto stored = value_of(input, is_document, param,
                          param.secure && param.type == param_traits::wanted::other ? without_keys : warn);
   if (const auto doubt = unset ? doubt_about(input, argument, stored, param) : ""; !doubt.empty())
     warn(doubt);
-  if (param.secure && param.type == param_traits::wanted::any && had_type(input, is_document))
-    warn("a secure value is stored as a string unless its schema asks for another type. Give the param's "
-         "Schema a type");
   return stored;
 }
 
