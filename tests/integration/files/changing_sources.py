@@ -142,8 +142,15 @@ def paused_writers(site):
         for words in commands:
             done = site.run(*words, cwd=folder)
             expect(done.returncode == 1 and b"is still being written" in done.stderr, f"{words}: {done}")
+            expect(b"--allow-open-files" in done.stderr, done)
     for path in ("files/meta.yaml", "files/pack/meta.yaml", "contents/pack", "kv/key", "kv/pack/meta.yaml"):
         expect(site.stored(path) is None, f"{path} was stored")
+    with paused_writer(source), paused_writer(document):
+        for words in (*commands[:2], *commands[3:6], ("profiles", "create", source)):
+            done = site.run(*words, "--allow-open-files", cwd=folder)
+            expect(done.returncode == 0, f"{words}: {done}")
+    for path in ("files/meta.yaml", "files/pack/meta.yaml", "kv/key", "kv/pack/meta.yaml"):
+        expect(site.stored(path) == source.read_bytes(), f"{path} differs")
     with paused_writer(source):
         os.utime(source, (0, 0))
         done = site.run("files", "upload", source)

@@ -67,6 +67,7 @@ void apply(settings& s, const environment& get) {
   flag("RS_STRICT_TEMPLATES", s.strict_templates);
   if (const auto v = get("RS_NULL"); !v.empty())
     s.nulls = read_null_meaning("RS_NULL", v);
+  flag("RS_ALLOW_OPEN_FILES", s.allow_open_files);
   if (const auto v = util::to_lower(util::trim(get("RS_VALUES"))); !v.empty()) {
     if (v != "yaml" && v != "json")
       throw failure{"RS_VALUES must be yaml or json, not '" + v + "'"};

@@ -52,6 +52,7 @@ struct settings {
   value_types types = value_types::unset;
   bool strict_templates = false;
   null_meaning nulls = null_meaning::unset;
+  bool allow_open_files = false;
   std::vector<std::string> warnings{}; ///< about variables that load_settings() could not read
 };
 

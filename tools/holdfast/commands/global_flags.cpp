@@ -1,8 +1,31 @@
 // The global flags of the existing client (contract §9). They may stand before or after the verb.
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/input/source_file.hpp"
 #include "util/values.hpp"
 
 namespace holdfast::cli {
+
+namespace {
+
+void add_input_flags(CLI::App& app, settings& s) {
+  auto* as_yaml = app.add_flag_callback(
+      "--as-yaml", [&s] { s.types = value_types::yaml; },
+      "values such as no and 0755 have YAML's types, and a param value may name a file; no warning");
+  app.add_flag_callback(
+         "--as-json", [&s] { s.types = value_types::json; },
+         "values that are not JSON are strings, and a param value never names a file")
+      ->excludes(as_yaml);
+  app.add_flag("--strict-templates", s.strict_templates, "refuse to store a template that does not parse");
+  app.add_option_function<std::string>(
+      "--null", [&s](const std::string& word) { s.nulls = read_null_meaning("--null", word); },
+      "clear or keep a field that is null in update and patch; default: clear, with a warning");
+  allow_open_files(s.allow_open_files);
+  app.add_flag_function(
+      "--allow-open-files", [](std::int64_t count) { allow_open_files(count > 0); },
+      "store a file that another process has open for writing, if it does not change");
+}
+
+} // namespace
 
 void add_global_flags(CLI::App& app, context& c) {
   auto& s = c.config;
@@ -48,17 +71,7 @@ void add_global_flags(CLI::App& app, context& c) {
   app.add_flag("-f,--force", s.force, "add ?force=true to changes");
   app.add_option("-r,--ref", s.reference,
                  "change the object only if it still matches this JSON, YAML or file");
-  auto* as_yaml = app.add_flag_callback(
-      "--as-yaml", [&s] { s.types = value_types::yaml; },
-      "values such as no and 0755 have YAML's types, and a param value may name a file; no warning");
-  app.add_flag_callback(
-         "--as-json", [&s] { s.types = value_types::json; },
-         "values that are not JSON are strings, and a param value never names a file")
-      ->excludes(as_yaml);
-  app.add_flag("--strict-templates", s.strict_templates, "refuse to store a template that does not parse");
-  app.add_option_function<std::string>(
-      "--null", [&s](const std::string& word) { s.nulls = read_null_meaning("--null", word); },
-      "clear or keep a field that is null in update and patch; default: clear, with a warning");
+  add_input_flags(app, s);
   app.add_option("-t,--trace", s.trace, "server log level for this request");
   app.add_option("-Z,--trace-token", s.trace_token, "marker for this request's lines in the server log");
   app.add_option("-u,--url-proxy", s.url_proxy, "path of a managed endpoint");

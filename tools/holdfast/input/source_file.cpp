@@ -26,6 +26,8 @@ constexpr std::chrono::seconds source_settle_time{2};
 constexpr std::chrono::minutes longest_writer_pause{10};
 constexpr std::size_t source_piece_bytes = std::size_t{256} << 10;
 
+bool open_files_allowed = false;
+
 enum class writers { none, some, unknown };
 
 std::chrono::nanoseconds since_epoch(const timespec& time) {
@@ -89,6 +91,10 @@ bool is_open_in_caller(const struct stat& file) {
 
 } // namespace
 
+void allow_open_files(bool allowed) {
+  open_files_allowed = allowed;
+}
+
 source_file::source_file(std::string name, const warning_sink& warn)
     : name_(std::move(name)),
       file_(::open(name_ == "-" ? "/dev/stdin" : name_.c_str(), O_RDONLY | O_CLOEXEC)) {
@@ -124,9 +130,10 @@ void source_file::require_no_writer(const warning_sink& warn) {
   std::this_thread::sleep_for(std::max<nanoseconds>(source_settle_time - age, nanoseconds(0)));
   has_writer_ = find_writers(file_.get()) == writers::some;
   require_unchanged();
-  if (has_writer_ && age < longest_writer_pause && !is_open_in_caller(opened_))
+  if (has_writer_ && !open_files_allowed && age < longest_writer_pause && !is_open_in_caller(opened_))
     throw source_changed{printable(name_) +
-                         " is still being written: another process has it open for writing"};
+                             " is still being written: another process has it open for writing",
+                         ". To store it as it is, give --allow-open-files, or pass it on standard input"};
   if (has_writer_ && warn)
     warn(printable(name_) + " is open for writing, so it may be incomplete");
 }

@@ -14,8 +14,8 @@
 namespace holdfast::cli {
 
 struct source_changed : failure {
-  explicit source_changed(const std::string& cause)
-      : failure{cause + "; it was not stored. Repeat the command when the file is complete"},
+  explicit source_changed(const std::string& cause, const std::string& alternative = {})
+      : failure{cause + "; it was not stored. Repeat the command when the file is complete" + alternative},
         cause_length{cause.size()} {}
   std::size_t cause_length; ///< of the part of what() before the outcome
 };
@@ -23,6 +23,9 @@ struct source_changed : failure {
 struct source_too_large : failure {
   using failure::failure;
 };
+
+/// --allow-open-files, for all files that this process reads. Call it before other threads start.
+void allow_open_files(bool allowed);
 
 class source_file {
 public:
