@@ -50,10 +50,10 @@ class Site:
         holder = self.holder()
         return next(node for node in self.cluster.nodes if node is not holder)
 
-    def on_terminal(self, *words, **variables):
+    def on_terminal(self, *words, with_errors=False, **variables):
         master, slave = pty.openpty()
         with subprocess.Popen([self.cli.binary, *words], env=self.cli.variables(self.front) | variables, stdin=subprocess.DEVNULL,
-                              stdout=slave, stderr=subprocess.DEVNULL) as process:
+                              stdout=slave, stderr=slave if with_errors else subprocess.DEVNULL) as process:
             os.close(slave)
             out = b""
             with contextlib.suppress(OSError):  # EIO: the command has closed the terminal
@@ -119,6 +119,7 @@ def doctor_names_only_the_dead_member(site):
     for words in (("doctor",), ("ha", "doctor")):
         text = site.on_terminal(*words)
         expect(text.startswith("Name ") and f"\nerror: member-away (server-{dead.k})\n" in text and "\n  Remedy: " in text, text)
+        contains(site.on_terminal(*words, with_errors=True), "for JSON, give -F json")
     for text in (site.on_terminal("ha", "doctor", "-F", "json"), site.on_terminal("doctor", RS_FORMAT="json")):
         equal(len(json.loads(text)["Members"]), 3)
     contains(site.run("drain")[2], "Did you mean 'ha drain'?")

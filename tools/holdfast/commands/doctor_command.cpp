@@ -152,6 +152,8 @@ void print_for_terminal(context& c, const document& whole_report) {
     if (const auto remedy = text(row, "Remedy"); !remedy.empty())
       *c.out << "  Remedy: " << printable_lines(remedy) << "\n";
   }
+  c.out->flush();
+  c.config.person.tell("note: this is text because the output is a terminal; for JSON, give -F json");
 }
 
 /// As text or table it is two lists: the members, then the findings with their texts whole.

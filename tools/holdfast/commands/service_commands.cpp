@@ -103,6 +103,7 @@ void add_service_commands(CLI::App& app, context& c) {
         const auto loaded =
             load_service(name->find_first_of("./") == std::string::npos ? service_file(c, *name)
                                                                         : std::filesystem::path(*name));
+        std::ranges::for_each(loaded.definition.warnings, c.warnings());
         *c.out << fmt::format("runs {} on {}\n", json::encode(loaded.definition.run),
                               loaded.definition.active_only ? "the active member" : "every member");
       })

@@ -187,7 +187,8 @@ void apply_dnsmasq(const value& field, service_definition& out) {
              "--dhcp-leasefile={runtime}/../leases",
              "--pid-file",
              "--log-facility={runtime}/dnsmasq.log"};
-  const auto boolean = [](bool& into) {
+  std::optional<bool> authoritative;
+  const auto boolean = [](auto& into) {
     return [&into](const value& one) { into = read_bool("the value", scalar_of(one)); };
   };
   const auto boot_file = [&wanted](const char* client) {
@@ -215,13 +216,17 @@ void apply_dnsmasq(const value& field, service_definition& out) {
   if (!field.IsNull())
     read_fields(field, {
                            {"tftp", boolean(wanted.tftp)},
-                           {"authoritative", boolean(wanted.authoritative)},
+                           {"authoritative", boolean(authoritative)},
                            {"client_ids", boolean(wanted.client_ids)},
                            {"boot", boot},
                            {"loaders", [&](const value& one) { wanted.loaders = loader_directory_of(one); }},
                            {"listen", [&](const value& one) { wanted.listen = scalars_of(one); }},
                            {"arguments", arguments},
                        });
+  wanted.authoritative = authoritative.value_or(false);
+  if (!authoritative)
+    out.warnings.emplace_back("dnsmasq is not authoritative, unlike in release 0.3.0. Add `authoritative: "
+                              "true` if it is the only DHCP server, or else `authoritative: false`");
   if (!std::ranges::all_of(wanted.listen, [](const std::string& ip) {
         return net::is_ip(ip) && net::same_family(ip, "0.0.0.0");
       }))

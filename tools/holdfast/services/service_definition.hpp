@@ -43,6 +43,7 @@ struct service_definition {
   std::map<std::string, std::string> environment;
   std::vector<std::string> writable_paths;
   std::optional<dnsmasq_settings> dnsmasq;
+  std::vector<std::string> warnings; ///< about defaults that the file may not expect
 
   [[nodiscard]] bool has_config() const { return dnsmasq || !config_prefix.empty(); }
 };

@@ -29,6 +29,8 @@ std::jthread start_heartbeat(service_context& service) {
 
 void supervise_service(service_context& service) {
   static_cast<loaded_service&>(service) = load_service(service.paths.definition(service.name));
+  for (const auto& text : service.definition.warnings)
+    service.log("warning: " + text);
   if (::geteuid() != 0 && (service.account.uid != ::geteuid() || service.account.capabilities != 0))
     throw failure{"only root can run a service with another user or with capabilities"};
   make_directory(service.paths.state(service.name), ::geteuid(), ::getegid(), 0711);

@@ -9,5 +9,5 @@ dnsmasq:
     bios: undionly.kpxe
     uefi: ipxe.efi
     ipxe: holdfast.ipxe
-  # Only where no other DHCP server serves these networks:
-  # authoritative: true
+  # Set this to true only where no other DHCP server serves these networks.
+  authoritative: false
