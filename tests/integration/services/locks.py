@@ -103,6 +103,12 @@ def stops_all_processes(locks):
         locks.node.client().call("POST", "kv/locks/wrapped?revoke")
         expect(holder.wait(DEADLINE) == 69, holder.returncode)
     expect((locks.folder / "saved").exists() and not (locks.folder / "next").exists(), "the inner program got no time")
+    drains = "trap 'touch draining' TERM; (echo; until [ -e draining ]; do sleep 0.1; done; touch drained) & wait; wait"
+    for options, finishes in (("staged", True), ("at-once --stop-mode all", False)):
+        with locks.holder(options + " --ttl 12s", "rm -f drain*; " + drains) as holder:
+            locks.node.client().call("POST", f"kv/locks/{options.split()[0]}?revoke")
+            expect(holder.wait(DEADLINE) == 69, holder.returncode)
+        expect((locks.folder / "drained").exists() == finishes, options)
 
 
 def lets_background_work_finish(locks):

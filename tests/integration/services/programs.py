@@ -48,6 +48,47 @@ def stopping(site):
     retire(server, "crashed")
 
 
+def stop_order(site):
+    """Each program finishes only if the right processes get the signal. `deaf` stands for a wrapper that passes nothing on."""
+    server, = site.servers
+    idle = "echo up >>notes; while :; do sleep 0.1; done"
+    worker = "echo up >>notes; until [ -e draining ]; do sleep 0.1; done; sleep {}; echo saved >>notes"
+    drains = "trap 'touch draining' TERM; ({}) & wait; wait"
+    deaf = f"trap : TERM; (trap 'echo saved >>notes; exit' TERM; {idle}); true"
+    cases = {
+        "drains": (drains.format(worker.format(0)), {"stop_timeout": "1h"}),
+        "drains-past-half": (drains.format(worker.format(8.1)), {"stop_timeout": "16s"}),
+        "logs": (f"exec > >(cat >>notes); trap 'sleep 0.3; echo saved; exec >&-; wait $!; exit' TERM; {idle}", {"stop_timeout": "1h"}),
+        "saves-in-a-child": (f"save() {{ (trap exit TERM; sleep 9; echo saved >>notes); exit; }}; trap save TERM; {idle}",
+                             {"stop_timeout": "16s"}),
+        "deaf-wrapper": (deaf, {"stop_timeout": "12s"}),
+        "waits-for-a-child": ("trap 'echo saved >>notes' TERM; (echo up >>notes; exec sleep 1000); true", {"stop_timeout": "14s"}),
+        "mode-all": (deaf, {"stop_timeout": "1h", "stop_mode": "all"}),
+        "named-signal": (deaf, {"stop_timeout": "1h", "stop_signal": "TERM"}),
+        "mode-first": (drains.format("trap exit TERM; " + worker.format(9)),
+                       {"stop_timeout": "16s", "stop_mode": "first", "stop_signal": "TERM"}),
+    }
+    for name, (script, fields) in cases.items():
+        server.define(name, where="all", run=["/bin/bash", "-c", script], **fields)
+    for name in cases:
+        wait_notes(server, name, "up")
+        server.runners[name].process.terminate()
+    for name in cases:
+        retire(server, name)
+    found = {name: (notes(server, name), "set stop_mode" in server.runners[name].log_text()) for name in cases}
+    expect(found == {name: (["up", "saved"], name in ("deaf-wrapper", "waits-for-a-child")) for name in cases}, found)
+
+
+def unstated_authority(site):
+    server, = site.servers
+    file = server.definitions / "dhcp.yaml"
+    for fields in ("", "authoritative: false", "authoritative: true"):
+        file.write_text(f"where: active\ndnsmasq: {{{fields}}}")
+        done = server.run("services check dhcp")
+        expect(done.returncode == 0 and ("not authoritative" in done.stderr) == (not fields), done)
+    file.unlink()
+
+
 def surroundings(site):
     """The runner sees `data` read-only, as under its unit."""
     server, = site.servers
@@ -151,7 +192,8 @@ def account_without_rights(site):
 
 def main():
     with service_site(*sys.argv[1:3], count=1) as site:
-        run_tests([stopping, surroundings, links, reloads, account_without_rights, replaced_certificate], site, chosen=sys.argv[3:])
+        run_tests([stopping, stop_order, unstated_authority, surroundings, links, reloads, account_without_rights, replaced_certificate],
+                  site, chosen=sys.argv[3:])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 // holdfast lock.
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/services/locks/cluster_lock.hpp"
+#include "tools/holdfast/services/service_definition.hpp"
 #include "tools/holdfast/services/signal_queue.hpp"
 
 #include <CLI/CLI.hpp>
@@ -26,6 +27,7 @@ struct lock_arguments {
   std::vector<std::string> command;
   std::string ttl = "10s";
   std::string timeout = "never";
+  std::string stopping = "staged";
   bool nonblock = false;
   int conflict_status = EX_TEMPFAIL;
 };
@@ -93,6 +95,7 @@ bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
 int run_under_lock(context& c, const lock_arguments& given) {
   auto options = inherit_from_caller(given.command);
   const auto ttl = parse_lock_ttl(given.ttl);
+  options.stopping = parse_stop_mode(given.stopping);
   options.finish_time = background_finish;
   options.stop_time = std::min<std::chrono::milliseconds>(ttl / 4, longest_background_stop);
   cluster_lock lock({c.config, c.make_transport}, given.name, ttl);
@@ -134,6 +137,10 @@ void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>&
       ->excludes(timeout);
   lock->add_option("--conflict-exit-code", given->conflict_status, "the exit status after giving up")
       ->check(CLI::Range(0, 255))
+      ->capture_default_str();
+  lock->add_option(
+          "--stop-mode", given->stopping,
+          "which processes get SIGTERM if the lock is lost: first, all, or staged (the first, and later all)")
       ->capture_default_str();
   const auto after_dashes = arguments.end() - std::ranges::find(arguments, "--") - 1;
   lock->callback([&c, given, after_dashes] {

@@ -144,6 +144,7 @@ std::string run_helper(fence_options options, std::chrono::seconds limit) {
   options.output = output.get();
   options.grace = std::chrono::milliseconds(100);
   options.stop_signal = SIGTERM;
+  options.stopping = stop_mode::all;
   options.stop_time = {};
   options.deadline = boot_now() + limit + options.grace;
   fenced_process helper(options);

@@ -30,6 +30,13 @@ struct service_account {
   std::uint64_t capabilities = 0; ///< bit mask, for a user other than root
 };
 
+/// When the processes other than the first get the stop signal. In every mode they get it once the first has exited.
+enum class stop_mode {
+  staged, ///< after half of the stop time if they handle the signal, and otherwise after three quarters
+  first,  ///< no earlier
+  all,    ///< at once
+};
+
 struct fence_options {
   std::vector<std::string> arguments;
   std::vector<std::string> environment;
@@ -40,6 +47,7 @@ struct fence_options {
   boot_time deadline{0};                  ///< 0: none
   std::chrono::nanoseconds grace{0};      ///< the stop signal comes this long before the deadline
   int stop_signal = SIGTERM;
+  stop_mode stopping = stop_mode::staged;
   /// After the first process has exited by itself, the others get `finish_time`, then the stop signal and `stop_time`.
   std::chrono::nanoseconds finish_time{0};
   std::chrono::nanoseconds stop_time{0};
@@ -70,7 +78,7 @@ public:
   void extend(boot_time deadline) const;
   /// SIGKILL reaches all processes, any other signal only the first.
   void signal(int number) const;
-  /// Sends the stop signal to all processes, once. The program has then exited only when all of them have.
+  /// Sends each process the stop signal once, within `stop_time`. The program has then exited only when all of them have.
   void stop() const;
   /// Stops the program, and makes the current deadline final.
   void expire() const;

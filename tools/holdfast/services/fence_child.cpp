@@ -1,5 +1,7 @@
 #include "tools/holdfast/services/fence_child.hpp"
 
+#include "tools/holdfast/services/stop_sequence.hpp"
+
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>
@@ -17,6 +19,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <climits>
 #include <csignal>
 #include <cstring>
 #include <ctime>
@@ -27,8 +30,12 @@ namespace {
 
 constexpr int fence_failed = 125;
 constexpr unsigned capability_bits = 64;
-/// The value of SIGRTMIN from the fence to init. Any other value is a signal for the first process.
-constexpr int stop_all = 0;
+
+/// The value of SIGRTMIN from the fence to init for a stop: minus the milliseconds until SIGKILL. A positive value is a signal for
+/// the first process.
+int stop_within(std::chrono::nanoseconds time) {
+  return -static_cast<int>(std::clamp<std::int64_t>(time / std::chrono::milliseconds(1), 0, INT_MAX));
+}
 
 void write_error(std::initializer_list<const char*> parts) {
   for (const char* part : parts) {
@@ -165,22 +172,27 @@ void set_next_pid(pid_t next) {
 /// PID 1 of the namespace. Its exit kills the processes that remain.
 class init_process {
 public:
-  init_process(const fence_options& options, pid_t program) : options_(options), program_(program) {}
+  init_process(const fence_options& options, pid_t program)
+      : options_(options), program_(program), stop_(options, program) {}
 
   [[noreturn]] void run() {
     for (;;) {
       await_signal();
       const bool alone = reap();
+      if (stop_.advance() && !std::exchange(warned_, true))
+        write_error({"warning: the first process has not exited, so the others get the stop signal. To send "
+                     "it at once or to wait, set ",
+                     options_.account ? "stop_mode" : "--stop-mode", " to all or first\n"});
       if (!result_)
         continue;
       if (alone || (leave_at_ && boot_now() >= *leave_at_))
         ::_exit(*result_);
-      if (stopping_ || boot_now() < stop_at_)
+      if (stop_.has_begun() || boot_now() < stop_at_)
         continue;
       if (stop_at_.count() != 0)
         write_error({"warning: stopping the processes that the command has left in the background\n"});
       leave_at_ = boot_now() + options_.stop_time;
-      stop();
+      stop_.begin(options_.stop_time);
     }
   }
 
@@ -188,7 +200,7 @@ private:
   void await_signal() {
     sigset_t all;
     ::sigfillset(&all);
-    const auto until = result_ && !stopping_ ? std::optional(stop_at_) : leave_at_;
+    const auto until = !result_ ? stop_.next_step() : stop_.has_begun() ? leave_at_ : std::optional(stop_at_);
     const auto left = to_timespec(std::max(until.value_or(boot_time(0)) - boot_now(), boot_time(0)));
     siginfo_t info{};
     const int number = ::sigtimedwait(&all, &info, until ? &left : nullptr);
@@ -199,8 +211,8 @@ private:
   }
 
   void obey(int number) {
-    if (number == stop_all)
-      return stop();
+    if (number <= 0)
+      return stop_.begin(std::chrono::milliseconds(-number));
     // A signal for the whole process group has reached the program already, and the caller forwards it too.
     const auto received = std::exchange(group_signal_at_.at(static_cast<std::size_t>(number)), boot_time(0));
     const bool duplicate = boot_now() - received < forwarded_within && ::getpgid(program_) == ::getpgid(0);
@@ -216,22 +228,19 @@ private:
       if (ended != program_ || result_)
         continue;
       result_ = shell_status(status);
+      stop_.first_exited(WIFSIGNALED(status));
       if (WIFEXITED(status) && options_.finish_time.count() != 0)
         stop_at_ = boot_now() + options_.finish_time;
     }
     return ended < 0;
   }
 
-  void stop() {
-    if (!std::exchange(stopping_, true) && ::kill(-1, options_.stop_signal) == 0)
-      ::kill(-1, SIGCONT);
-  }
-
   static constexpr std::chrono::seconds forwarded_within{1};
 
   const fence_options& options_;
   pid_t program_;
-  bool stopping_ = false;
+  stop_sequence stop_;
+  bool warned_ = false;
   std::optional<int> result_;
   boot_time stop_at_{0};              ///< for the other processes, once there is a result; 0: at once
   std::optional<boot_time> leave_at_; ///< only if the program has exited by itself; the caller times a stop
@@ -279,7 +288,8 @@ void join_namespace(const fence_launch& launch) {
 class fence_state {
 public:
   explicit fence_state(const fence_launch& launch)
-      : channel_(launch.channel), grace_(launch.options.grace), joined_(launch.options.joins != 0) {
+      : channel_(launch.channel), grace_(launch.options.grace), stop_time_(launch.options.stop_time),
+        joined_(launch.options.joins != 0) {
     sigevent event{};
     event.sigev_notify = SIGEV_SIGNAL;
     event.sigev_signo = SIGKILL;
@@ -331,7 +341,7 @@ private:
     if (deadline_.count() == 0)
       arm(boot_now() + grace_);
     report_expiry();
-    forward(stop_all);
+    forward(stop_within(deadline_ - boot_now()));
   }
 
   /// False if the caller is gone.
@@ -343,7 +353,7 @@ private:
     else if (order.what == fence_order::action::signal)
       forward(static_cast<int>(order.value));
     else if (order.what == fence_order::action::stop)
-      forward(stop_all);
+      forward(stop_within(stop_time_));
     else if (counts_down())
       arm(std::max(deadline_, boot_time(order.value)));
     return connected;
@@ -351,6 +361,7 @@ private:
 
   int channel_;
   std::chrono::nanoseconds grace_;
+  std::chrono::nanoseconds stop_time_;
   bool joined_; ///< `init_` is the program itself
   timer_t timer_{};
   boot_time deadline_{0};

@@ -47,6 +47,7 @@ fence_options service_context::command(std::vector<std::string> words, const std
   out.account = account;
   out.writable_paths = definition.writable_paths;
   out.stop_signal = definition.stop_signal;
+  out.stopping = definition.stopping.value_or(stop_mode::staged);
   out.grace = out.stop_time = definition.stop_timeout;
   return out;
 }

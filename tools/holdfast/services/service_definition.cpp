@@ -279,7 +279,13 @@ service_definition definition_of(const value& doc) {
           {"ttl", duration(out.ttl)},
           {"start_timeout", duration(out.start_timeout)},
           {"stop_timeout", duration(out.stop_timeout)},
-          {"stop_signal", [&](const value& one) { out.stop_signal = stop_signal_of(scalar_of(one)); }},
+          {"stop_signal",
+           [&](const value& one) {
+             out.stop_signal = stop_signal_of(scalar_of(one));
+             out.stopping =
+                 out.stopping.value_or(stop_mode::all); // the field's meaning in 0.4.0, which added it
+           }},
+          {"stop_mode", [&](const value& one) { out.stopping = parse_stop_mode(scalar_of(one)); }},
           {"after", [&](const value& one) { out.after = service_names_of(one); }},
           {"environment", [&](const value& one) { out.environment = environment_of(one); }},
           {"writable_paths", [&](const value& one) { out.writable_paths = writable_paths_of(one); }},
@@ -295,6 +301,11 @@ service_definition definition_of(const value& doc) {
 }
 
 } // namespace
+
+stop_mode parse_stop_mode(const std::string& word) {
+  return choose_word<stop_mode>(
+      word, {{"staged", stop_mode::staged}, {"first", stop_mode::first}, {"all", stop_mode::all}});
+}
 
 service_definition parse_service_definition(const std::string& bytes, const std::string& source) {
   const auto doc = read_yaml(util::decode_text(bytes, source), source, yaml_scalars::as_written, {});

@@ -39,7 +39,8 @@ struct service_definition {
   std::chrono::milliseconds start_timeout{10000};
   std::chrono::milliseconds stop_timeout{5000};
   int stop_signal = SIGTERM;
-  std::vector<std::string> after; ///< services of this host that start earlier and stop later
+  std::optional<stop_mode> stopping; ///< none: staged
+  std::vector<std::string> after;    ///< services of this host that start earlier and stop later
   std::map<std::string, std::string> environment;
   std::vector<std::string> writable_paths;
   std::optional<dnsmasq_settings> dnsmasq;
@@ -51,6 +52,9 @@ struct service_definition {
 /// Pure. Throws failure, naming `source` and the field.
 [[nodiscard]] service_definition parse_service_definition(const std::string& bytes,
                                                           const std::string& source);
+
+/// Throws failure, naming the modes.
+[[nodiscard]] stop_mode parse_stop_mode(const std::string& word);
 
 struct loaded_service {
   service_definition definition;
