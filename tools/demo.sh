@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is needed, builds Holdfast, and shows a cluster of three at work on this machine.
 #
-#   ./tools/demo.sh [--keep | --vip | --netboot]
+#   ./tools/demo.sh [--from TARBALL] [--keep | --vip | --netboot]
 #
 # Three nodes on loopback addresses become one cluster; something is written; the active node is killed with -9;
 # the next write succeeds on another node, and the time that took is shown; the dead node comes back, and the
@@ -9,14 +9,16 @@
 # in a temporary folder and is gone afterwards; --keep leaves the nodes running and says how to talk to them.
 # --vip (root): three nodes and a client in network namespaces; the client writes through the virtual IP meanwhile.
 # --netboot (root): BIOS and UEFI guests in QEMU boot Debian's installer, before and after the active host loses power.
+# --from runs the programs of a tarball that tools/package.sh has made, so it needs no compiler.
 # HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 set -euo pipefail
+caller=$PWD
 cd "$(dirname "$0")/.."
 unset "${!RS_@}" # the caller's settings for a real cluster must not reach the demo's nodes
-[ "${1:-}" != --vip ] || exec python3 tools/demo_vip.py # root: the virtual address, in network namespaces
-[ "${1:-}" != --netboot ] || exec python3 tools/demo_netboot.py
 
 keep=no
+variant=
+tarball=
 addresses=(127.0.0.11 127.0.0.12 127.0.0.13)
 virtual=192.0.2.11 # of the load balancer a real cluster would stand behind
 build=${HOLDFAST_DEMO_BUILD:-$PWD/build/test} # a build that is there already may be named
@@ -29,14 +31,40 @@ exec 3>&1 # commands are shown also when their output goes elsewhere
 show() { printf '$ holdfast %s\n' "${*:2}" >&3; cli "$@"; }
 url() { printf 'https://%s:8092' "${addresses[$1]}"; }
 
+refuse() { echo "demo.sh: $1" >&2; exit 2; }
+
 arguments() {
-  for word in "$@"; do
-    case "$word" in
+  while [ $# -gt 0 ]; do
+    case "$1" in
       --keep) keep=yes ;;
-      -h | --help) sed -n '2,12p' "$0" | sed 's/^# \{0,1\}//'; exit 0 ;;
-      *) echo "demo.sh: unknown argument '$word' (see --help)" >&2; exit 2 ;;
+      --vip | --netboot) variant=${variant:-${1#--}} ;;
+      --from)
+        shift
+        [ -n "${1:-}" ] || refuse "--from needs the path of a tarball; ./tools/package.sh makes one"
+        case $1 in /*) tarball=$1 ;; *) tarball=$caller/$1 ;; esac ;;
+      -h | --help) sed -n '2,/^set /s/^# \{0,1\}//p' tools/demo.sh; exit 0 ;;
+      *) refuse "unknown argument '$1' (see --help)" ;;
     esac
+    shift
   done
+  [ "$keep" = no ] || [ -z "$variant" ] || echo "demo.sh: --keep has no effect with --$variant" >&2
+}
+
+unpack() {
+  [ -f "$tarball" ] || refuse "there is no file $tarball; ./tools/package.sh makes a tarball"
+  say "Unpacking $tarball"
+  mkdir "$work/programs"
+  tar -xf "$tarball" -C "$work/programs" --strip-components=1 --no-same-owner ||
+    refuse "$tarball cannot be unpacked; it must be a complete holdfast-VERSION.tar.gz"
+  bin=$work/programs/bin/holdfast
+  daemon=$work/programs/bin/holdfastd
+  [ -f "$bin" ] && [ -f "$daemon" ] || refuse "$tarball lacks bin/holdfastd or bin/holdfast; use the tarball of ./tools/package.sh"
+  "$daemon" --version || refuse "the programs do not run here; use a tarball for this system, and a TMPDIR without noexec"
+  if [ -n "$variant" ]; then
+    ./tools/deps.sh "run-$variant"
+  elif ! command -v curl >/dev/null; then
+    ./tools/deps.sh run
+  fi
 }
 
 # Copies lines; when there is none for half a minute it says that the work goes on.
@@ -72,7 +100,6 @@ build_it() {
   fi
   bin=$build/tools/holdfast/holdfast
   daemon=$build/tools/holdfastd/holdfastd
-  work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-demo.XXXXXX")
 }
 
 stop_all() {
@@ -194,8 +221,14 @@ TXT
 
 main() {
   arguments "$@"
+  [ -z "$variant" ] || [ -n "$tarball" ] || exec python3 "tools/demo_$variant.py"
   trap stop_all EXIT
-  build_it
+  work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-demo.XXXXXX")
+  if [ -n "$tarball" ]; then unpack; else build_it; fi
+  if [ -n "$variant" ]; then
+    python3 "tools/demo_$variant.py" "$daemon" "$bin"
+    return
+  fi
   form
   kill_active
   come_back

@@ -5,6 +5,7 @@
 #   ./tools/deps.sh [--list] [build | netboot | package | all | soak | bench]
 #
 # `build` is enough for the demo, and `all`, the default, for the tests. --list prints the set and installs nothing.
+# `run`, `run-vip` and `run-netboot` are for the demos from a tarball.
 set -euo pipefail
 
 # Entries have the syntax of a Depends field.
@@ -32,6 +33,9 @@ if [ "${1:-}" = --list ]; then
   shift
 fi
 case "${1:-all}" in
+  run) wanted=(curl) ;;
+  run-vip) wanted=(curl python3 iproute2) ;;
+  run-netboot) wanted=(curl python3 python3-yaml iproute2 "${service_packages[@]}" "${guest_packages[@]}") ;;
   build) wanted=("${build_packages[@]}") ;;
   netboot) wanted=("${build_packages[@]}" "${service_packages[@]}" "${guest_packages[@]}") ;;
   all) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
