@@ -6,6 +6,7 @@
 #   quick      light optimisation, for the demo and the gate, which share one folder
 #   release    full optimisation, for the soak and the bench
 #   sanitize   AddressSanitizer and UndefinedBehaviorSanitizer
+#   editor     compiles nothing, and lists the flags of each source for clangd; FOLDER defaults to the one in .clangd
 #
 # TARGET is a path in the build folder, such as tools/holdfastd/holdfastd. The default is everything, tests included.
 set -euo pipefail
@@ -15,6 +16,10 @@ usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; }
 case "${1:-}" in
   quick) options=(-Doptimization=g) ;;
   release) options=(-Doptimization=2) ;;
+  editor)
+    options=(-Doptimization=0 -Dunity=off)
+    set -- editor "${2:-$source_root/build/editor}"
+    "$source_root/tools/deps.sh" build ;;
   sanitize)
     # RapidJSON adds offsets to null pointers. The vptr check opens a pipe, and reports false errors where it cannot: in the
     # archive reader's sandbox and at the descriptor limit. GCC's shared UBSan runtime ignores log_path beside ASan.
@@ -58,4 +63,8 @@ job_count() {
 }
 
 configure
+if [ "$profile" = editor ]; then # sources include the generated headers
+  mapfile -t headers < <(ninja -C "$folder" -t targets rule CUSTOM_COMMAND | grep -E '\.(h|hpp|inc)$')
+  set -- build.ninja "${headers[@]}"
+fi
 NINJA_STATUS='[%f of %t steps, %e s] ' exec ninja -j "$(job_count)" -C "$folder" "$@"
