@@ -148,6 +148,27 @@ def test_secure_collections(place, holdfast):
         expect(not any("hush" in line for line in output.splitlines() if "warning: " in line), output)
 
 
+def test_name_hints(place, holdfast):
+    """The rule that the CLI states is the one that the server applies."""
+    node, operator = place.node().start(), Operator(place, holdfast)
+    for kind, key in (("profiles", "Name"), ("machines", "Name"), ("users", "Name"), ("params", "Name"), ("templates", "ID"),
+                      ("endpoints", "Id"), ("tasks", "Name")):
+        rule = operator.fails(node, kind, "create", json.dumps({key: "a!"}), saying="`a!`: it must start").partition("it must")[2]
+        for name, stated in (("1a", "or digit"), ("a@", "@"), ("a/b", "/"), ("a:", ":")):
+            equal((kind, name, status_of(node.client(), "POST", kind, {key: name})), (kind, name, 201 if stated in rule else 422))
+    pack = {"meta": {"Name": "pack"}, "sections": {"params": {"a!": {"Name": "a!"}}}}
+    operator.fails(node, "contents", "upload", json.dumps(pack), saying="and - _ . /")
+
+
+def test_strict_templates(place, holdfast):
+    node, operator = place.node().start(), Operator(place, holdfast)
+    for text in ("{{ ansible_host }}", '{{ now | date "2006" }}'):  # the second one replaces the first
+        upload = ["templates", "upload", write_file(place.path / "hosts", text), "as", "hosts"]
+        operator.fails(node, *upload, "--strict-templates", saying="hosts:1:4")
+        contains(operator.ok(node, *upload), "rendering it will fail")
+        equal(node.client().call("GET", "templates/hosts")["Contents"], text)
+
+
 def test_settings(place, holdfast):
     operator = Operator(place, holdfast)
     first = write_file(place.path / "password", "first\r\n".encode("utf-16"))
@@ -205,5 +226,5 @@ def test_certificates(place, holdfast):
 
 if __name__ == "__main__":
     run_apart((test_documents, test_values, test_two_meanings, test_secure_values, test_secure_collections,
-               test_settings, test_packs, test_certificates),
+               test_name_hints, test_strict_templates, test_settings, test_packs, test_certificates),
               *sys.argv[1:3], chosen=sys.argv[3:])
