@@ -6,6 +6,7 @@ The report fills every table of the manual, marks the figures of a second run, a
 import contextlib
 import io
 import pathlib
+import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -14,7 +15,8 @@ sys.path[:0] = [str(ROOT / "tools/bench"), str(ROOT / "tests/harness")]
 import _paths  # noqa: E402, F401
 from layout import TABLES, ZEROS, figures, manual_sections  # noqa: E402
 from peer_programs import VERSION_COMMANDS  # noqa: E402
-from report import BLOCK, DOCUMENTS, Json, Report, Unfit  # noqa: E402
+from peer_warnings import check_warnings, warnings_in  # noqa: E402
+from report import BLOCK, DOCUMENTS, Json, Report, Unfit, Update  # noqa: E402
 from sections import SECTIONS  # noqa: E402
 from sections.targets import add_figures  # noqa: E402
 from table import Table  # noqa: E402
@@ -69,6 +71,8 @@ assert "| Lock hand-off | 1.00 ms | etcd 8.8: 4.00 ms | 0.25× |" in filled and 
 assert report.filled(filled) == filled and BLOCK.sub("", filled) == BLOCK.sub("", page), "the text around the tables has changed"
 mixed = Report([run_of(shown), run_of({"kv"}, ours=2)], set()).filled(page)
 assert "| Lock hand-off | 2.00 ms<sup>a</sup> |" in mixed and "| Failover after `kill -9` | 1.00 ms |" in mixed, mixed
+updated = Update([run_of({"kv"}, ours=2)], filled).filled(filled)
+assert re.findall(r"^\|.*", updated, re.M) == re.findall(r"^\|.*", mixed, re.M) and "- <sup>a</sup> A separate run" in updated, updated
 assert "Lock hand-off |" not in Report([run_of(shown - {"kv"})], {"kv"}).filled(page)
 
 assert "no run has the section kv" in refusal(run_of(shown - {"kv"}))
@@ -77,3 +81,12 @@ assert "assumes zero" in refusal(run_of(shown, zero=1))
 assert "--quick" in refusal(run_of(shown) | {"quick": True})
 assert "fleet: lost" in refusal(run_of(shown) | {"failed": ["fleet: lost"]})
 assert "version 'etcd'" in refusal(run_of(shown) | {"peers": {}})
+
+log = '{"level":"info","msg":"ready"}\n{"level":"warn","msg":"One port. This is not recommended for production."}\n1:M # WARNING memory'
+assert warnings_in(log) == ["One port. This is not recommended for production.", "1:M # WARNING memory"], warnings_in(log)
+try:
+    check_warnings("etcd", log)
+except AssertionError as why:
+    assert "etcd warns: One port" in str(why), why
+else:
+    sys.exit("a peer with unfit settings would be measured")

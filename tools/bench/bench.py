@@ -31,6 +31,7 @@ from layout import manual_sections  # noqa: E402
 from lineup import FAILURES  # noqa: E402
 from peer_programs import VERSION_COMMANDS, optimization, peer_versions, use_etcd  # noqa: E402
 from sections import GENERATED, SECTIONS  # noqa: E402
+from systems import etcd_separates_ports  # noqa: E402
 from table import Table  # noqa: E402
 
 
@@ -106,6 +107,11 @@ def check_needs(options, peers):
         missing = [name for name in (*VERSION_COMMANDS, "baseline") if name not in peers] + ["root"] * (os.geteuid() != 0)
         if missing:
             sys.exit(f"bench.py: --only manual needs {', '.join(missing)}; see docs/internals/benchmarks.md")
+    if "etcd" in peers and not etcd_separates_ports():
+        text = f"bench.py: etcd {peers['etcd']} lacks --listen-client-http-urls, so its figures are too low; name a current one with --etcd"
+        if options.manual and not options.quick:
+            sys.exit(text)
+        print(text, file=sys.stderr)
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if "vip" in chosen else []
     # The rows of the excepted sections need no peer, or say what is missing.

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 from file_client import HERE, upload
+from peer_warnings import check_warnings
 from systems import TRANSPORT, free_port, wait_for
 
 
@@ -83,6 +84,7 @@ class Peer:
             assert self.processes[-1].poll() is None, f"{words[0]} ended: {(self.root / 'log').read_text()[-400:]}"
             return listens(self.address, port)
         wait_for(there, 60, f"{words[0]} to listen", step=0.002)
+        check_warnings(words[0], (self.root / "log").read_text(errors="replace"))
 
     def kill(self):
         """With their children."""
@@ -121,7 +123,7 @@ class Nginx(Peer):
         self.make_certificate()
         user = "user root;" if os.geteuid() == 0 else ""
         (self.root / "conf").write_text(f"""
-            daemon off; {user} pid pid; error_log stderr; worker_processes auto;
+            daemon off; {user} pid pid; error_log stderr warn; worker_processes auto;
             events {{}}
             http {{ access_log off; sendfile on; client_max_body_size 0; client_body_temp_path tmp; client_body_buffer_size 256k;
               server {{ listen {self.address}:{self.port} ssl; ssl_protocols TLSv1.3; ssl_certificate cert;

@@ -43,6 +43,14 @@ def key_requests(verb: str) -> Row:
     return ["Keys, against etcd", "", ABOVE, Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
 
 
+KILLED, EQUAL = "SIGKILL of the active to the next write", "etcd, equal timeouts"
+
+
+def failover(label: str, name: str) -> Row:
+    return [label, Figure("failover", name, "etcd", OURS),
+            *(Figure("failover", name, peer, "{theirs} ({ratio})") for peer in ("etcd", EQUAL))]
+
+
 DEFAULTS, TUNED = "keepalived, defaults", "keepalived, adverts every 0.1 s"
 
 
@@ -81,7 +89,8 @@ TABLES = {
     "headline": Table(["Measurement", "{holdfast}", "Peer", "Ratio"], [
         headline("Key puts, 64 clients", "kv", "key put, 64 clients", "etcd*", "{etcd}"),
         headline("Linearizable key gets", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}"),
-        headline("Failover after `kill -9`", "failover", "SIGKILL of the active to the next write", "etcd", "{etcd}"),
+        headline("Failover after `kill -9`", "failover", KILLED, "etcd", "{etcd}, defaults"),
+        ["The same, equal election timeouts", "unchanged", *headline("", "failover", KILLED, EQUAL, "{etcd}")[2:]],
         headline("Virtual IP failover, partition", "vip", "partition, until the next write", DEFAULTS, "{keepalived}"),
         headline("The same, `--timing lan`", "presets", "lan: partition to the next write", TUNED, "{keepalived}, tuned"),
         headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}"),
@@ -103,10 +112,10 @@ TABLES = {
         compared("CPU for that put (µs)", "etcd-port", f"{WATCHED}/CPU per put, all members"),
         compared("Memory per etcd key, of {match} (bytes)", "etcd-port", "resident memory per key, of *"),
         compared("Memory per object, of {match} (bytes)", "objects-etcd", "resident memory per object, of *")]),
-    "failover": Table(["Until the next write (ms)", "Holdfast", "etcd"], [
-        compared("SIGSTOP", "failover", "silent active (SIGSTOP) to the next write"),
-        compared("Partition", "failover", "partition of the active to the next write"),
-        compared("Planned switchover", "failover", "planned switchover, time without a write")]),
+    "failover": Table(["Until the next write (ms)", "Holdfast", "etcd, defaults", "etcd, equal timeouts"], [
+        failover("SIGSTOP", "silent active (SIGSTOP) to the next write"),
+        failover("Partition", "partition of the active to the next write"),
+        failover("Planned switchover", "planned switchover, time without a write")]),
     "vip": Table(["Outage (ms)", "Holdfast", "keepalived", "Tuned"], [
         vip("SIGKILL, daemon", "SIGKILL daemon"),
         vip("SIGKILL, both", "SIGKILL both"),

@@ -10,6 +10,7 @@ import sys
 import time
 from typing import Any
 
+from peer_warnings import check_warnings
 from systems import wait_for
 
 # isort: split
@@ -33,10 +34,16 @@ RESOURCE = ('<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"
             '<nvpair id="ip" name="ip" value="{}"/></instance_attributes></primitive>')
 
 
-def run_on(node: Any, *command: str) -> bool:
+def output_on(node: Any, *command: str) -> str | None:
+    """None if the command fails."""
     assert node.poll() is None, "Pacemaker did not start; run tools/deps.sh bench"
     init = subprocess.run(["pgrep", "-P", str(node.pid)], capture_output=True, text=True).stdout.strip()
-    return bool(init) and subprocess.run(["nsenter", "-a", "-t", init, *command], capture_output=True).returncode == 0
+    done = subprocess.run(["nsenter", "-a", "-t", init, *command], capture_output=True, text=True) if init else None
+    return done.stdout if done and done.returncode == 0 else None
+
+
+def run_on(node: Any, *command: str) -> bool:
+    return output_on(node, *command) is not None
 
 
 def takeover(rig: Any, node: Any) -> float:
@@ -58,6 +65,8 @@ def main() -> None:
         wait_for(lambda: run_on(nodes[0], "sh", "-c", "crm_mon -1 | grep -q 'with quorum'"), 120, "a quorum", step=1)
         assert run_on(nodes[0], "crm_attribute", "--name", "stonith-enabled", "--update", "false")
         assert run_on(nodes[0], "cibadmin", "--create", "--scope", "resources", "--xml-text", RESOURCE.format(rig.vip))
+        for node in nodes:
+            check_warnings("Pacemaker", output_on(node, "cat", "/var/log/pacemaker/pacemaker.log") or "")
         print(json.dumps([takeover(rig, nodes[0]) for _ in range(int(sys.argv[1]))]))
 
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Writes the figures of a bench run into docs/reference/performance.md and the README.
 
-    report.py RUN.json… [--omit SECTION,…] [--document FILE]… [--plot FILE]
+    report.py RUN.json… [--omit SECTION,…] [--update] [--document FILE]… [--plot FILE]
 
 What follows a line `<!-- bench: NAME -->`, up to the next empty line, is replaced with that table of layout.py, or for `setup` with the
 run's hardware, build, command and peers. Nothing is written if a row is missing. Further runs add or replace whole sections, and each
-of their figures is marked.
+of their figures is marked. With --update, all given runs are further ones, and the rows of other sections stay as they are.
 """
 import argparse
 import json
@@ -17,7 +17,7 @@ from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from layout import TABLES, ZEROS, Figure, Row, Table  # noqa: E402
+from layout import TABLES, ZEROS, Figure, Row, Table, manual_sections  # noqa: E402
 from plot import svg  # noqa: E402
 
 DOCUMENTS = [HERE.parents[1] / "docs/reference/performance.md", HERE.parents[1] / "README.md"]
@@ -49,6 +49,11 @@ def hardware(run: Json) -> str:
 
 def peers(run: Json) -> dict[str, str]:
     return {name: f"{name} {version}" for name, version in run["peers"].items()}
+
+
+def markdown(head: list[str], rows: list[list[str]]) -> list[str]:
+    lines = [f"| {' | '.join(row)} |".replace("|  ", "| ") for row in (head, *rows)]
+    return [lines[0], "|---" * len(head) + "|", *lines[1:]] if rows else []
 
 
 class Report:
@@ -102,15 +107,15 @@ class Report:
             texts.append(cell)
         return [label, *texts]
 
-    def table(self, table: Table) -> list[str]:
+    def table(self, table: Table, present: list[str]) -> list[str]:
+        """`present`: the lines that the document has now."""
         rows = [self.cells(row) for row in table.rows if not any(isinstance(cell, Figure) and cell.section in self.omitted for cell in row)]
         if table.each and table.each.section not in self.omitted:
             rows += [[match, self.cell(table.each, row)] for row, match in self.find(table.each)]
         head = [text.format(holdfast="Holdfast " + self.runs[0]["version"].split()[1]) for text in table.head]
-        lines = [f"| {' | '.join(row)} |".replace("|  ", "| ") for row in (head, *rows)]
-        return [lines[0], "|---" * len(head) + "|", *lines[1:]] if rows else []
+        return markdown(head, rows)
 
-    def setup(self) -> list[str]:
+    def setup(self, present: list[str]) -> list[str]:
         def described(run: Json) -> str:
             machine = f" on {hardware(run)}" if run is first or hardware(run) != hardware(first) else ""
             others = [text for text in peers(run).values() if run is first or text not in peers(first).values()]
@@ -129,24 +134,63 @@ class Report:
 
     def filled(self, document: str) -> str:
         def block(found: re.Match[str]) -> str:
-            lines = self.setup() if found[1] == "setup" else self.table(TABLES[found[1]])
+            present = found[0].splitlines()[1:]
+            lines = self.setup(present) if found[1] == "setup" else self.table(TABLES[found[1]], present)
             return "".join(f"{line}\n" for line in (f"<!-- bench: {found[1]} -->", *lines))
         self.check_zeros()
         text, blocks = BLOCK.subn(block, document)
         if not blocks:
             raise Unfit("a document has no line '<!-- bench: NAME -->'")
-        return text
+        return text if "<!-- bench: setup -->" in text else re.sub(r"<sup>[a-z]</sup>", "", text)  # only `setup` explains marks
+
+
+class Update(Report):
+    """Replaces the rows of the measured sections in a document whose own run is no longer at hand."""
+
+    def __init__(self, runs: list[Json], page: str) -> None:
+        super().__init__(runs, set())
+        self.omitted = manual_sections() - set(self.source)
+        self.marks_in_use = len(re.findall(r"^- <sup>", page, re.M))
+
+    def mark(self, run: Json) -> str:
+        return f"<sup>{string.ascii_lowercase[self.marks_in_use + self.runs.index(run)]}</sup>"
+
+    def table(self, table: Table, present: list[str]) -> list[str]:
+        if table.each:
+            return present if table.each.section in self.omitted else super().table(table, present)
+        old_head, _, *old_rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in present)
+
+        def updated(row: Row) -> list[str]:
+            if not any(isinstance(cell, Figure) and cell.section in self.omitted for cell in row):
+                return self.cells(row)
+            for old in old_rows:
+                if matches(str(row[0]).format(match="*"), old[0]):
+                    return old
+            raise Unfit(f"neither a run nor the document has the row '{row[0]}'")
+        return markdown([text.format(holdfast=old_head[1]) for text in table.head], [updated(row) for row in table.rows])
+
+    def setup(self, present: list[str]) -> list[str]:
+        def described(run: Json) -> str:
+            used = " ".join(row["peer_name"] for row in run["rows"]).lower()
+            others = [text for name, text in peers(run).items() if name.lower() in used]
+            beside = f", beside {', '.join(others)}" if others else ""
+            return f"{run['version']} built with `{run['optimization']}` on {hardware(run)}{beside}: `{run['command']}`."
+        return [present[0].replace("All figures", "Unmarked figures"), *present[1:],
+                *(f"- {self.mark(run)} A separate run of {described(run)}" for run in self.runs)]
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("run", nargs="+", type=pathlib.Path)
     parser.add_argument("--omit", default="", metavar="SECTION,…", help="leave out the rows of these sections")
+    parser.add_argument("--update", action="store_true", help="keep the rows of the sections that no given run has")
     parser.add_argument("--document", type=pathlib.Path, action="append", help="write this file instead of the manual's")
     parser.add_argument("--plot", type=pathlib.Path, help="also draw the ratios to etcd into this SVG file")
     options = parser.parse_args()
     try:
-        report = Report([json.loads(path.read_text()) for path in options.run], set(options.omit.split(",")))
+        runs = [json.loads(path.read_text()) for path in options.run]
+        page = (options.document or DOCUMENTS)[0].read_text()
+        report = Update(runs, page) if options.update else Report(runs, set(options.omit.split(",")))
         texts = {path: report.filled(path.read_text()) for path in options.document or DOCUMENTS}
     except Unfit as why:
         sys.exit(f"report.py: {why}")

@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import time
 
+from peer_warnings import check_warnings
 from systems import Holdfast, free_port, wait_for
 
 POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default=pathlib.Path("/usr/bin"))
@@ -110,6 +111,7 @@ class Server:
 
     def start(self):
         self.control("-o", f"-p {self.port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=''", "start")
+        check_warnings("PostgreSQL", pathlib.Path(f"{self.folder}.log").read_text(errors="replace"))
 
     def pid(self):
         return int((self.folder / "postmaster.pid").read_text().split()[0])
@@ -142,6 +144,10 @@ class PostgresPair:
     def start(self):
         first = self.nodes[0]
         first.run("initdb", "-D", str(first.folder), "-U", "postgres", "-A", "trust", "--no-sync")
+        # PostgreSQL's manual advises a quarter of the memory, here for two servers, and a larger WAL to go with it.
+        buffers_mb = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // 8 >> 20
+        with open(first.folder / "postgresql.conf", "a") as settings:
+            settings.write(f"shared_buffers = {buffers_mb}MB\nmax_wal_size = 4GB\n")
         if self.tls:
             subprocess.run([*AS_POSTGRES, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                             "-subj", "/CN=bench", "-keyout", "server.key", "-out", "server.crt"],

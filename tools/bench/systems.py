@@ -5,6 +5,7 @@ data on the same file system.
 """
 import base64
 import concurrent.futures
+import functools
 import http.client
 import json
 import pathlib
@@ -22,6 +23,7 @@ from harness import BASIC as BASIC_AUTH  # noqa: E402,F401
 from harness import Node, free_port, wait_for  # noqa: E402
 
 from netns import NET  # noqa: E402
+from peer_warnings import check_warnings  # noqa: E402
 
 TRANSPORT = (OSError, http.client.HTTPException)
 FILL_CONNECTIONS = 16
@@ -125,25 +127,40 @@ class Holdfast:
         return node_serves(node)
 
 
+@functools.cache
+def etcd_separates_ports() -> bool:
+    """Debian 12's etcd does not."""
+    return "--listen-client-http-urls" in subprocess.run(["etcd", "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+
+
+def etcd_production_options(http_url: str) -> list[str]:
+    """On a port that it shares with HTTP, gRPC runs through Go's HTTP/2 server at about twice the cost."""
+    return ["--quota-backend-bytes", "8000000000", "--auto-compaction-retention", "1h", "--log-level", "warn",
+            *(["--listen-client-http-urls", http_url] if etcd_separates_ports() else [])]
+
+
 class EtcdNode:
     """One etcd process."""
 
     def __init__(self, root, name, address, port, peer):
         self.root, self.name, self.address, self.port, self.peer = pathlib.Path(root), name, address, port, peer
         self.process = None
-        self.members = {}
+        self.members, self.options = {}, []
+        self.grpc_url = f"http://{address}:{free_port() if etcd_separates_ports() else port}"
+        self.log_path = self.root.with_suffix(".log")
 
     url = property(lambda self: f"http://{self.address}:{self.port}")
     peer_url = property(lambda self: f"http://{self.address}:{self.peer}")
 
     def start(self, wait=True, fresh=False, wrapper=()):
         cluster = ",".join(f"{name}={url}" for name, url in self.members.items())
-        self.process = subprocess.Popen(
-            [*wrapper, "etcd", "--name", self.name, "--data-dir", str(self.root), "--listen-client-urls", self.url,
-             "--advertise-client-urls", self.url, "--listen-peer-urls", self.peer_url,
-             "--initial-advertise-peer-urls", self.peer_url, "--initial-cluster", cluster,
-             "--initial-cluster-state", "new" if fresh else "existing", "--quota-backend-bytes", "8000000000",
-             "--log-level", "error"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with open(self.log_path, "ab") as log:
+            self.process = subprocess.Popen(
+                [*wrapper, "etcd", "--name", self.name, "--data-dir", str(self.root), "--listen-client-urls", self.grpc_url,
+                 "--advertise-client-urls", self.grpc_url, "--listen-peer-urls", self.peer_url,
+                 "--initial-advertise-peer-urls", self.peer_url, "--initial-cluster", cluster,
+                 "--initial-cluster-state", "new" if fresh else "existing", *etcd_production_options(self.url), *self.options],
+                stdout=log, stderr=log)
         if wait:
             wait_for(self.ready, 30, f"etcd {self.name} to serve")
         return self
@@ -180,7 +197,7 @@ class Etcd:
 
     name = "etcd"
 
-    def __init__(self, root, count=1, hosts=None):
+    def __init__(self, root, count=1, hosts=None, options=()):
         root = pathlib.Path(root)
         root.mkdir(parents=True, exist_ok=True)
         self.nodes = []
@@ -191,12 +208,14 @@ class Etcd:
                 hosts.house(self.nodes[-1], number)
         for node in self.nodes:
             node.members = {each.name: each.peer_url for each in self.nodes}
+            node.options = list(options)
 
     def start(self):
         for node in self.nodes:
             node.start(wait=False, fresh=True)
         for node in self.nodes:
             wait_for(node.ready, 30, f"etcd {node.name} to serve")
+            check_warnings("etcd", node.log_path.read_text(errors="replace"))
         return self
 
     def stop(self):
@@ -265,7 +284,7 @@ class Etcd:
     def hand_over(self, target):
         """`move-leader` exists over gRPC alone, so through etcd's own client."""
         member = self.status(target)["header"]["member_id"]
-        subprocess.run([shutil.which("etcdctl"), "--endpoints", self.leader().url, "move-leader", f"{int(member):x}"],
+        subprocess.run([shutil.which("etcdctl"), "--endpoints", self.leader().grpc_url, "move-leader", f"{int(member):x}"],
                        check=True, capture_output=True, env={"ETCDCTL_API": "3", "PATH": "/usr/bin:/bin"})
 
     def serves(self, node):

@@ -6,7 +6,8 @@ import socket
 import subprocess
 import urllib.request
 
-from systems import TRANSPORT, free_port, wait_for
+from peer_warnings import check_warnings
+from systems import TRANSPORT, etcd_production_options, free_port, wait_for
 
 from harness import client_context
 
@@ -49,6 +50,8 @@ class Peer:
                 node.process = subprocess.Popen([*node.wrapper, self.program, *map(str, self.command(node))],
                                                 stdout=log, stderr=log)
         self.leader()
+        for node in self.nodes:
+            check_warnings(self.program, node.root.with_suffix(".log").read_text(errors="replace"))
 
     def stop(self):
         for node in self.nodes:
@@ -96,8 +99,7 @@ class GrpcEtcd(Peer):
                 "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers,
                 "--initial-cluster", ",".join(f"{each.name}=https://{HOST}:{each.peer}" for each in self.nodes),
                 "--cert-file", self.certificate, "--key-file", self.key, "--peer-auto-tls",
-                "--listen-metrics-urls", f"http://{HOST}:{node.monitor}", "--quota-backend-bytes", 8_000_000_000,
-                "--log-level", "error"]
+                "--listen-metrics-urls", f"http://{HOST}:{node.monitor}", *etcd_production_options(f"https://{HOST}:{free_port()}")]
 
     def find_leader(self):
         return next((node for node in self.nodes if "\netcd_server_is_leader 1" in node.page("/metrics")), None)

@@ -42,6 +42,8 @@ class Node:
         self.rig, self.k = rig, k
         self.conf = pathlib.Path(folder) / f"k{k}.conf"
         self.conf.write_text(config(rig, k, advert))
+        # Prints keepalived's warnings, and fails on a setting that it would ignore.
+        subprocess.run(["ip", "netns", "exec", rig.ns(k), "keepalived", "--config-test", "-f", self.conf], stdout=sys.stderr, check=True)
         self.listener = subprocess.Popen(
             ["ip", "netns", "exec", rig.ns(k), sys.executable, "-c",
              "import socket\ns=socket.create_server(('0.0.0.0', 8092))\nwhile True: s.accept()[0].close()"])

@@ -124,7 +124,7 @@ class StaticNginx(Peer):  # type: ignore[misc]
         (self.files / "linux").mkdir(parents=True)
         user = "user root;" if os.geteuid() == 0 else ""
         (self.root / "conf").write_text(f"""
-            daemon off; {user} pid pid; error_log stderr; worker_processes auto;
+            daemon off; {user} pid pid; error_log stderr warn; worker_processes auto;
             events {{ worker_connections 4096; }}
             http {{ access_log off; sendfile on; tcp_nopush on; client_body_temp_path tmp;
               server {{ listen {self.address}:{self.port} backlog=4096 reuseport; root files; }} }}

@@ -8,6 +8,9 @@ from load import Probe
 from netns import Hosts
 from systems import Etcd, Holdfast, wait_for
 
+# Holdfast's defaults. Both systems wait between one and two election timeouts.
+EQUAL_TIMEOUTS = ("--heartbeat-interval", "100", "--election-timeout", "500")
+
 
 def trial_kill(system, probe, active):
     moment = time.monotonic()
@@ -65,20 +68,23 @@ def compare(bench, hosts, kinds):
     trials = 3 if bench.options.quick else bench.options.trials
     place = "cut" if hosts else "loopback"
     ours = Holdfast(bench.daemon, bench.work / f"holdfast-{place}", 3, hosts)
-    theirs = Etcd(bench.work / f"etcd-{place}", 3, hosts)
+    peers = {"etcd": Etcd(bench.work / f"etcd-{place}", 3, hosts),
+             "etcd, equal timeouts": Etcd(bench.work / f"etcd-equal-{place}", 3, hosts, EQUAL_TIMEOUTS)}
+    systems = (ours, *peers.values())
     try:
-        for system in (ours, theirs):
+        for system in systems:
             system.start()
             system.fill(Probe.THREADS_A_NODE, 8, prefix="probe-")
         for name, trial, goal in kinds:
-            got = {"holdfast": [], "etcd": []}
+            got = {system: [] for system in systems}
             for _ in range(trials):
-                for system in (ours, theirs):
-                    got[system.name].append(1000 * one_trial(system, trial))
-            bench.table.add(name, "ms", got["holdfast"], got["etcd"], goal)
+                for system in systems:
+                    got[system].append(1000 * one_trial(system, trial))
+            for label, system in peers.items():
+                bench.table.add(name, "ms", got[ours], got[system], goal, label)
     finally:
-        ours.stop()
-        theirs.stop()
+        for system in systems:
+            system.stop()
 
 
 def one_trial(system, trial):
