@@ -3,73 +3,37 @@
 
     changed_tests.py [--run] BUILD_FOLDER [BASE]       --run builds and runs them
 
-- All checks that need no program.
+- All checks that need no program, except lint.
 - Unit tests, fuzz replays and the tests of the libraries whose programs are built from a changed file, or include one.
 - Tests whose own script, helper or scenario has changed.
-- Of the tests with real daemons, which every change of the daemon reaches: those that TABLE names for the folder.
+- Of the tests with real daemons, which every change of the daemon reaches: those that test_areas.py names for the folder.
+  A folder that it does not know is an error.
 
 What else the change reaches is named as left out; the whole suite runs it. BASE: see test.sh.
 """
 import argparse
 import collections
-import fnmatch
 import pathlib
 import re
 import subprocess
 import sys
 import time
 
-from test_targets import introspect
+from test_areas import areas_of, is_in_area
+from test_targets import COMPANIONS, introspect
 
 DAEMONS = {"integration", "chaos"}  # suites of real daemons
 MOST_BY_HELPER = 4  # tests that one changed helper of theirs brings in
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)
 IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
 
-# Folder: patterns of the names of tests with real daemons. The longest folder that fits counts.
-TABLE = {
-    "actors/": ["cluster_ formation*"],
-    "actors/api/": ["the CLI against a daemon", "cluster_ status"],
-    "actors/api/access/": ["bad input", "the CLI against a daemon"],
-    "actors/api/rebar/content/": ["content packs*"],
-    "actors/api/events/": ["events and the websocket", "clients_ members*"],
-    "actors/api/forward/": ["cluster_ forwarding*", "cluster_ calls*"],
-    "actors/api/web/": ["the web page*"],
-    "actors/api/rebar/jobs/": ["cluster_ the log of a job*", "machines that come*", "clients_ task lists*"],
-    "actors/api/rebar/machines/": ["clients_ task lists*"],
-    "actors/api/rebar/render/": ["clients_ templates", "clients_ tokens and secrets*"],
-    "actors/api/rebar/tokens/": ["clients_ tokens and secrets*"],
-    "actors/api/objects/": ["the CLI against a daemon", "clients_ objects*"],
-    "actors/cluster/": ["enrolment_*", "members whose data*", "cluster_ formation*"],
-    "actors/consensus/": ["failovers of five*", "roles_ majorities*", "compaction*"],
-    "actors/node/": ["start-up*", "every actor killed*"],
-    "actors/peer/": ["peer links_*", "cluster_ calls*"],
-    "actors/replay/": ["disk full*", "EIO*", "compaction*", "power cuts of one*"],
-    "actors/vip/": ["vip_ the script form", "vip_ the guard, its keeper*", "vip_ leases*"],
-    "messages/": ["cluster_ formation*", "data stored by *"],
-    "net/": ["peer links_*", "cluster_ status"],
-    "net/http/": ["events and the websocket", "bad input"],
-    "actors/runtime/": ["every actor killed*", "cluster_ formation*"],
-    "subprojects/raft/": ["failovers of five*", "cluster_ formation*"],
-    "subprojects/wal/": ["disk full*", "EIO*", "power cuts of one*"],
-    "subprojects/gotemplate/": ["clients_ templates"],
-    "subprojects/pmap/": ["compaction*"],
-    "subprojects/util/": ["input*"],
-    "subprojects/store/": ["compaction*", "data stored by *"],
-    "subprojects/crypto/": ["peer links_*", "secrets at rest"],
-    "subprojects/nodefiles/": ["start-up*", "joins cut short*"],
-    "subprojects/findings/": ["console_ every remedy*"],
-    "tools/chaos/": ["every chaos scenario*", "chaos an-active-hangs*", "simulation_ *"],
-    "tools/holdfast/": ["the CLI against a daemon", "the ha verbs*", "content packs*"],
-    "tools/holdfastd/": ["start-up*"],
-}
-
 Test = collections.namedtuple("Test", "name suites files scripts programs")
 
 
-def by_table(path):
-    """The patterns of the longest folder that the path is in."""
-    return TABLE.get(max((folder for folder in TABLE if path.startswith(folder)), key=len, default=None), [])
+def belongs_to(test, path):
+    """A test that needs a browser must be named, not only lie in the area."""
+    areas = [area for area in areas_of(path) or [] if "browser" not in test.suites or area.endswith(".py")]
+    return any(is_in_area(script, area) for script, steps in test.scripts.items() if steps == 0 for area in areas)
 
 
 def choose(changed, tests):
@@ -78,7 +42,7 @@ def choose(changed, tests):
     for test in tests:
         built = sorted(test.files & changed)
         own = sorted(test.scripts.keys() & changed, key=lambda path: test.scripts[path])
-        tabled = next((path for path in built if any(fnmatch.fnmatchcase(test.name, one) for one in by_table(path))), None)
+        tabled = next((path for path in sorted(changed) if belongs_to(test, path)), None)
         if "check" in test.suites and not test.files:
             chosen[test.name] = "checks run always"
         elif own and (test.scripts[own[0]] == 0 or helped[own[0]] < MOST_BY_HELPER):
@@ -175,6 +139,8 @@ def changed_files(base):
 def run(build, tests, chosen):
     """Exit status of building and running them."""
     targets = sorted({program for test in tests if test.name in chosen for program in test.programs})
+    if any(test.suites & DAEMONS for test in tests if test.name in chosen):
+        targets += COMPANIONS
     began = time.monotonic()
     if targets and subprocess.run(["ninja", "-C", str(build), *targets]).returncode:
         return 1
@@ -192,9 +158,11 @@ def main():
     parser.add_argument("base", nargs="?")
     options = parser.parse_args()
     changed, since = changed_files(options.base)
+    if unmapped := {str(file.parent) for file in map(pathlib.Path, changed) if file.exists() and areas_of(str(file)) is None}:
+        sys.exit(f"changed_tests.py: no tests are known for {', '.join(sorted(unmapped))}; add a row to tools/test_areas.py")
     subprocess.run(["ninja", "-C", str(options.build), "build.ninja"], check=True, stdout=subprocess.DEVNULL)  # as it is now
     tree = Tree(pathlib.Path(__file__).resolve().parent.parent, options.build.resolve())
-    tests = [test for test in read_tests(tree) if "soak" not in test.suites]
+    tests = [test for test in read_tests(tree) if not test.suites & {"soak", "lint"}]
     chosen, left_out = choose(changed, tests)
     print(f"== {len(changed)} changed files ({since}), {len(chosen)} of {len(tests)} tests:")
     for name, why in chosen.items():

@@ -3,13 +3,13 @@
 
     changed_tests.py ROOT BUILD_FOLDER
 """
-import fnmatch
 import pathlib
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from changed_tests import MOST_BY_HELPER, TABLE, Test, Tree, choose  # noqa: E402
+from changed_tests import MOST_BY_HELPER, Test, Tree, choose  # noqa: E402
+from test_areas import AREAS, areas_of, is_in_area  # noqa: E402
 from test_targets import introspect  # noqa: E402
 
 DAEMON = {"actors/vip/vip_lease.cpp", "actors/api/forward/forward_rules.cpp", "net/address.hpp"}
@@ -24,8 +24,8 @@ TESTS = [
     Test("man pages", {"check"}, {"net/address.hpp"}, {}, []),
     Test("unit_ vip", {"unit"}, {"actors/vip/vip_lease.cpp", "net/address.hpp"}, {}, []),
     Test("api system", {"pure"}, {"actors/api/forward/forward_rules.cpp", "net/address.hpp"}, {}, []),
-    daemon_test("vip_ the script form", "vip.py"),
-    daemon_test("cluster_ forwarding", "forwarding.py", "harness.py"),
+    daemon_test("vip_ the script form", "tests/integration/vip/vip_faults.py"),
+    daemon_test("cluster_ forwarding", "tests/integration/api/forwarding.py", "harness.py"),
     *(daemon_test(f"other {number}", f"other{number}.py", "harness.py") for number in range(MOST_BY_HELPER + 1)),
 ]
 OTHERS = [test.name for test in TESTS if test.name.startswith("other")]
@@ -45,9 +45,22 @@ def main():
     expect({"harness.py"}, ["cluster_ forwarding", *OTHERS[:MOST_BY_HELPER - 1]], OTHERS[MOST_BY_HELPER - 1:])
 
     root, build = (pathlib.Path(word).resolve() for word in sys.argv[1:])
-    tests = introspect(build, "--tests")
-    for pattern in {pattern for patterns in TABLE.values() for pattern in patterns}:
-        assert any(fnmatch.fnmatchcase(test["name"], pattern) for test in tests), f"no test is called '{pattern}'"
+    scripts = {str((build / word).resolve()).removeprefix(f"{root}/") for test in introspect(build, "--tests") for word in test["cmd"]
+               if "holdfast:soak" not in test["suite"]}
+    for folder, areas in AREAS.items():
+        assert (root / folder).is_dir(), f"test_areas.py names {folder}, which does not exist"
+        for area in areas.split():
+            assert any(is_in_area(script, area) for script in scripts), f"no test is in the area '{area}'"
+    for source in (path.relative_to(root) for top in ("actors", "subprojects", "tools") for path in (root / top).rglob("*.?pp")):
+        assert areas_of(str(source)) is not None, f"test_areas.py lacks the folder of {source}"
+    for folder in ("new", "actors/new", "actors/api/new/deep", "subprojects/new/src", "tools/holdfast/new"):
+        assert areas_of(folder + "/a.cpp") is None, f"{folder} inherits the tests of another component"
+    daemon_tests = [daemon_test(script, script) for script in scripts]
+    for folder, script in (("actors/transfer/links", "files/files_spread"), ("actors/standby", "pairs/standby_pair"),
+                           ("actors/rotation", "trust/rotation"), ("actors/api/etcd", "etcd/etcdctl"),
+                           ("actors/api/rebar/boot", "boot/boot_isos"), ("tools/holdfast/services/dhcp", "services/runner"),
+                           ("tools/holdfast/backup", "recovery/backup_safety")):
+        assert f"tests/integration/{script}.py" in choose({folder + "/a.cpp"}, daemon_tests)[0], f"{folder} does not select {script}"
 
     # A program is made of its sources, of what they include however far away, and of its libraries.
     parts = Tree(root, build).made_of("tests/unit/net/test_net")

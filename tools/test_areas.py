@@ -1,0 +1,107 @@
+"""Which tests with real daemons belong to each folder of the repository, for `test.sh --changed`."""
+import fnmatch
+from pathlib import PurePosixPath
+
+# Each folder directly below one of these is a component, and needs its own row. Deeper folders may inherit one.
+CONTAINERS = {".", "actors", "actors/api", "subprojects", "tools", "tools/holdfast"}
+
+# A word is the start of a script's or scenario's path, below tests/integration or else below tests.
+AREAS = {
+    ".": "",
+    ".ci": "",
+    "docs": "",
+    "docs/operate": "hosts/balancers",
+    "docs/recover": "recovery/runbooks recovery/local_access",
+    "docs/start": "services/first_boot",
+    "tests": "",  # a test is selected by its own files
+    "tests/previous/data": "previous/",
+    "actors": "cluster/cluster.py",
+    "actors/api": "api/ cli/cli.py",
+    "actors/api/access": "api/bad_input cli/cli.py clients/render_tokens etcd/access recovery/local_access",
+    "actors/api/console": "monitoring/console_",
+    "actors/api/etcd": "etcd/ chaos/*etcd",
+    "actors/api/events": "api/events clients/members",
+    "actors/api/fast": "api/request_loops api/one_object services/keys",
+    "actors/api/files": "files/",
+    "actors/api/forward": "api/forwarding cluster/member_calls",
+    "actors/api/http": "api/",
+    "actors/api/keys": "services/key services/locks chaos/keys-",
+    "actors/api/model": "clients/",
+    "actors/api/objects": "api/input_objects api/one_object api/large_fleet cli/cli.py clients/one_node",
+    "actors/api/rebar": "clients/ api/input_objects previous/newer_rules",
+    "actors/api/rebar/boot": "boot/ services/first_boot previous/old_bootenvs",
+    "actors/api/rebar/content": "cli/packs clients/one_node",
+    "actors/api/rebar/jobs": "api/job_log api/machines_gone files/files_logs clients/machines clients/agent_proxy",
+    "actors/api/rebar/render": "clients/render cli/render_cli boot/boot_rendering previous/old_templates",
+    "actors/api/system": "cluster/status cli/ha_verbs monitoring/monitoring hosts/readiness",
+    "actors/api/text": "api/input_objects api/bad_input",
+    "actors/api/web": "monitoring/page.py",
+    "actors/checkup": "monitoring/ hosts/",
+    "actors/cluster": "cluster/",
+    "actors/consensus": "cluster/failovers cluster/roles cluster/cluster.py storage/catch_up chaos/simulated/",
+    "actors/health": "monitoring/",
+    "actors/node": "actors/ hosts/start_up chaos/every_actor",
+    "actors/peer": "cluster/peer_links cluster/member_calls",
+    "actors/protocol": "cluster/peer_links cluster/member_calls trust/trust_exchange",
+    "actors/replay": "storage/ trust/sealed previous/",
+    "actors/rotation": "trust/",
+    "actors/runtime": "actors/",
+    "actors/standby": "pairs/",
+    "actors/transfer": "files/ boot/boot_isos chaos/files-",
+    "actors/vip": "vip/",
+    "messages": "cluster/cluster.py previous/",
+    "net": "cluster/peer_links cluster/status",
+    "net/http": "api/events api/bad_input boot/boot_http",
+    "net/tls": "trust/ cluster/peer_links",
+    "subprojects/crypto": "trust/",
+    "subprojects/etcd": "etcd/ chaos/*etcd",
+    "subprojects/findings": "monitoring/remedies monitoring/true_status",
+    "subprojects/gotemplate": "clients/render",
+    "subprojects/nodefiles": "hosts/start_up cluster/join_crash cluster/life_cycle cluster/site_settings",
+    "subprojects/pmap": "storage/catch_up",
+    "subprojects/raft": "cluster/failovers cluster/cluster.py chaos/simulated/",
+    "subprojects/store": "storage/ previous/",
+    "subprojects/util": "*/input_",
+    "subprojects/wal": "storage/",
+    "tools": "cli/demo_tarball",
+    "tools/bench": "",
+    "tools/chaos": "chaos/*.chaos chaos/simulation chaos/check_scenarios",
+    "tools/holdfast": "cli/",
+    "tools/holdfast/backup": "recovery/ pairs/standby_backup previous/stored_data",
+    "tools/holdfast/certificates": "trust/generated_certificates cli/input_cli",
+    "tools/holdfast/client": "cli/ files/files_resume files/changing_sources",
+    "tools/holdfast/commands": "cli/ cluster/quick_setup recovery/runbooks services/locks services/key_export",
+    "tools/holdfast/console": "monitoring/console_ monitoring/true_status",
+    "tools/holdfast/etcd": "etcd/import_keys",
+    "tools/holdfast/input": "cli/input_cli cli/packs files/changing_sources",
+    "tools/holdfast/keys": "services/key",
+    "tools/holdfast/packs": "cli/packs cli/input_cli",
+    "tools/holdfast/recovery": "recovery/ cluster/life_cycle",
+    "tools/holdfast/services": "services/ chaos/service_copies",
+    "tools/holdfast/support": "recovery/support_backup",
+    "tools/holdfast/templates": "cli/render_cli cli/input_cli",
+    "tools/holdfast/upgrade": "upgrades/",
+    "tools/holdfastd": "hosts/ cluster/site_settings",
+    "tools/holdfastd/access": "recovery/local_access trust/generated_certificates",
+    "tools/holdfastd/boot": "boot/",
+    "tools/holdfastd/crash": "monitoring/crash_reports",
+    "tools/holdfastd/etcd": "etcd/",
+    "tools/holdfastd/log": "monitoring/log_reader monitoring/monitoring",
+    "tools/package": "services/examples services/first_boot monitoring/alert_rules",
+    "tools/pch": "",
+    "tools/version": "",
+}
+
+
+def areas_of(path: str) -> list[str] | None:
+    """None if the file's component has no row."""
+    for folder in PurePosixPath(path).parents:
+        if str(folder) in AREAS:
+            return AREAS[str(folder)].split()
+        if str(folder.parent) in CONTAINERS:
+            break
+    return None
+
+
+def is_in_area(script: str, area: str) -> bool:
+    return fnmatch.fnmatchcase(script.removeprefix("tests/").removeprefix("integration/"), area + "*")
