@@ -34,6 +34,10 @@ fi
 
 status=0
 HOME=$folder/home TMPDIR=$folder "$@" || status=$?
+if [ "$status" -eq 0 ]; then # in a pipeline, `times` would report a subshell
+  times >"$folder/times"
+  awk -F '[ms ]+' 'NR == 2 { printf "cpu seconds: %.1f\n", 60 * ($1 + $3) + $2 + $4 }' "$folder/times" >&2
+fi
 case $status in
   0 | 77) rm -rf --one-file-system "$folder" || true ;;
 esac

@@ -18,6 +18,7 @@ LONGEST = 10
 LAST_LINES = 8
 LINE_WIDTH = 400
 LEFT_OUT = re.compile(r"^skipped: (.+)$", re.M)
+CPU = re.compile(r"^cpu seconds: (.+)$", re.M)  # from tests/isolate.sh
 
 
 def told(test):
@@ -58,7 +59,8 @@ def table(phases, tests):
         print(f"{int(seconds):7}  {name}")
     print("        the longest tests:")
     for test in sorted(tests, key=lambda one: -one.get("duration", 0))[:LONGEST]:
-        print(f"{test.get('duration', 0):7.0f}  {test['name'].rpartition(' / ')[2].replace('_ ', ': ')}")
+        cpu = "".join(f" (CPU {seconds})" for seconds in CPU.findall(told(test))[-1:])
+        print(f"{test.get('duration', 0):7.0f}  {test['name'].rpartition(' / ')[2].replace('_ ', ': ')}{cpu}")
 
 
 def main():
