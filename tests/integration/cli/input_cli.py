@@ -139,6 +139,7 @@ def test_secure_collections(place, holdfast):
             (None, "a: b", "a: b", "--as-json"), (None, file, "user: hush"), (None, '{"hush', '{"hush', "--as-yaml"),
             ({"required": ["user"]}, text, parsed), ({"required": ["user"]}, file, parsed), ({"required": ["user"]}, "012", "012"),
             ({"minItems": 1}, "[a]", ["a"]), ({"minItems": 1}, text, text), ({"type": ["string", "object"]}, text, parsed),
+            ({"type": ["string", "object"]}, "hush: a #b", "hush: a #b"), ({"type": ["string", "array"]}, "[hush]", "[hush]"),
             (reference({"type": "object"}), text, parsed), (reference({"type": "integer"}), "12", 12),
             (reference({"type": "string"}), text, text, "--as-json"), ({"type": "string"}, text, text, "--as-yaml"),
             ({"oneOf": [{"type": "string"}, {"type": "array"}]}, "[1]", [1]), ({"allOf": [{}, {"required": ["user"]}]}, text, parsed)]):

@@ -175,9 +175,10 @@ param_traits traits_of(const value& definition) {
   param_traits out;
   out.secure = msg::flag_at(definition, "Secure");
   if (const auto* schema = json::member(definition, "Schema"); schema != nullptr && schema->IsObject()) {
-    out.type = msg::text_at(*schema, "type") == "string"                        ? param_traits::wanted::string
-               : fit_of(*schema, rapidjson::kStringType) == schema_fit::refused ? param_traits::wanted::other
-                                                                                : param_traits::wanted::any;
+    out.strings = fit_of(*schema, rapidjson::kStringType);
+    out.type = msg::text_at(*schema, "type") == "string" ? param_traits::wanted::string
+               : out.strings == schema_fit::refused      ? param_traits::wanted::other
+                                                         : param_traits::wanted::any;
     out.maps = fit_of(*schema, rapidjson::kObjectType);
     out.lists = fit_of(*schema, rapidjson::kArrayType);
   }
@@ -210,8 +211,15 @@ document read_param_value(const std::string& argument, const param_traits& param
   const bool is_document = !input.is_literal && names_document(argument);
   if (param.secure && param.type == param_traits::wanted::any) {
     const auto ordinary = read_as_ordinary(input, is_document, [](const std::string&) {});
-    if (keeps_structure(ordinary, param, types))
+    // A password such as `a: b #c` is valid YAML too, and would lose a part.
+    const bool may_be_text = !is_document && word_to_json(input.text).IsString();
+    if (keeps_structure(ordinary, param, types) &&
+        !(may_be_text && unset && param.strings == schema_fit::described)) {
+      if (may_be_text)
+        warn("the secure value is read as YAML and stored as " + type_name(ordinary) +
+             ". Write it as JSON to confirm, or give the param the type string to keep the text");
       return read_as_ordinary(input, is_document, without_keys);
+    }
     if (!ordinary.IsString())
       warn(std::string("a secure value is stored as a string unless its schema asks for another type. Give "
                        "the param's Schema a type") +

@@ -11,6 +11,7 @@ struct param_traits {
   enum class wanted { any, string, other }; ///< `other`: the schema accepts no string
   wanted type = wanted::any;
   bool secure = false;
+  schema_fit strings = schema_fit::allowed;
   schema_fit maps = schema_fit::allowed;
   schema_fit lists = schema_fit::allowed;
 };
