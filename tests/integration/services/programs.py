@@ -62,7 +62,9 @@ def stop_order(site):
         "saves-in-a-child": (f"save() {{ (trap exit TERM; sleep 9; echo saved >>notes); exit; }}; trap save TERM; {idle}",
                              {"stop_timeout": "16s"}),
         "deaf-wrapper": (deaf, {"stop_timeout": "12s"}),
-        "waits-for-a-child": ("trap 'echo saved >>notes' TERM; (echo up >>notes; exec sleep 1000); true", {"stop_timeout": "14s"}),
+        "waits-for-a-child": ("trap 'sleep 4.1; echo saved >>notes' TERM; (echo up >>notes; exec sleep 1000); true",
+                              {"stop_timeout": "16s"}),
+        "waits-for-a-job": ("trap : TERM; (echo up >>notes; exec sleep 1000) & wait; wait; echo saved >>notes", {"stop_timeout": "16s"}),
         "mode-all": (deaf, {"stop_timeout": "1h", "stop_mode": "all"}),
         "named-signal": (deaf, {"stop_timeout": "1h", "stop_signal": "TERM"}),
         "mode-first": (drains.format("trap exit TERM; " + worker.format(9)),
@@ -76,7 +78,7 @@ def stop_order(site):
     for name in cases:
         retire(server, name)
     found = {name: (notes(server, name), "set stop_mode" in server.runners[name].log_text()) for name in cases}
-    expect(found == {name: (["up", "saved"], name in ("deaf-wrapper", "waits-for-a-child")) for name in cases}, found)
+    expect(found == {name: (["up", "saved"], name.startswith(("deaf", "waits"))) for name in cases}, found)
 
 
 def unstated_authority(site):

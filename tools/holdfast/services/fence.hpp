@@ -32,7 +32,7 @@ struct service_account {
 
 /// When the processes other than the first get the stop signal. In every mode they get it once the first has exited.
 enum class stop_mode {
-  staged, ///< after half of the stop time if they handle the signal, and otherwise after three quarters
+  staged, ///< after half of the stop time if cleanup waits for that, and otherwise after three quarters
   first,  ///< no earlier
   all,    ///< at once
 };

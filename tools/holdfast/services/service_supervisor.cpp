@@ -257,7 +257,8 @@ private:
       if (boot_now() < kill_at)
         continue;
       if (!std::exchange(killed, true))
-        report_error("it was killed, because it did not stop within stop_timeout: see stop_signal");
+        report_error(
+            "it was killed, because it did not stop within stop_timeout: see stop_signal and stop_mode");
       process.signal(SIGKILL);
     }
   }

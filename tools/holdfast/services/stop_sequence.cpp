@@ -22,21 +22,37 @@ bool has_own_proc() {
   return ::readlink("/proc/self", self.data(), self.size()) == 1 && self[0] == '1';
 }
 
-/// Whether the process catches the signal, or blocks it for a signalfd or another thread (proc(5)).
-bool handles_signal(pid_t process, int number) {
+using proc_buffer = std::array<char, 8192>;
+
+/// The start of a file in /proc/PID; empty if the process has exited.
+std::string_view read_proc(pid_t process, const char* name, proc_buffer& into) {
   std::array<char, 32> path{};
-  fmt::format_to_n(path.data(), path.size() - 1, "/proc/{}/status", process);
+  fmt::format_to_n(path.data(), path.size() - 1, "/proc/{}/{}", process, name);
   const net::unique_fd file(::open(path.data(), O_RDONLY | O_CLOEXEC));
-  std::array<char, 8192> bytes{};
-  const auto count = std::max<ssize_t>(::read(file.get(), bytes.data(), bytes.size()), 0);
-  const std::string_view status(bytes.data(), static_cast<std::size_t>(count));
-  const auto mask = [status](std::string_view label) {
-    std::uint64_t out = 0;
+  const auto count = std::max<ssize_t>(::read(file.get(), into.data(), into.size()), 0);
+  return {into.data(), static_cast<std::size_t>(count)};
+}
+
+bool is_shell(pid_t process) {
+  proc_buffer buffer{};
+  const auto words = read_proc(process, "cmdline", buffer);
+  return words.substr(0, words.find('\0')).ends_with("sh");
+}
+
+/// Whether some work can begin only after this process has got the signal. Any other process just dies of it, so it may run for longer.
+bool precedes_cleanup(pid_t process, int number, bool below_shell) {
+  proc_buffer buffer{};
+  const auto status = read_proc(process, "status", buffer);
+  const auto in_mask = [status](std::string_view label, int signal) {
+    std::uint64_t mask = 0;
     if (const auto at = status.find(label); at != std::string_view::npos)
-      std::from_chars(status.data() + at + label.size(), status.data() + status.size(), out, 16);
-    return out;
+      std::from_chars(status.data() + at + label.size(), status.data() + status.size(), mask, 16);
+    return (mask >> (signal - 1) & 1U) != 0;
   };
-  return ((mask("\nSigCgt:\t") | mask("\nSigBlk:\t")) >> (number - 1) & 1U) != 0;
+  // A blocked signal is meant for a signalfd or another thread. A shell runs its trap only after the foreground command, and
+  // makes background commands ignore SIGINT.
+  return in_mask("\nSigCgt:\t", number) || in_mask("\nSigBlk:\t", number) ||
+         (below_shell && !in_mask("\nSigIgn:\t", SIGINT));
 }
 
 } // namespace
@@ -70,7 +86,6 @@ std::optional<boot_time> stop_sequence::next_step() const {
 }
 
 bool stop_sequence::advance() {
-  // A process without a handler dies at once, so it needs no time of its own and may work for longer.
   return boot_now() >= next_step().value_or(boot_time::max()) &&
          signal_others(waiting_ == waiting::everybody);
 }
@@ -98,13 +113,14 @@ bool stop_sequence::list_others() {
   return size == 0;
 }
 
-bool stop_sequence::signal_others(bool only_with_handler) {
-  waiting_ = listed_ && only_with_handler ? waiting::without_handler : waiting::nobody;
+bool stop_sequence::signal_others(bool at_half_time) {
+  waiting_ = listed_ && at_half_time ? waiting::the_rest : waiting::nobody;
   if (!listed_)
     return send(every_process);
+  const bool below_shell = is_shell(first_);
   bool sent = false;
   for (auto& process : others_)
-    if (process != 0 && (!only_with_handler || handles_signal(process, options_.stop_signal)))
+    if (process != 0 && (!at_half_time || precedes_cleanup(process, options_.stop_signal, below_shell)))
       sent = send(std::exchange(process, 0)) || sent;
   return sent;
 }

@@ -28,10 +28,10 @@ public:
   bool advance();
 
 private:
-  enum class waiting { nobody, everybody, without_handler };
+  enum class waiting { nobody, everybody, the_rest };
 
   [[nodiscard]] bool list_others();
-  bool signal_others(bool only_with_handler);
+  bool signal_others(bool at_half_time);
   [[nodiscard]] bool send(pid_t process) const;
 
   const fence_options& options_;
