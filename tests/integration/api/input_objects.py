@@ -62,12 +62,12 @@ def test_filters(place, _):
         equal((query, headers_of(client, "GET", "machines?" + query).get("warning")), (query, None))
     before = client.call("GET", "machines")
     for move in ("scrap/addMachines", "default/allocateMachines", "default/releaseMachines"):
-        for wrong in ("retired=Ne(true)", "retired=Nin(1,2)", "retired=Eq(true)", "stage=Except(a,b)", "token=Eq(x)", "limit=1", {"a": 1}):
+        for wrong in ("retired=Ne(true)", "retired=Nin(1,2)", "retired=Eq(true)", "stage=Except(a,b)", "token=Eq(x)", "slim=1", {"a": 1}):
             wishes = {"pool/all-machines": True, "pool/filter": ["Name=Ne(m3)", wrong]}
             equal((wrong, status_of(client, "POST", "pools/" + move, wishes)), (wrong, 406 if isinstance(wrong, str) else 400))
     equal(client.call("GET", "machines"), before)
-    known = ["Params.retired=Ne(true)", "declared=Ne(1)", "rack=Ne(99)", "sort=Name"]
-    contains(headers_of(client, "POST", "pools/default/allocateMachines", {"pool/filter": known})["warning"], "sort has no effect")
+    known = ["Params.retired=Ne(true)", "declared=Ne(1)", "rack=Ne(99)", "limit=1"]
+    contains(headers_of(client, "POST", "pools/default/allocateMachines", {"pool/filter": known})["warning"], "limit has no effect")
     client.call("POST", "profiles/global/params/inherited", "1")
     equal(client.call("GET", "machines/Name:m1/params/inherited?aggregate=None"), None)
     contains(headers_of(client, "GET", "machines/Name:m1/params?aggregate=None")["warning"], "aggregate")

@@ -137,11 +137,11 @@ private:
     return given && given->IsUint() && given->GetUint() != 0 ? given->GetUint() : otherwise;
   }
 
-  /// A name that is misspelled, or that is an option of lists, would select machines that the client meant to exclude.
+  /// A name that is misspelled, or that the query parser drops, would select machines that the client meant to exclude.
   void require_known_filter(const owned_query::value_type& pair) {
     const auto& name = pair.first;
     const auto alone = parse_list_query(*request_.desc, {&pair, 1}, request_.method);
-    if (name == "sort" || name == "reverse")
+    if (name == "sort" || name == "reverse" || name == "limit" || name == "offset")
       warnings_.push_back(name + " has no effect in pool/filter");
     else if (!alone || alone->filters.empty() || names_nothing(alone->filters.front(), draft_.base()))
       refuse("Filter not found: " + name + ". Check its spelling, or write Params." + name +
