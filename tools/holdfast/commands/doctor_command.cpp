@@ -98,7 +98,7 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
         defects.push_back(
             {"object-invalid", findings::severity::warning, "",
              text(row, "Model") + "/" + text(row, "Key") + ": " + text(row, "Message"),
-             "it stays usable, but could not be created like this now: correct it or delete it"});
+             "it is kept, but may fail when it is used or created again: correct it or delete it"});
       for (const auto& row : json::array_at(page, "Boot"))
         defects.push_back({"boot-blocked", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
       from = text(page, "Next");
