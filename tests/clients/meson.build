@@ -18,4 +18,6 @@ test('clients: a workflow of community tasks survives a power loss', python, sui
   args: [files('real_workflow.py'), holdfastd_exe], is_parallel: false)
 test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_client_faults.py'), holdfastd_exe, holdfast_exe, sync_delay], is_parallel: false)
+test('clients: drpcli and etcdctl write through an upgrade from 0.4.0', python, suite: ['integration', 'soak', 'upgrades'], timeout: 900,
+  args: [files('real_upgrade.py'), holdfastd_exe, holdfast_exe], is_parallel: false)
 endif

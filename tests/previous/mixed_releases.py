@@ -26,7 +26,7 @@ from upgrade_tools import Clients, Services
 from version_gate import DAMAGED
 
 NEWEST_FORMAT = 4
-FORMATS = {"0.2.0": 2, "0.3.0": 3}  # the newest log format of each release
+FORMATS = {"0.2.0": 2, "0.3.0": 3, "0.4.0": 4}  # the newest log format of each release
 
 
 def release_of(old):
@@ -217,7 +217,8 @@ def mixed_pair(place, old, _):
 def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
-    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, etcd_gate, large_objects, mixed_pair]
+    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
+    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else []
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 

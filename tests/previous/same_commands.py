@@ -92,6 +92,7 @@ DIFFERENCES = {
         "list rack=12": (["m2"], ["m1", "m2"]),
         "list reverse=1": (["m1", "m2"], ["m2", "m1"]),
     },
+    "0.4.0": {},
     "0.3.0": {
         "unquoted JSON": (FAILS, "edge"),
         "null field": (["base"], []),
