@@ -29,6 +29,7 @@ test('a change chooses its tests', python,
   args: [files('check/changed_tests.py'), meson.project_source_root(), meson.project_build_root()], suite: 'check')
 test('the summary counts what was left out', python, args: [files('check/summary.py'), meson.project_source_root()], suite: 'check')
 test('planted mistakes apply', python, args: [files('check/mutants.py'), meson.project_source_root()], suite: 'check')
+test('the differences from earlier releases apply', python, args: files('check/differences.py'), suite: 'check')
 test('the bench collects the figures of tests', python, args: files('check/figures.py'), suite: 'check')
 test('--version names version and commit', python, suite: 'check',
   args: [files('check/version.py'), meson.project_source_root(), meson.project_version(), holdfastd_exe, holdfast_exe])
