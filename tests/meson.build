@@ -41,6 +41,6 @@ if uses_pch
   test('targets use the precompiled header', python, args: [files('check/precompiled_header.py'), meson.project_build_root()],
     suite: 'check')
 endif
-test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: 'check', timeout: 120)
-test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: 'check', timeout: 1800,
+test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: ['check', 'lint'], timeout: 120)
+test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: ['check', 'lint'], timeout: 1800,
   priority: 3) # the longest, so it starts first

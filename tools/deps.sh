@@ -2,9 +2,10 @@
 # Installs what Holdfast is built and tested with on Debian 12 or 13. Ubuntu 24.04's names are accepted, but untested.
 # Safe to repeat; asks apt for nothing when everything is there.
 #
-#   ./tools/deps.sh [--list] [build | netboot | package | all | soak | bench]
+#   ./tools/deps.sh [--list] [build | netboot | package | test | all | soak | bench]
 #
-# `build` is enough for the demo, and `all`, the default, for the tests. --list prints the set and installs nothing.
+# `build` is enough for the demo, `test` for test.sh, and `all`, the default, for test.sh --all.
+# --list prints the set and installs nothing.
 # `run`, `run-vip` and `run-netboot` are for the demos from a tarball.
 set -euo pipefail
 
@@ -18,10 +19,12 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yam
 packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
-test_packages=(clang libclang-rt-dev clang-format clang-tidy shellcheck mypy iptables iputils-arping tcpdump strace jq
-  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux python3-selenium python3-venv libarchive-tools
+test_packages=(iptables iputils-arping tcpdump strace jq
+  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux libarchive-tools
   etcd-server etcd-client python3-grpcio python3-protobuf python3-h2
-  "${service_packages[@]}" haproxy busybox 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+  "${service_packages[@]}" haproxy busybox)
+gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy shellcheck mypy python3-venv
+  python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}"
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql
@@ -38,11 +41,12 @@ case "${1:-all}" in
   run-netboot) wanted=(curl python3 python3-yaml iproute2 "${service_packages[@]}" "${guest_packages[@]}") ;;
   build) wanted=("${build_packages[@]}") ;;
   netboot) wanted=("${build_packages[@]}" "${service_packages[@]}" "${guest_packages[@]}") ;;
-  all) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
+  test) wanted=("${build_packages[@]}" "${test_packages[@]}") ;;
+  all) wanted=("${build_packages[@]}" "${gate_packages[@]}") ;;
   package) wanted=("${build_packages[@]}" "${packaging_packages[@]}") ;;
-  soak) wanted=("${build_packages[@]}" "${test_packages[@]}" "${packaging_packages[@]}" "${soak_packages[@]}") ;;
-  bench) wanted=("${build_packages[@]}" "${test_packages[@]}" "${bench_packages[@]}") ;;
-  *) echo "deps.sh: unknown set '$1' (build, netboot, package, all, soak or bench)" >&2; exit 2 ;;
+  soak) wanted=("${build_packages[@]}" "${gate_packages[@]}" "${packaging_packages[@]}" "${soak_packages[@]}") ;;
+  bench) wanted=("${build_packages[@]}" "${gate_packages[@]}" "${bench_packages[@]}") ;;
+  *) echo "deps.sh: unknown set '$1' (build, netboot, package, test, all, soak or bench)" >&2; exit 2 ;;
 esac
 if [ "$list" = yes ]; then
   printf '%s\n' "${wanted[@]}"

@@ -48,8 +48,8 @@ foreach name, needs : fuzz_targets
   target = executable('fuzz_' + name, 'fuzz_' + name + '.cpp', dependencies: needs, link_whole: fuzz_driver,
     cpp_args: fuzz_arguments, link_args: fuzz_arguments)
   if not get_option('fuzz')
-    test('fuzz ' + name, target, suite: name in ['etcd_request', 'template', 'transaction', 'snapshot'] ? ['pure', 'sanitize'] : ['pure'],
-      timeout: 60)
+    test('fuzz ' + name, target, timeout: 60,
+      suite: ['pure', 'heavy'] + (name in ['etcd_request', 'template', 'transaction', 'snapshot'] ? ['sanitize'] : []))
   endif
 endforeach
 
@@ -66,5 +66,5 @@ fuzz_json_text = executable('fuzz_json_text', json_text_sources, include_directo
   dependencies: util_dep.partial_dependency(includes: true, compile_args: true), cpp_args: json_text_arguments, link_args: json_text_arguments,
   override_options: ['optimization=0'])
 if not get_option('fuzz')
-  test('fuzz json_text', fuzz_json_text, suite: ['pure', 'sanitize'], timeout: 60)
+  test('fuzz json_text', fuzz_json_text, suite: ['pure', 'heavy', 'sanitize'], timeout: 60)
 endif

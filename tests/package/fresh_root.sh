@@ -59,7 +59,9 @@ install_from() { # packages or tarball, its files…
 run_step() {
   local packages=$clone/build/packages
   case "$1" in
-    demo | test) "$enter" "$root" "./tools/$1.sh" ;;
+    demo) "$enter" "$root" ./tools/demo.sh ;;
+    test) # the smallest tier first, so that each has only its own packages
+      "$enter" "$root" sh -c './tools/test.sh --quick && ./tools/test.sh && ./tools/test.sh --all' ;;
     package) rm -rf "$packages" && "$enter" "$root" ./tools/package.sh ;;
     install) install_from packages "$packages"/*.deb && install_from tarball "$packages"/*.tar.gz ;;
   esac

@@ -8,10 +8,13 @@ raft_sim = executable('raft_sim',
 test('raft_sim fixed seeds', raft_sim, suite: 'raft', timeout: 120,
   args: ['--regressions', files('seeds/regressions.txt')])
 test('raft_sim equal runs', raft_sim, suite: 'raft', timeout: 60, args: ['--seeds', '1..6', '--compare'])
-test('raft_sim many seeds', raft_sim, suite: 'raft', timeout: 120, args: ['--seeds', '1000000..1000700'])
+test('raft_sim many seeds', raft_sim, suite: ['raft', 'heavy'], timeout: 120,
+  args: ['--seeds', '1000000..1000700'])
 foreach disks : ['slow', 'slow-with-faults']
-  test('raft_sim disks ' + disks, raft_sim, suite: 'raft', timeout: 120, args: ['--disks', disks, '--seeds', '3000000..3000100'])
+  test('raft_sim disks ' + disks, raft_sim, suite: ['raft', 'heavy'], timeout: 120,
+    args: ['--disks', disks, '--seeds', '3000000..3000100'])
 endforeach
 foreach preset : ['lan', 'default', 'wan']
-  test('raft_sim timing ' + preset, raft_sim, suite: 'raft', timeout: 120, args: ['--timing', preset, '--seeds', '2000000..2000150'])
+  test('raft_sim timing ' + preset, raft_sim, suite: ['raft', 'heavy'], timeout: 120,
+    args: ['--timing', preset, '--seeds', '2000000..2000150'])
 endforeach

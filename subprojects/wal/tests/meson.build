@@ -29,5 +29,5 @@ if fuse_dep.found()
 else
   message('power cuts are not tested: there is no libfuse3 (Debian: libfuse3-dev)')
 endif
-test('power cut on ext4', find_program('powercut/run.sh'), args: [power_writer, volatile_disk], suite: 'wal',
+test('power cut on ext4', find_program('powercut/run.sh'), args: [power_writer, volatile_disk], suite: ['wal', 'root'],
   timeout: 120)
