@@ -45,6 +45,8 @@ def main():
     expect({"harness.py"}, ["cluster_ forwarding", *OTHERS[:MOST_BY_HELPER - 1]], OTHERS[MOST_BY_HELPER - 1:])
 
     root, build = (pathlib.Path(word).resolve() for word in sys.argv[1:])
+    names = [test["name"] for test in introspect(build, "--tests")]
+    assert len(names) == len(set(names)), "two tests have one name, so one cannot be selected alone"
     scripts = {str((build / word).resolve()).removeprefix(f"{root}/") for test in introspect(build, "--tests") for word in test["cmd"]
                if "holdfast:soak" not in test["suite"]}
     for folder, areas in AREAS.items():

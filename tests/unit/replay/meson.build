@@ -4,5 +4,5 @@ test('object store',
     'delta_test.cpp', 'snapshot_codec_test.cpp',
     dependencies: [replay_dep, unit_dep]),
   suite: ['pure', 'sanitize'], timeout: 120)
-test('secrets at rest', executable('unit_secret_seal', 'secret_seal_test.cpp', dependencies: [replay_dep, unit_dep],
+test('unit: secrets at rest', executable('unit_secret_seal', 'secret_seal_test.cpp', dependencies: [replay_dep, unit_dep],
   override_options: unit_options), suite: 'pure', timeout: 30)
