@@ -10,7 +10,7 @@
 set -euo pipefail
 
 # Entries have the syntax of a Depends field.
-build_packages=(g++ meson ninja-build pkgconf ccache lld git python3 python3-yaml curl iproute2
+build_packages=(g++ meson ninja-build pkgconf ccache lld git patch python3 python3-yaml curl iproute2
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
@@ -20,7 +20,7 @@ packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(iptables iputils-arping tcpdump strace jq
-  openssl ca-certificates e2fsprogs mount attr procps patch libfuse3-dev tmux libarchive-tools
+  openssl ca-certificates e2fsprogs mount attr procps libfuse3-dev tmux libarchive-tools
   etcd-server etcd-client python3-grpcio python3-protobuf python3-h2
   "${service_packages[@]}" haproxy busybox)
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy shellcheck mypy python3-venv
