@@ -22,4 +22,10 @@ void refuse_foreign_object(const identity* asker, const msg::object_record& owne
     refuse_foreign_object(asker, json::text_at(*doc, installed_model().agents.owner_field));
 }
 
+bool is_own_object(const identity* asker, std::string_view prefix, std::string_view key) {
+  const auto& agents = installed_model().agents;
+  return asker != nullptr && prefix == agents.kind && asker->name().starts_with(agents.name_prefix) &&
+         std::string_view(asker->name()).substr(agents.name_prefix.size()) == key;
+}
+
 } // namespace holdfast::api

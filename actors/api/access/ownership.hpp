@@ -16,4 +16,7 @@ void refuse_foreign_object(const identity* asker, std::string_view agent);
 /// The same for a stored object.
 void refuse_foreign_object(const identity* asker, const msg::object_record& owned);
 
+/// Whether `asker` is the agent that this object describes.
+[[nodiscard]] bool is_own_object(const identity* asker, std::string_view prefix, std::string_view key);
+
 } // namespace holdfast::api

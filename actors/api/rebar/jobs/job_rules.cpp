@@ -10,6 +10,7 @@
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/job_machine.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
+#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/prefs.hpp"
 #include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/text/go_time.hpp"
@@ -25,7 +26,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <limits>
 #include <map>
 
 namespace holdfast::api {
@@ -35,102 +35,22 @@ constexpr std::int64_t job_ms_per_s = 1000;
 constexpr std::int64_t ns_per_s = 1'000'000'000;
 constexpr std::string_view no_uuid = "00000000-0000-0000-0000-000000000000";
 
-bool is_busy(std::string_view state) {
-  return state == "created" || state == "running";
-}
 bool has_ended(std::string_view state) {
   return state == "failed" || state == "finished";
 }
-
-std::int64_t number_at(const json::value& object, std::string_view name) {
-  const auto* found = json::member(object, name);
-  return found && found->IsInt64() ? found->GetInt64() : 0;
-}
-
-/// The fields of a machine that a task list may set, and how an entry says so.
-struct directive {
-  std::string_view head;
-  std::string_view field;
-};
-constexpr std::array<directive, 3> directives{
-    {{"stage:", "Stage"}, {"bootenv:", "BootEnv"}, {"context:", "Context"}}};
 
 [[noreturn]] void conflict(const std::string& machine, const std::string& why) {
   throw api_error({"", "", "Conflict", {"Machine " + machine + " " + why}, http_status::conflict});
 }
 
-/// Where the machine's task list goes on after its current job. The job's NextIndex is not asked: its client may have changed it.
-std::int64_t next_index(const json::value& machine, const json::value* last) {
-  const auto at = std::max<std::int64_t>(number_at(machine, "CurrentTask"), 0);
-  const bool done = last && json::text_at(*last, "State") == "finished" &&
-                    number_at(*last, "CurrentIndex") == at && number_at(machine, "CurrentTask") >= 0;
-  return done && at < std::numeric_limits<std::int64_t>::max() ? at + 1 : at;
-}
-
-struct step {
-  std::int64_t index = 0;
-  std::string task;     ///< empty: there is none to run now
-  bool changed = false; ///< a directive on the way has changed the machine
-};
-
-/// Goes along the list to the next task, applying directives to the machine. It stops at another bootenv,
-/// because the tasks behind it must wait until the agent has booted into that.
-step advance(json::value& machine, const std::string& key, std::int64_t index, json::allocator& memory) {
-  const auto* tasks = json::member(std::as_const(machine), "Tasks");
-  const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
-  bool changed = false;
-  for (; index < size; ++index) {
-    const std::string entry(json::text((*tasks)[static_cast<rapidjson::SizeType>(index)]));
-    if (entry.find(':') == std::string::npos)
-      return {index, entry, changed};
-    const auto known = std::find_if(directives.begin(), directives.end(),
-                                    [&](const directive& d) { return entry.starts_with(d.head); });
-    if (known == directives.end())
-      conflict(key, "has the task '" + entry + "' next, which this server cannot run");
-    const auto wanted = entry.substr(known->head.size());
-    if (json::text_at(machine, known->field) == wanted)
-      continue;
-    changed = true;
-    json::set_text(machine, known->field, wanted, memory);
-    if (known->field == "BootEnv" && index + 1 < size)
-      return {index, {}, changed};
-    tasks = json::member(std::as_const(machine), "Tasks");
-  }
-  return {size, {}, changed};
-}
-
-/// True while the machine's list stands at this job. A list that began anew has left it behind.
-bool stands_at(const json::value& machine, const json::value& job) {
-  return number_at(machine, "CurrentTask") == number_at(job, "CurrentIndex");
-}
-
-/// The answer when there is no task to run now. What the directives on the way did is stored all the same.
-write_plan plan_no_job(transaction_draft& draft, job_machine& changed, const step& reached) {
-  auto& machine = *changed;
-  write_plan plan;
-  plan.status = http_status::no_content;
-  if (!reached.changed && json::flag_at(machine, "WorkflowComplete"))
-    return plan;
-  auto& memory = machine.GetAllocator();
-  const bool at_end = reached.index == json::member(machine, "Tasks")->Size();
-  json::set_member(machine, "CurrentTask", json::value(reached.index), memory);
-  json::set_member(machine, "WorkflowComplete", json::value(at_end), memory);
-  follow_pool_status(draft.base(), machine, memory);
-  changed.put(draft);
-  plan.tx = draft.take();
-  return plan;
-}
-
-void fill_job(json::document& job, const json::value& machine, const step& next, std::string_view previous) {
+void fill_job(json::document& job, const json::value& machine, const task_list& list, std::string_view previous) {
   auto& memory = job.GetAllocator();
   const auto text = [&](std::string_view name, std::string_view content) {
     json::set_member(job, name, json::make_text(content, memory), memory);
   };
-  text("Task", next.task);
-  for (const std::string_view same : {"Stage", "BootEnv", "Workflow"})
+  text("Task", list.tasks.at(static_cast<std::size_t>(list.current)));
+  for (const std::string_view same : {"Stage", "BootEnv", "Workflow", "Context"})
     text(same, json::text_at(machine, same));
-  if (json::text_at(job, "Context").empty())
-    text("Context", json::text_at(machine, "Context"));
   text("State", "created");
   text("ExitState", "");
   text("Previous", previous.empty() ? no_uuid : previous);
@@ -138,8 +58,8 @@ void fill_job(json::document& job, const json::value& machine, const step& next,
   text("EndTime", zero_time);
   json::set_member(job, "Current", json::value(true), memory);
   json::set_member(job, "Archived", json::value(false), memory);
-  json::set_member(job, "CurrentIndex", json::value(next.index), memory);
-  json::set_member(job, "NextIndex", json::value(next.index + 1), memory);
+  json::set_member(job, "CurrentIndex", json::value(list.current), memory);
+  json::set_member(job, "NextIndex", json::value(list.current + 1), memory);
 }
 
 /// Appends to those that the client sent, for which it needs the permissions itself.
@@ -167,6 +87,39 @@ void put_plain(transaction_draft& draft, std::string_view prefix, std::string_vi
   draft.forget_if_unchanged(prefix, key);
 }
 
+void fail_job(json::document& job, msg::log_time now) {
+  json::set_text(job, "State", "failed", job.GetAllocator());
+  json::set_text(job, "EndTime", to_text(now), job.GetAllocator());
+}
+
+/// Stores the job that `next` asks for, as the successor of `last`, which may be null.
+void put_next_job(transaction_draft& draft, const write_request& request, json::document& job,
+                  json::document& machine, const task_list_verdict& next, json::document* last) {
+  const auto key = json::string_at(job, "Uuid");
+  const auto previous = json::string_at(machine, "CurrentJob");
+  fill_job(job, machine, next.list, previous);
+  std::string notes;
+  if (next.failure.empty()) {
+    add_extra_claims(job, inherited_job_claims(draft.base(), job));
+    notes = missing_claims_notes(draft.base(), machine, json::text_at(job, "Task"));
+  } else {
+    fail_job(job, request.now);
+    json::set_text(job, "ExitState", "failed", job.GetAllocator());
+    json::set_text(job, "StartTime", to_text(request.now), job.GetAllocator());
+    notes = next.failure + '\n';
+  }
+  if (!notes.empty())
+    begin_job_log(draft, key, notes);
+  put_object(draft, *request.desc, key, job, job.GetAllocator());
+  if (last) {
+    if (json::text_at(*last, "State") == "incomplete") // it can never go on
+      fail_job(*last, request.now);
+    json::set_member(*last, "Current", json::value(false), last->GetAllocator());
+    put_plain(draft, "jobs", previous, *last);
+  }
+  json::set_text(machine, "CurrentJob", key, machine.GetAllocator());
+}
+
 /// The machine's current job, if it has not started and is the one that this request would have created.
 msg::object_ref unstarted_job(const msg::object_view& view, const write_request& request) {
   const auto asked = decode_object(*request.desc, request.method, request.body);
@@ -184,7 +137,7 @@ msg::object_ref unstarted_job(const msg::object_view& view, const write_request&
     return nullptr;
   const auto job = json::parse(stored->json);
   if (!job || json::text_at(*job, "Machine") != machine_key || json::text_at(*job, "State") != "created" ||
-      !stands_at(machine, *job) || json::text_at(*job, "Context") != json::text_at(asked, "Context") ||
+      !is_for_current_task(machine, *job) || json::text_at(*job, "Context") != json::text_at(asked, "Context") ||
       (request.asker != nullptr && request.asker->hidden("jobs", key)))
     return nullptr;
   return stored;
@@ -260,51 +213,38 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
                      "ValidationError",
                      {job_key + ": Machine " + machine_key + " does not exist"},
                      http_status::unprocessable_content});
-  const std::string previous(json::text_at(*machine, "CurrentJob"));
-  const auto last_text = draft.get("jobs", previous);
-  auto last = json::parse_stored(last_text);
-  if (last && json::text_at(*last, "Machine") != machine_key) // a machine can write any key into CurrentJob
-    last = json::parse_stored(std::nullopt);
+  auto last = current_job(draft.base(), *machine);
+  const auto was = task_list_of(*machine);
+  const auto context = json::string_at(job, "Context");
   // A machine works on one job at a time.
-  if (last && is_busy(json::text_at(*last, "State")))
+  if (last && is_under_way(*last) && context == was.context)
     conflict(machine_key, "already has running or created job");
   if (!json::flag_at(*machine, "Runnable"))
     conflict(machine_key, "is not runnable");
   availability(draft, *find_kind("machines")).refresh(*machine);
   if (!json::flag_at(*machine, "Available"))
     conflict(machine_key, "is not available");
+  const auto state = last && is_for_current_task(*machine, *last) ? json::string_at(*last, "State") : "";
+  const auto next = transition(&was, job_request{context, state == "finished"}, task_sources_in(draft));
+  const bool runs = next.makes_job && next.failure.empty();
   write_plan plan;
   // An incomplete job goes on before a new one is made.
-  const bool incomplete = last && json::text_at(*last, "State") == "incomplete";
-  if (incomplete && stands_at(*machine, *last)) {
+  if (runs && state == "incomplete" && next.list.current == was.current) {
     plan.status = http_status::accepted;
-    plan.body = std::string(*last_text);
+    plan.body = *draft.get("jobs", json::text_at(*machine, "CurrentJob"));
     return plan;
   }
-  const auto next =
-      advance(*machine, machine_key, next_index(*machine, last ? &*last : nullptr), machine->GetAllocator());
-  if (next.task.empty())
-    return plan_no_job(draft, machine, next);
-  fill_job(job, *machine, next, previous);
-  add_extra_claims(job, inherited_job_claims(draft.base(), job));
-  if (const auto notes = missing_claims_notes(draft.base(), *machine, next.task); !notes.empty())
-    begin_job_log(draft, job_key, notes);
-  put_object(draft, *request.desc, job_key, job, job.GetAllocator());
-  if (last) {
-    if (incomplete) { // it can never go on
-      json::set_text(*last, "State", "failed", last->GetAllocator());
-      json::set_text(*last, "EndTime", to_text(request.now), last->GetAllocator());
-    }
-    json::set_member(*last, "Current", json::value(false), last->GetAllocator());
-    put_plain(draft, "jobs", previous, *last);
-  }
-  auto& memory = machine->GetAllocator();
-  json::set_member(*machine, "CurrentJob", json::make_text(job_key, memory), memory);
-  json::set_member(*machine, "CurrentTask", json::value(next.index), memory);
+  plan.status = runs ? http_status::created : http_status::no_content;
+  if (!next.makes_job && next.list == was)
+    return plan;
+  put_task_list(next.list, *machine, machine->GetAllocator());
+  if (next.makes_job)
+    put_next_job(draft, request, job, *machine, next, last ? &*last : nullptr);
+  follow_pool_status(draft.base(), *machine, machine->GetAllocator(), next.failure.empty());
   machine.put(draft);
   settle_references(draft);
-  plan.status = http_status::created;
-  plan.body = *draft.get("jobs", job_key);
+  if (runs)
+    plan.body = *draft.get("jobs", job_key);
   plan.tx = draft.take();
   return plan;
 }
@@ -347,16 +287,13 @@ void follow_job_state(transaction_draft& draft, const write_request& request, co
   // Only the machine's current job changes the machine.
   if (!machine || json::text_at(*machine, "CurrentJob") != json::text_at(after, "Uuid"))
     return;
-  if (is == "failed") {
-    json::set_member(*machine, "Runnable", json::value(false), machine->GetAllocator());
-  } else {
-    const auto* tasks = json::member(std::as_const(*machine), "Tasks");
-    const auto size = tasks && tasks->IsArray() ? static_cast<std::int64_t>(tasks->Size()) : 0;
-    if (!stands_at(*machine, after) || number_at(after, "CurrentIndex") < size - 1)
-      return;
-    json::set_member(*machine, "WorkflowComplete", json::value(true), machine->GetAllocator());
-    json::set_member(*machine, "CurrentTask", json::value(size), machine->GetAllocator());
-  }
+  const auto exit = json::text_at(after, "ExitState");
+  const job_end end{is == "failed", is_for_current_task(*machine, after), !exit.empty() && exit != "complete"};
+  const auto list = task_list_of(*machine);
+  const auto next = transition(&list, end, {});
+  if (next.list == list && !end.failed)
+    return;
+  put_task_list(next.list, *machine, machine->GetAllocator());
   follow_pool_status(draft.base(), *machine, machine->GetAllocator());
   machine.put_plain(draft);
 }
@@ -414,10 +351,8 @@ std::optional<write_plan> end_current_job(transaction_draft& draft, const write_
     return std::nullopt;
   auto& memory = job->GetAllocator();
   json::set_member(*job, "Current", json::value(false), memory);
-  if (!has_ended(json::text_at(*job, "State"))) {
-    json::set_member(*job, "State", json::make_text("failed", memory), memory);
-    json::set_member(*job, "EndTime", json::make_text(to_text(request.now), memory), memory);
-  }
+  if (!has_ended(json::text_at(*job, "State")))
+    fail_job(*job, request.now);
   put_plain(draft, "jobs", key, *job);
   return std::nullopt;
 }

@@ -20,10 +20,8 @@ namespace holdfast::api {
 /// here:
 ///   201  a new job for the machine's next task, which becomes the machine's current one
 ///   202  the machine's current job is `incomplete`: that job goes on, nothing changes
-///   204  no task is left, or the machine has got another bootenv and must boot first
-/// Throws 422 without such a machine, 409 when it is not runnable or available, is busy, or its next task is
-/// a directive that this server cannot carry out. `stage:`, `bootenv:` and `context:` entries of the task
-/// list change the machine and are passed over.
+///   204  no task is left, the next is for another bootenv or context, or it cannot run and has left a failed job
+/// Throws 422 without such a machine, 409 when it is not runnable or available, or is busy.
 [[nodiscard]] write_plan plan_new_job(transaction_draft draft, const write_request& request,
                                       json::document& job);
 

@@ -29,7 +29,9 @@ inline constexpr std::array pool_passages{joining_pool, building_in_pool, destro
 [[nodiscard]] std::string parent_pool(const msg::object_view& view, std::string_view pool);
 
 /// Moves a machine that is on a passage on, by its WorkflowComplete and Runnable. Does nothing to others.
-void follow_pool_status(const msg::object_view& view, json::value& machine, json::allocator& memory);
+/// `booting`: it counts as runnable.
+void follow_pool_status(const msg::object_view& view, json::value& machine, json::allocator& memory,
+                        bool booting = false);
 /// Ends the passage that the machine is on.
 void end_pool_passage(const msg::object_view& view, const pool_passage& passage, json::value& machine,
                       json::allocator& memory);
