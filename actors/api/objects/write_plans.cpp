@@ -53,6 +53,8 @@ void refuse_read_only(const write_request& request, const found_object& found) {
 }
 
 void refuse_locked(const write_request& request, const found_object& found, const json::value* after) {
+  if (after && is_own_object(request.asker, request.desc->name, found.key))
+    return;
   // A change that unlocks the object is allowed.
   if (json::flag_at(found.doc, "Locked") && (!after || json::flag_at(*after, "Locked")))
     refuse(request, found.key, request.method, {"Locked"}, http_status::conflict);

@@ -186,7 +186,7 @@ target fetch_draft(const transaction_draft& draft, const write_request& request)
   out.server = get_server_fields(out.object);
   if (out.server.read_only)
     refuse("ReadOnly", http_status::forbidden);
-  if (json::flag_at(out.object, "Locked"))
+  if (json::flag_at(out.object, "Locked") && !is_own_object(request.asker, desc.name, out.key))
     refuse("Locked", http_status::conflict);
   return out;
 }
