@@ -25,7 +25,7 @@ from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
 from upgrade_tools import Clients, Services
 from version_gate import DAMAGED
 
-NEWEST_FORMAT = 4
+NEWEST_FORMAT = 5
 FORMATS = {"0.2.0": 2, "0.3.0": 3, "0.4.0": 4}  # the newest log format of each release
 
 

@@ -48,7 +48,7 @@ def refusals(cli, cluster, services):
     node = cluster.nodes[0]
     expect("already" in upgrade(cli, node), "nothing is to do at first")
     running = os.readlink(node.daemon)
-    newer = json.dumps({"Version": "9.9.9", "Format": 4, "OldestProtocol": 50, "NewestProtocol": 51})
+    newer = json.dumps({"Version": "9.9.9", "Format": 5, "OldestProtocol": 50, "NewestProtocol": 51})
     for script, in_check, in_restart in (
             (f"echo '{newer}'", ("9.9.9", "install the same", "is incompatible with"), None),
             ("echo holdfastd 0.1.0", ("cannot read the cluster's log",), "reads format 1"),
