@@ -8,6 +8,7 @@
 #include "store/cluster_records.hpp"
 #include "store/derived/outline.hpp"
 #include "store/param_secret.hpp"
+#include "store/salts.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>
@@ -37,7 +38,7 @@ std::optional<user_record> read_user(const msg::object_view& view, std::string_v
   if (!doc || !doc->IsObject())
     return std::nullopt;
   out.name = name;
-  out.secret = json::text_at(*doc, "Secret");
+  out.secret = msg::salted(view, msg::token_salts_prefix, "users/" + out.name, json::string_at(*doc, "Secret"));
   if (const auto* roles = json::member(*doc, "Roles"); roles != nullptr && roles->IsArray()) {
     for (const auto& role : roles->GetArray())
       out.roles.emplace_back(json::text(role));
@@ -55,8 +56,8 @@ std::optional<user_record> read_agent(const msg::object_view& view, std::string_
   if (!secret || !secret->IsString())
     return std::nullopt;
   out.name = std::string(installed_model().agents.name_prefix) + std::string(uuid);
-  out.secret = json::text(*secret);
-  return out.secret.empty() ? std::nullopt : std::optional(std::move(out));
+  out.secret = msg::salted(view, msg::token_salts_prefix, out.name, std::string(json::text(*secret)));
+  return json::text(*secret).empty() ? std::nullopt : std::optional(std::move(out));
 }
 
 std::optional<user_record> read_cluster_holder(const msg::object_view& view) {

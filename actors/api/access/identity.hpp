@@ -32,7 +32,7 @@ inline constexpr std::string_view default_user = "rocketskates";
 
 struct user_record {
   std::string name;
-  std::string secret;
+  std::string secret; ///< with its salt
   std::vector<std::string> roles;
   msg::object_ref object; ///< as stored
 };

@@ -82,6 +82,8 @@ struct data_model {
   /// Starts background work when this node becomes active.
   void (*activate)(const std::shared_ptr<active_term>& term);
   std::vector<replay::term_indexer> indexers{}; ///< of other kinds than the agents
+  /// Sees all objects that a request writes, once they are in the draft. Adds what follows from them, or throws api_error.
+  void (*finish_write)(transaction_draft& draft, const write_request& request) = nullptr;
 };
 
 /// Before any thread uses the API. `model` lives as long as the process.

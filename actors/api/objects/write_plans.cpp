@@ -63,7 +63,7 @@ void refuse_locked(const write_request& request, const found_object& found, cons
 write_plan finish(transaction_draft& draft, const write_request& request, const std::string& key,
                   const json::value& object, unsigned status) {
   const auto& desc = *request.desc;
-  settle_references(draft);
+  settle_write(draft, request);
   write_plan plan;
   plan.status = status;
   if (desc.rules->warnings)
@@ -122,6 +122,12 @@ void follow_write(transaction_draft& draft, const write_request& request, std::s
   }
   if (desc.rules->written)
     desc.rules->written(draft, request, before, after, memory);
+}
+
+void settle_write(transaction_draft& draft, const write_request& request) {
+  if (const auto finish_write = installed_model().finish_write)
+    finish_write(draft, request);
+  settle_references(draft);
 }
 
 void refuse_invalid(const kind& desc, std::string_view key, std::vector<std::string> reasons) {
@@ -240,7 +246,7 @@ write_plan plan_delete(const msg::view_ptr& view, const write_request& request) 
   if (desc.rules->deleted)
     desc.rules->deleted(draft, desc, found.key);
   settle_users(draft);
-  settle_references(draft);
+  settle_write(draft, request);
   plan.tx = draft.take();
   return plan;
 }

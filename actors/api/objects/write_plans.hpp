@@ -61,6 +61,9 @@ struct write_plan {
 void follow_write(transaction_draft& draft, const write_request& request, std::string_view key,
                   const json::value* before, json::value& after, json::allocator& memory);
 
+/// The last step of every plan that writes a client's objects, content packs included. Throws the refusal.
+void settle_write(transaction_draft& draft, const write_request& request);
+
 /// Throws a ValidationError (422) with these texts, unless there are none.
 void refuse_invalid(const kind& desc, std::string_view key, std::vector<std::string> reasons);
 

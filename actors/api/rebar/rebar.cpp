@@ -19,6 +19,7 @@
 #include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
+#include "actors/api/rebar/tokens/revocation.hpp"
 #include "actors/api/rebar/validation_routes.hpp"
 
 namespace holdfast::api {
@@ -40,6 +41,19 @@ std::function<void(json::value&, json::allocator&)> param_decryptor(const kind& 
   return [&desc, opener = value_opener(view)](json::value& object, json::allocator& memory) {
     opener.open_all(desc, object, memory);
   };
+}
+
+void finish_rebar_write(transaction_draft& draft, const write_request& request) {
+  std::vector<std::pair<const kind*, std::string>> written;
+  draft.each_change([&written](std::string_view prefix, std::string_view key, bool) {
+    if (const auto* desc = find_kind(prefix))
+      written.emplace_back(desc, key);
+  });
+  for (const auto& [desc, key] : written) {
+    renew_salts(draft, request, *desc, key);
+    if (desc->name == "machines" && !draft.base().get("machines", key))
+      detach_earlier_jobs(draft, request, key);
+  }
 }
 
 void add_rebar_routes(router& routes) {
@@ -83,6 +97,7 @@ const data_model& rebar_model() {
       .add_system_routes = add_pref_routes,
       .activate = start_maintenance,
       .indexers = {{"reservations", reservation_terms}},
+      .finish_write = finish_rebar_write,
   };
   return model;
 }

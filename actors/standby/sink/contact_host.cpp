@@ -9,6 +9,7 @@
 #include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"
 #include "store/param_secret.hpp"
+#include "store/salts.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
@@ -51,7 +52,8 @@ std::optional<contact_user> read_contact_user(const msg::object_view& view, cons
   rapidjson::Document doc;
   if (!user || !msg::parse_object(user->json, doc, msg::own_text_depth))
     return std::nullopt;
-  return contact_user{msg::text_at(doc, "Secret"), lists_text(doc, "Roles", "superuser")};
+  return contact_user{msg::salted(view, msg::token_salts_prefix, "users/" + name, msg::text_at(doc, "Secret")),
+                      lists_text(doc, "Roles", "superuser")};
 }
 
 bool is_in_tenant(const msg::object_view& view, const std::string& name) {
@@ -70,7 +72,7 @@ bool opens_contact(const msg::object_view& view, const msg::system_secrets& secr
                    const std::string& token) {
   const auto claims = net::open_token(secrets, token, msg::wall_ms() / ms_in_s);
   if (!claims || !claims->scope.empty() || !claims->action.empty() || !claims->specific.empty() ||
-      !claims->roles.empty())
+      !claims->roles.empty() || !claims->grants.empty())
     return false;
   const auto user = read_contact_user(view, claims->user);
   const auto grantor = read_contact_user(view, claims->grantor);

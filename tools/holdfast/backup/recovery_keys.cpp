@@ -6,6 +6,7 @@
 #include "store/cluster_records.hpp"
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"
+#include "store/salts.hpp"
 #include "util/json_text.hpp"
 
 #include <fmt/format.h>
@@ -124,8 +125,10 @@ std::vector<secure_value> choose_param_secret(const replay::state_snapshot& stat
   auto fewest = all;
   for (const auto& secret : candidates) {
     auto locked = all;
-    std::erase_if(locked, [&secret](const secure_value& one) {
-      return net::box_keys(secret, one.object).open(one.sealed).has_value();
+    std::erase_if(locked, [&](const secure_value& one) {
+      return net::box_keys(secret, msg::salted(state, msg::key_salts_prefix, one.object, one.object))
+          .open(one.sealed)
+          .has_value();
     });
     if (locked.size() <= fewest.size()) {
       fewest = std::move(locked);

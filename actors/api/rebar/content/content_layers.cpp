@@ -192,6 +192,14 @@ void check_object(const content_request& request, const kind& desc, std::string_
     request.check(desc.name, action, key);
 }
 
+write_request as_write(const content_request& request) {
+  write_request out;
+  out.method = request.method;
+  out.asker = request.asker;
+  out.now = request.now;
+  return out;
+}
+
 /// Takes a pack's objects out, bringing back what they covered.
 void withdraw(transaction_draft& draft, pack& p, const content_request& request, std::string_view action) {
   const auto name = p.name();
@@ -375,7 +383,7 @@ write_plan plan_content_put(const msg::view_ptr& view, const content_request& re
   check_added_objects(draft, request, name);
   draft.put(contents_prefix, name, json::compact(p.doc));
   settle_users(draft);
-  settle_references(draft);
+  settle_write(draft, as_write(request));
   write_plan plan;
   plan.status = request.name.empty() ? http_status::created : http_status::ok;
   stored_versions versions(*view);
@@ -397,7 +405,7 @@ write_plan plan_content_delete(const msg::view_ptr& view, const content_request&
   withdraw(draft, *p, request, "delete");
   revalidate_written(draft);
   settle_users(draft);
-  settle_references(draft);
+  settle_write(draft, as_write(request));
   write_plan plan;
   plan.status = http_status::no_content;
   plan.tx = draft.take();

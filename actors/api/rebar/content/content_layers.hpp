@@ -34,6 +34,8 @@ struct content_request {
   /// "*" three times when the pack needs every right. Empty: nothing is checked.
   std::function<void(std::string_view prefix, std::string_view action, std::string_view key)> check;
   bool strict = false; ///< templates must parse
+  const identity* asker = nullptr; ///< outlives the request; null: the server
+  msg::log_time now{};
 };
 
 /// POST (name empty) or PUT of a pack; the answer is its summary.

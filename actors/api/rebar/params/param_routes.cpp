@@ -142,7 +142,7 @@ awaitable<http_response> get_public_key(request_context& ctx) {
   if (!key || ctx.who->hidden(desc.name, *key))
     throw api_error(not_found(ctx.head().method_name, desc.name, ctx.param("key")));
   const auto secret = co_await param_secret(ctx);
-  co_return json_response(json::quoted(public_key_of(secret, desc.name, *key)));
+  co_return json_response(json::quoted(public_key_of(*view, secret, desc.name, *key)));
 }
 
 awaitable<http_response> get_param_secret(request_context& ctx) {

@@ -194,7 +194,7 @@ target fetch_draft(const transaction_draft& draft, const write_request& request)
 write_plan store_back(transaction_draft& draft, const write_request& request, target& t, std::string body) {
   put_object(draft, *request.desc, t.key, t.object, t.object.GetAllocator(), t.server.bundle, false);
   draft.forget_if_unchanged(request.desc->name, t.key);
-  settle_references(draft);
+  settle_write(draft, request);
   write_plan plan;
   plan.body = std::move(body);
   plan.tx = draft.take();

@@ -8,6 +8,7 @@
 #include "crypto/random.hpp"
 #include "net/sealed_value.hpp"
 #include "store/param_secret.hpp"
+#include "store/salts.hpp"
 #include "store/system_secrets.hpp"
 #include "util/work_meter.hpp"
 
@@ -16,6 +17,11 @@ namespace {
 
 std::string key_name(std::string_view prefix, std::string_view key) {
   return std::string(prefix) + '/' + std::string(key);
+}
+
+std::string salted_name(const msg::object_view& view, std::string_view prefix, std::string_view key) {
+  const auto name = key_name(prefix, key);
+  return msg::salted(view, msg::key_salts_prefix, name, name);
 }
 
 /// The param as an object, when it is a secure one.
@@ -30,15 +36,15 @@ std::optional<json::document> secure_param(const msg::object_view& view, std::st
 }
 
 /// The JSON inside, when the value is sealed for that object.
-std::optional<json::document> unsealed(std::string_view secret, std::string_view prefix, std::string_view key,
-                                       const json::value& v) {
+std::optional<json::document> unsealed(const msg::object_view& view, std::string_view secret,
+                                       std::string_view prefix, std::string_view key, const json::value& v) {
   if (secret.empty() || !is_sealed(v))
     return std::nullopt;
   constexpr std::uint64_t two_curve_products = std::chrono::microseconds(150) / msg::work_meter::unit;
   const auto part = [&v](std::string_view name) { return std::string(json::text_at(v, name)); };
   msg::work_meter::spend(two_curve_products + json::text_at(v, "Payload").size());
   const auto text =
-      net::box_keys(secret, key_name(prefix, key)).open({part("Key"), part("Nonce"), part("Payload")});
+      net::box_keys(secret, salted_name(view, prefix, key)).open({part("Key"), part("Nonce"), part("Payload")});
   auto doc = text ? json::parse(*text) : msg::failure("sealed for another key");
   return doc ? std::optional(std::move(*doc)) : std::nullopt;
 }
@@ -57,8 +63,9 @@ std::string secret_for_sealing(transaction_draft& draft, std::string_view method
 
 } // namespace
 
-std::string public_key_of(std::string_view secret, std::string_view prefix, std::string_view key) {
-  return net::box_keys(secret, key_name(prefix, key)).public_key();
+std::string public_key_of(const msg::object_view& view, std::string_view secret, std::string_view prefix,
+                          std::string_view key) {
+  return net::box_keys(secret, salted_name(view, prefix, key)).public_key();
 }
 
 bool is_sealed(const json::value& v) {
@@ -90,7 +97,7 @@ void check_secure_values(const transaction_draft& draft, const write_request& re
       continue;
     // No text shows the value.
     const auto label = "Param " + std::string(json::text(name));
-    const auto inside = unsealed(read_param_secret(draft.base()), prefix, key, v);
+    const auto inside = unsealed(draft.base(), read_param_secret(draft.base()), prefix, key, v);
     if (!inside)
       why.push_back(label + " is secure: seal its value for the key at " + key_name(prefix, key) +
                     "/pubkey, as the command `set` of the clients does");
@@ -103,7 +110,7 @@ void check_secure_values(const transaction_draft& draft, const write_request& re
 
 void value_opener::open(std::string_view prefix, std::string_view key, std::string_view param, json::value& v,
                         json::allocator& memory) const {
-  if (const auto inside = unsealed(secret_, prefix, key, v))
+  if (const auto inside = unsealed(view_, secret_, prefix, key, v))
     v.CopyFrom(*inside, memory);
   else if (is_sealed(v) && secure_param(view_, param))
     throw api_error({std::string(prefix),
@@ -136,7 +143,8 @@ void seal_existing_values(transaction_draft& draft, const write_request& request
       throw api_error(
           claim_missing("the existing values of " + std::string(name), desc.name, "updateSecure", "*"));
     msg::work_meter::spend(std::chrono::microseconds(200) / msg::work_meter::unit);
-    const auto public_key = public_key_of(secret_for_sealing(draft, request.method), desc.name, key);
+    const auto public_key =
+        public_key_of(draft.base(), secret_for_sealing(draft, request.method), desc.name, key);
     plain.CopyFrom(*json::parse(net::seal_value(public_key, json::compact(plain)).value().json()),
                    object.GetAllocator());
     draft.put(desc.name, key, json::compact(object));

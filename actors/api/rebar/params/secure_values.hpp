@@ -1,7 +1,7 @@
 // Values of params that are `Secure` (contract §3.8). A client seals such a value for the public key of the
 // object that is to hold it (net/sealed_value.hpp), and it is stored, logged, backed up and told in events as
-// it came. The keys of all objects derive from one secret and the object's prefix and key, so a value that is
-// copied to another object cannot be opened there:
+// it came. The keys of all objects derive from one secret and the object's prefix, key and salt, so a value
+// that is copied to another object cannot be opened there:
 //
 //   _secrets  secureParamSecret  {"Val": text of 32 bytes}    made when the first public key is asked for
 //
@@ -17,8 +17,8 @@
 namespace holdfast::api {
 
 /// The object's public key in base64.
-[[nodiscard]] std::string public_key_of(std::string_view secret, std::string_view prefix,
-                                        std::string_view key);
+[[nodiscard]] std::string public_key_of(const msg::object_view& view, std::string_view secret,
+                                        std::string_view prefix, std::string_view key);
 
 /// Judges a change of the params of an object; either map may be null. Whoever sets or removes a secure value
 /// needs `updateSecure`. A new one must be null or sealed for this object (422). It is held against its schema

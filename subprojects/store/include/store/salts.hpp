@@ -6,7 +6,7 @@
 //   _key_salts     KIND/KEY   "SALT"   for the key of an object's secure values
 //
 // A missing row equals an empty salt, which gives the tokens and keys of earlier releases. A deleted object that had
-// secure values leaves its row in _key_salts, so that it can be imported again. Pure; any thread.
+// secure values or a salt leaves a row in _key_salts, so that it can be imported again. Pure; any thread.
 #pragma once
 
 #include "store/object_view.hpp"
