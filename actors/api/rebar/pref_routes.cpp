@@ -1,4 +1,5 @@
 #include "actors/api/objects/conditions/conditional_write.hpp"
+#include "actors/api/rebar/grants/content_grants.hpp"
 #include "actors/api/rebar/prefs.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "net/http/http_status.hpp"
@@ -32,6 +33,17 @@ pref_map decode(const request_context& ctx, std::string_view body) {
   return out;
 }
 
+/// Whoever sets a default approves its tasks, also by setting the same one again.
+msg::transaction with_default_grants(const msg::view_ptr& view, const identity& asker, const msg::transaction& tx) {
+  transaction_draft draft(view);
+  for (const auto& change : tx.mutations)
+    draft.put(change.prefix, change.key, change.json.value());
+  for (const auto& relied : tx.preconditions)
+    draft.expect_unchanged(relied.prefix, relied.key);
+  follow_defaults(draft, &asker, true);
+  return draft.take();
+}
+
 awaitable<net::http_response> post_prefs(request_context& ctx, system_services& with) {
   const auto body = co_await ctx.json_body();
   auto read = [&] { return decode(ctx, body); };
@@ -44,6 +56,10 @@ awaitable<net::http_response> post_prefs(request_context& ctx, system_services& 
       throw api_error(
           {"prefs", "", ctx.head().method_name, plan.messages, http_status::unprocessable_content});
     enforce_preconditions(ctx, *view, plan.tx);
+    if (wanted.contains("defaultWorkflow") || wanted.contains("defaultStage")) {
+      auto approve = [&] { return with_default_grants(view, *ctx.who, plan.tx); };
+      plan.tx = co_await ctx.made(std::move(approve));
+    }
     if (plan.tx.mutations.empty())
       co_return json_response(prefs_json(plan.after));
     // Made before the write: what is asked for after it may fail, and it is done.

@@ -4,6 +4,8 @@
 #include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/rebar/content/content_routes.hpp"
 #include "actors/api/rebar/content/features.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
+#include "actors/api/rebar/grants/content_grants.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/job_routes.hpp"
 #include "actors/api/rebar/kind_table.hpp"
@@ -17,7 +19,6 @@
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/prefs.hpp"
 #include "actors/api/rebar/render/render_routes.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/rebar/tokens/revocation.hpp"
 #include "actors/api/rebar/validation_routes.hpp"
@@ -49,11 +50,17 @@ void finish_rebar_write(transaction_draft& draft, const write_request& request) 
     if (const auto* desc = find_kind(prefix))
       written.emplace_back(desc, key);
   });
+  bool may_change_defaults = false;
   for (const auto& [desc, key] : written) {
+    for (const std::string_view name : {"preferences", "workflows", "stages", "tasks"})
+      may_change_defaults = may_change_defaults || desc->name == name;
+    follow_granted_object(draft, request.asker, desc->name, key);
     renew_salts(draft, request, *desc, key);
     if (desc->name == "machines" && !draft.base().get("machines", key))
       detach_earlier_jobs(draft, request, key);
   }
+  if (may_change_defaults)
+    follow_defaults(draft, request.asker);
 }
 
 void add_rebar_routes(router& routes) {

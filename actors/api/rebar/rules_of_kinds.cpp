@@ -15,7 +15,7 @@
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 
 #include <map>
 
@@ -30,9 +30,8 @@ std::vector<std::string> stored_template_warnings(const json::value& object, con
                            [&draft](std::string_view id) { return draft.exists("templates", id); });
 }
 
-void check_template_inputs(transaction_draft& draft, const write_request& request, const json::value* before,
+void check_template_inputs(transaction_draft&, const write_request& request, const json::value* before,
                            json::value& after, json::allocator&) {
-  check_included_profiles(draft.base(), request.asker, before, after);
   if (request.strict)
     require_parsable_templates(*request.desc, before, after);
 }
@@ -58,7 +57,6 @@ rules_table special_rules() {
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.defects = plugin_defects}},
-      {"profiles", {.written = check_template_inputs}},
       {"reservations",
        {.written = check_reservation,
         .complete = complete_reservation,

@@ -9,6 +9,7 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/content/content_meta.hpp"
 #include "actors/api/rebar/content/pack_versions.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -250,8 +251,12 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
     auto below = look_below(draft, p, request, desc, key);
     // A covered object comes back when the one above it goes. Nobody checks its rights then, so they are
     // checked now.
-    if (below.skip && request.check && gives_rights(desc.name))
+    if (below.skip && request.check && (gives_rights(desc.name) || desc.name == "machines" ||
+                                        (desc.name == "profiles" && key == "global")))
       request.check("*", "*", "*");
+    if (request.check && request.replace_writable && (desc.name == "machines" || desc.of_agent) &&
+        draft.exists(desc.name, key))
+      request.check(desc.name, "update", key);
     if (!below.overridden.empty())
       why.push_back(where + " in layer " + layer_label(p.meta()) + " would override layer " +
                     below.overridden);
@@ -271,6 +276,10 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
       if (request.strict) {
         const auto before = json::parse_stored(draft.base().get(desc.name, key));
         require_parsable_templates(desc, before ? &*before : nullptr, object, true);
+      }
+      if (desc.name == "machines") {
+        const auto before = json::parse_stored(draft.base().get(desc.name, key));
+        follow_assignments(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
       }
       put_object(draft, desc, key, object, object.GetAllocator(), name, true);
     } catch (const api_error& refused) {

@@ -12,7 +12,7 @@
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/prefs.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/time_span.hpp"
@@ -265,6 +265,7 @@ write_plan plan_job_for_agent(const msg::view_ptr& view, const write_request& re
 
 void follow_job_state(transaction_draft& draft, const write_request& request, const json::value* before,
                       json::value& after, json::allocator& memory) {
+  follow_job_grants(draft, request.asker, *before, &after, memory);
   const auto now = request.now;
   const std::string was(json::text_at(*before, "State")); // plan_new_job() makes the new ones
   const std::string is(json::text_at(after, "State"));
@@ -326,7 +327,9 @@ void refuse_open_job(const transaction_draft& draft, const kind&, std::string_vi
 }
 
 std::optional<write_plan> delete_job_log(transaction_draft& draft, const write_request& request,
-                                         std::string_view key, const json::value&) {
+                                         std::string_view key, const json::value& stored) {
+  json::small_memory unused;
+  follow_job_grants(draft, request.asker, stored, nullptr, unused.get());
   if (drop_job_log(draft, key) == log_removal::done)
     return std::nullopt;
   const std::string job(key);

@@ -2,7 +2,7 @@
 
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 
@@ -64,11 +64,12 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
   const auto status = json::text_at(after, "PoolStatus");
   const bool booting = write.wanted.runnable || (before && !was.runnable && !status.starts_with("Hold") &&
                                                  status == json::text_at(*before, "PoolStatus"));
+  const bool chose_tasks = write.wanted.tasks != was.tasks;
   const auto verdict = transition(before ? &was : nullptr, std::move(write), sources_in(draft));
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
   put_task_list(verdict.list, after, memory);
-  follow_assignments(draft.base(), request.asker, before, after, memory);
+  follow_assignments(draft, request, before, after, memory, chose_tasks);
   follow_pool_status(draft.base(), after, memory, booting);
 }
 

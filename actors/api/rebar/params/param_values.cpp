@@ -9,7 +9,7 @@
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "net/http/http_status.hpp"
@@ -337,7 +337,7 @@ write_plan plan_meta(const msg::view_ptr& view, const write_request& request) {
       throw api_error(undecodable(request.method, "Meta values must be strings"));
   if (request.desc->name == "machines") {
     const auto before = projection::all_fields().parse(*view->get("machines", t.key));
-    follow_assignments(*view, request.asker, &before, t.object, t.object.GetAllocator());
+    follow_assignments(draft, request, &before, t.object, t.object.GetAllocator());
   }
   auto answer = part_after_change(request.asker, *request.desc, t.key, json::compact(meta));
   auto warnings = request.desc->name == "machines" ? assignment_warnings(t.object, draft) : std::vector<std::string>();

@@ -2,6 +2,7 @@
 // fail with gotemplate::error, to which the evaluator adds the position. Error texts never contain values.
 #pragma once
 
+#include "actors/api/access/claims.hpp"
 #include "actors/api/rebar/render/budget.hpp"
 #include "actors/api/rebar/render/render.hpp"
 
@@ -81,8 +82,8 @@ private:
                   const std::function<bool(const param_source&, std::string_view)>& visit);
   void open_secure(const param_source& source, std::string_view name, json::value& sealed,
                    json::allocator& memory);
-  /// Why the running job does not give the caller what is assigned to the machine as `assignment`; empty if it does.
-  [[nodiscard]] std::string why_not_delegated(const object_name& assignment);
+  /// Why the grants of the running job's task and of `assigned`, which may be empty, lack `wanted`; empty if they have it.
+  [[nodiscard]] std::string why_not_delegated(const object_name& assigned, const claim& wanted);
   [[nodiscard]] gt::template_ptr find_template(std::string_view name);
   [[nodiscard]] gt::template_ptr parse_entry(const json::value& entry);
   [[nodiscard]] gt::value placeholder(std::string_view label);

@@ -1,9 +1,10 @@
 // Decides which tokens and secure values a template gets. The caller either has the permission itself, or acts as
 // the machine, whose running job gives it what an operator has assigned to the machine.
 #include "actors/api/access/token_issuer.hpp"
+#include "actors/api/rebar/grants/approver.hpp"
+#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/session.hpp"
-#include "actors/api/rebar/tokens/assignments.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 
 namespace holdfast::api::rendering {
@@ -19,15 +20,25 @@ gt::value session::placeholder(std::string_view label) {
   return gt::value::of_string(label);
 }
 
-std::string session::why_not_delegated(const object_name& assignment) {
+std::string session::why_not_delegated(const object_name& assigned, const claim& wanted) {
   const auto& view = asked_.view;
   if (!for_running_job_ || !can_act_as_machine(view, asked_.caller, asked_.machine))
     return "unless the machine's token reads the actions of its running job";
-  if (!trusted_text_ && !machines_are_trusted(view))
+  if (machines_are_trusted(view))
+    return {};
+  if (!trusted_text_)
     return "because the machine may have written the text that asks for it. Move that text into a profile";
-  for (const auto& one : {owner_, assignment})
-    if (!is_approved(view, machine_unchecked(), one.prefix, one.key))
-      return "because " + unapproved_text(machine_unchecked(), one.prefix, one.key);
+  const auto& own = machine_unchecked();
+  std::vector entries{assignment(owner_.prefix, owner_.key)};
+  // A machine can write any name into the Task of its job.
+  if (const auto job = current_job(view, own); !job || !is_for_current_task(own, *job))
+    return "because " + entries.front() + " is not assigned to the machine as its current task";
+  if (!assigned.prefix.empty())
+    entries.push_back(assignment(assigned.prefix, assigned.key));
+  const auto grants = machine_grants(view, own);
+  for (const auto& entry : entries)
+    if (!grants_secrets(grants.grant_of(entry), {wanted}))
+      return "because " + unapproved_text(view, own, entry);
   return {};
 }
 
@@ -42,8 +53,11 @@ void session::open_secure(const param_source& source, std::string_view name, jso
   }
   context_.charge(steps_per_secret);
   const auto& [prefix, key] = source.name;
+  const bool needs_assignment = source.reached_by.prefix != "profiles" || source.reached_by.key != "global";
   if (!asked_.caller.may(prefix, "getSecure", key))
-    if (const auto why = why_not_delegated(source.reached_by); !why.empty())
+    if (const auto why = why_not_delegated(needs_assignment ? source.reached_by : object_name(),
+                                           decryption_claim(source.name));
+        !why.empty())
       forbid("requires the permission " + prefix + " getSecure " + key + ", " + why);
   try {
     value_opener(asked_.view).open(prefix, key, name, sealed, memory);
@@ -85,7 +99,9 @@ gt::value session::profile_token(std::string_view profile, std::chrono::seconds 
   // A job's extra claims do not count, because the new token would outlive them.
   if (is_machine(caller) || !can_act_as_machine(asked_.view, caller, asked_.machine) ||
       !holds_claims(asked_.view, caller, profile_claims(profile)))
-    if (const auto why = why_not_delegated({"profiles", std::string(profile)}); !why.empty())
+    if (const auto why =
+            why_not_delegated({"profiles", std::string(profile)}, profile_claims(profile).front());
+        !why.empty())
       forbid("requires the permissions of the machine and of a token for profiles/" + std::string(profile) +
              ", " + why);
   return text(
