@@ -398,6 +398,21 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/approve:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      summary: "Approve this machine's tasks, stages and profiles with the caller's permissions."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/grants:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    get:
+      summary: "Who approved which assignments of this machine: Grants and Unapproved."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/machines/{key}/releaseToPool:
     parameters: [{$ref: "#/components/parameters/key"}]
     post:

@@ -48,6 +48,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_object_commands(app, c);
   add_token_command(*app.get_subcommand("machines"), c);
   add_template_upload_command(*app.get_subcommand("templates"), c);
+  add_grant_commands(*app.get_subcommand("machines"), c);
   add_render_command(*app.get_subcommand("machines"), c);
   add_content_commands(app, c);
   add_file_commands(app, c);

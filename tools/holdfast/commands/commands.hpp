@@ -57,6 +57,7 @@ void add_machine_commands(CLI::App& group, const object_kind& kind, context& c);
 void add_user_commands(CLI::App& group, context& c);
 /// For the groups `users` and `machines`.
 void add_token_command(CLI::App& group, context& c);
+void add_grant_commands(CLI::App& machines, context& c);
 void add_job_commands(CLI::App& group, context& c);
 void add_content_commands(CLI::App& app, context& c);
 /// The verbs of `contents` that turn packs into files and back.

@@ -86,6 +86,16 @@ void add_token_command(CLI::App& group, context& c) {
   });
 }
 
+void add_grant_commands(CLI::App& machines, context& c) {
+  auto id = std::make_shared<std::string>();
+  auto* grants = machines.add_subcommand("grants", "show who approved the machine's tasks, stages and profiles");
+  auto* approve = machines.add_subcommand("approve", "give the machine's tasks their claims and secure values");
+  for (auto* command : {grants, approve})
+    command->add_option("id", *id, "the machine's UUID, or Name:NAME")->required();
+  grants->callback([id, &c] { c.print(c.server().get(join("machines", join(*id, "grants")))); });
+  approve->callback([id, &c] { c.print(c.server().send("POST", join("machines", join(*id, "approve")), "{}")); });
+}
+
 void add_job_commands(CLI::App& group, context& c) {
   struct job_words {
     std::string id;

@@ -260,7 +260,9 @@ write_plan plan_approval(const msg::view_ptr& view, const write_request& request
   machine.put_plain(draft);
   draft.expect_unchanged("machines", key);
   return {draft.take(), http_status::ok,
-          request.asker->may("machines", "get", key) ? shown_grants(std::move(record)) : "{}"};
+          request.asker->may("machines", "get", key) && request.asker->may("users", "list", "")
+              ? shown_grants(std::move(record))
+              : "{}"};
 }
 
 std::string shown_grants(grant_record record) {

@@ -1,7 +1,10 @@
 #include "actors/api/rebar/machines/machine_routes.hpp"
 
+#include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_routes.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/run_write.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/machines/machine_match.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/rebar/machines/pool_steps.hpp"
@@ -98,6 +101,23 @@ awaitable<http_response> release_machine(request_context& ctx) {
   co_return answer;
 }
 
+awaitable<http_response> approve_machine(request_context& ctx) {
+  const auto request = write_request_of(ctx, kind_of(ctx), std::string(ctx.param("key")), {});
+  planner plan = [&request](const msg::view_ptr& view) { return plan_approval(view, request); };
+  co_return co_await run_write(ctx, std::move(plan));
+}
+
+awaitable<http_response> get_machine_grants(request_context& ctx) {
+  const auto view = co_await ctx.view();
+  const auto key = locate(kind_of(ctx), ctx.param("key"), *view);
+  const auto stored = key && !ctx.who->hidden("machines", *key) ? view->get("machines", *key) : nullptr;
+  if (!stored)
+    throw api_error(not_found(ctx.head().method_name, "machines", ctx.param("key")));
+  ctx.require("machines", "get", *key);
+  auto show = [&] { return shown_grants(machine_grants(*view, projection::all_fields().parse(*stored))); };
+  co_return json_response(co_await ctx.made(std::move(show)));
+}
+
 awaitable<http_response> get_pool_status(request_context& ctx) {
   const auto pool = pool_asked(ctx);
   const auto view = co_await ctx.view();
@@ -135,6 +155,10 @@ void add_machine_routes(router& routes) {
   routes.add(http_method::get, "pools-active", admit::own_view(), get_active_pools);
   routes.add(http_method::post, "machines/{key}/releaseToPool",
              admit::right("machines", "update:/Pool", "key"), release_machine);
+  routes.add(http_method::post, "machines/{key}/approve", admit::right("machines", "update:/Meta", "key"),
+             approve_machine);
+  // The grants name users, which a machine's token must not learn.
+  routes.add(http_method::get, "machines/{key}/grants", admit::right("users", "list"), get_machine_grants);
   routes.add(http_method::post, "whoami", admit::part_of_right("machines", "whoami"), post_whoami);
 }
 
