@@ -33,7 +33,7 @@ struct token_claims {
   std::string action;
   std::string specific;
   std::vector<std::string> roles;
-  /// Only for agents; the data model gives them a meaning. Releases before 0.4.0 ignore them.
+  /// The data model gives them a meaning. Releases before 0.4.0 ignore them.
   std::vector<std::string> grants;
 };
 

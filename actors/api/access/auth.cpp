@@ -107,8 +107,8 @@ void note_change(rights_change& out, const msg::change& one, bool agents) {
   else if (one.prefix == secrets_prefix && one.key == msg::token_key)
     out.names.emplace_back(net::cluster_holder);
   if (const auto& model = installed_model().agents;
-      model.changed_grant && one.original && (agents || one.prefix != model.kind))
-    if (auto grant = model.changed_grant(one); !grant.empty())
+      model.changed_grants && one.original && (agents || one.prefix != model.kind))
+    for (auto& grant : model.changed_grants(one))
       out.grants.push_back(std::move(grant));
   out.by_roles = out.by_roles || one.prefix == "roles";
   out.everybody = out.everybody || signs_tokens(one) || one.prefix == "tenants";

@@ -116,8 +116,9 @@ std::vector<claim> role_claims(const msg::object_view& view, std::string_view ro
   return doc ? claims_of(*doc, "Claims") : std::vector<claim>();
 }
 
-user_identity::user_identity(const msg::object_view& view, const user_record& user, restriction limits)
-    : name_(user.name), limits_(std::move(limits)) {
+user_identity::user_identity(const msg::object_view& view, const user_record& user, restriction limits,
+                             std::vector<std::string> grants)
+    : name_(user.name), limits_(std::move(limits)), grants_(std::move(grants)) {
   for (const auto& role : user.roles) {
     for (auto& one : role_claims(view, role))
       claims_.push_back(std::move(one));
@@ -249,6 +250,8 @@ msg::result<identity_ptr> identity_of(const msg::object_view& view, const msg::s
       net::same_secret(claims.grantor_ref, net::grantor_reference(secrets, grantor->name, grantor->secret));
   if (!good)
     return msg::failure(dead);
+  if (const auto hold = installed_model().agents.conditions_hold; hold && !hold(view, claims.grants))
+    return msg::failure("The job that obtained this token has ended");
   restriction limits{claims.scope, claims.action, claims.specific, claims.roles};
   if (const auto& agents = installed_model().agents; claims.user.starts_with(agents.name_prefix)) {
     const auto key = std::string_view(claims.user).substr(agents.name_prefix.size());
@@ -261,7 +264,7 @@ msg::result<identity_ptr> identity_of(const msg::object_view& view, const msg::s
   }
   if (claims.user == net::cluster_holder)
     return identity_ptr(std::make_shared<const user_identity>(user->name, all_claims(), std::move(limits)));
-  return identity_ptr(std::make_shared<const user_identity>(view, *user, std::move(limits)));
+  return identity_ptr(std::make_shared<const user_identity>(view, *user, std::move(limits), claims.grants));
 }
 
 std::string read_param_secret(const msg::object_view& view) {

@@ -67,7 +67,8 @@ struct restriction {
 
 class user_identity final : public identity {
 public:
-  user_identity(const msg::object_view& view, const user_record& user, restriction limits);
+  user_identity(const msg::object_view& view, const user_record& user, restriction limits,
+                std::vector<std::string> grants = {});
   /// A machine or the members of the cluster, with exactly these claims.
   user_identity(std::string name, std::vector<claim> claims, restriction limits,
                 std::vector<std::string> grants = {});
@@ -101,7 +102,7 @@ private:
   std::string name_;
   std::vector<claim> claims_;
   restriction limits_;
-  std::vector<std::string> grants_; ///< of an agent's token
+  std::vector<std::string> grants_; ///< of its token
   std::optional<claim> limit_claim_;
   std::vector<members> tenant_;
   bool superuser_ = false;

@@ -30,6 +30,8 @@ std::string sign_token(const msg::object_view& view, const identity& issuer, con
   claims.specific = std::move(terms.limits.specific);
   claims.roles = std::move(terms.limits.roles);
   claims.grants = std::move(terms.grants);
+  if (const auto conditions = installed_model().agents.conditions)
+    std::ranges::move(conditions(issuer, holder.name), std::back_inserter(claims.grants));
   return net::issue_token(secrets, claims);
 }
 

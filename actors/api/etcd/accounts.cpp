@@ -23,7 +23,8 @@ account_ptr account_of_token(const msg::object_view& view, const std::string& to
     throw status(errors::invalid_token);
   // Tokens of machines and of the cluster end by changes that the cache does not follow.
   const auto who = api::identity_of(view, secrets, *claims);
-  if (!who || !view.get(api::users_prefix, claims->user) || !view.get(api::users_prefix, claims->grantor))
+  if (!who || !claims->grants.empty() || !view.get(api::users_prefix, claims->user) ||
+      !view.get(api::users_prefix, claims->grantor))
     throw status(errors::invalid_token);
   return std::make_shared<const account>(*who, claims->expires_s * 1000);
 }

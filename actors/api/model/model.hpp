@@ -41,12 +41,15 @@ struct agent_model {
                                                     std::span<const std::string> grants) = nullptr;
   /// The grants of an ordinary token that `issuer` obtains.
   std::vector<std::string> (*default_grants)(const identity& issuer) = nullptr;
-  /// The grant whose claims this update or removal changes. Empty: none.
-  std::string (*changed_grant)(const msg::change& change) = nullptr;
+  /// The grants whose claims this update or removal changes.
+  std::vector<std::string> (*changed_grants)(const msg::change& change) = nullptr;
   /// The ExtraClaims that a new owned object gets from the model instead of from its creator.
   std::vector<claim> (*inherited_claims)(const msg::object_view& view, const json::value& owned) = nullptr;
   /// The key in tokens of agents that have no object yet. No object can have it. Empty: there are no such tokens.
   std::string_view unregistered_key{};
+  /// Grants for a token that `issuer` obtains for `holder`, which end it together with the issuer's permissions.
+  std::vector<std::string> (*conditions)(const identity& issuer, std::string_view holder) = nullptr;
+  bool (*conditions_hold)(const msg::object_view& view, std::span<const std::string> grants) = nullptr;
 };
 
 /// The meaning of the `Params` field, for kinds that have one.

@@ -134,9 +134,4 @@ void withdraw_job_claims(json::value& job, json::allocator& memory) {
     json::set_member(job, "ExtraClaims", json::value(*json::parse(withdrawn_claims), memory), memory);
 }
 
-bool has_job_claims(const json::value& job) {
-  const auto withdrawn = [](const json::value& one) { return json::text_at(one, "scope") == "info"; };
-  return is_under_way(job) && !std::ranges::all_of(json::array_at(job, "ExtraClaims"), withdrawn);
-}
-
 } // namespace holdfast::api

@@ -33,7 +33,5 @@ inline constexpr std::string_view trust_discovery_param = "security/trust-discov
 
 /// Leaves the job's token with no more than the machine has. A task that replaces its own workflow can then finish.
 void withdraw_job_claims(json::value& job, json::allocator& memory);
-/// Whether the job is under way with extra claims that were not withdrawn.
-[[nodiscard]] bool has_job_claims(const json::value& job);
 
 } // namespace holdfast::api

@@ -4,7 +4,11 @@
 #include "actors/api/access/token_issuer.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/grants/job_grants.hpp"
+#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "store/salts.hpp"
+#include "util/json_texts.hpp"
 
 #include <algorithm>
 
@@ -14,6 +18,30 @@ namespace {
 constexpr std::string_view reservations_grant = "reservations";
 constexpr std::string_view job_grant = "jobs/";
 constexpr std::string_view profile_grant = "profiles/";
+constexpr std::string_view serial_grant = "serial/";
+constexpr std::string_view condition_grant = "via/";
+
+std::vector<std::string> profiles_of(const msg::object_record& machine) {
+  return json::texts_at(projection({"Profiles"}).parse(machine), "Profiles");
+}
+
+/// The salt tells the profile from a deleted one of the same name.
+std::string serial_of(const msg::object_view& view, std::string_view machine, std::string_view profile) {
+  const auto serial = read_grants(view, machine).profile_serials[std::string(profile)];
+  return msg::salted(view, msg::key_salts_prefix, assignment("profiles", profile),
+                     std::string(serial_grant) + std::to_string(serial));
+}
+
+bool is_still_assigned(const msg::object_view& view, std::string_view uuid, std::string_view profile,
+                       std::span<const std::string> grants) {
+  const auto machine = view.get("machines", uuid);
+  const auto serial =
+      std::ranges::find_if(grants, [](const auto& one) { return one.starts_with(serial_grant); });
+  return machine && std::ranges::count(profiles_of(*machine), profile) != 0 &&
+         view.get("profiles", profile) &&
+         serial_of(view, assignment("machines", uuid), profile) ==
+             (serial == grants.end() ? std::string(serial_grant) + "0" : *serial);
+}
 
 std::string address_of(const msg::object_record& machine) {
   json::small_memory memory;
@@ -62,8 +90,12 @@ msg::result<std::vector<claim>> granted_machine_claims(const msg::object_view& v
     return std::vector{make_claim("machines", "create,get,list", "*")};
   auto claims = machine_claims(uuid);
   for (const std::string_view grant : grants) {
-    if (grant.starts_with(profile_grant))
-      return profile_claims(grant.substr(profile_grant.size()));
+    if (grant.starts_with(profile_grant)) {
+      const auto profile = grant.substr(profile_grant.size());
+      if (!is_still_assigned(view, uuid, profile, grants))
+        return msg::failure("The profile of this token was removed from its machine");
+      return profile_claims(profile);
+    }
     if (grant == reservations_grant) {
       const auto machine = view.get("machines", uuid);
       if (const auto address = machine ? address_of(*machine) : ""; !address.empty())
@@ -90,16 +122,56 @@ std::vector<std::string> default_machine_grants(const identity& issuer) {
   return held ? std::vector{std::string(reservations_grant)} : std::vector<std::string>();
 }
 
-std::string changed_machine_grant(const msg::change& change) {
+std::vector<std::string> changed_machine_grants(const msg::change& change) {
+  const bool removed = change.what == msg::change::action::remove;
   if (change.prefix == "jobs") {
     const auto before = effective_claims_text(change.original);
-    const auto after = change.what == msg::change::action::remove ? "" : effective_claims_text(change.object);
-    return before.empty() || before == after ? "" : std::string(job_grant) + change.key;
+    const auto grant = std::string(job_grant) + change.key;
+    if (!before.empty() && (removed || before != effective_claims_text(change.object)))
+      return {grant, std::string(condition_grant) + grant};
   }
+  if (change.prefix == "profiles" && removed)
+    return {std::string(profile_grant) + change.key};
+  std::vector<std::string> out;
+  if (change.prefix != "machines" || removed)
+    return out;
+  const auto differs = [&change](std::string_view field) {
+    return msg::field_text(*change.original, field) != msg::field_text(*change.object, field);
+  };
   // No token has this grant, so cached claims are dropped while the agents' event streams stay open.
-  const bool moved =
-      change.prefix == "machines" && address_of(*change.original) != address_of(*change.object);
-  return moved ? "address" : "";
+  if (differs("Address"))
+    out.emplace_back("address");
+  if (differs("Profiles")) {
+    auto kept = profiles_of(*change.object);
+    std::ranges::sort(kept);
+    for (const auto& profile : profiles_of(*change.original))
+      if (!std::ranges::binary_search(kept, profile))
+        out.push_back(std::string(profile_grant) + profile);
+  }
+  return out;
+}
+
+std::vector<std::string> token_conditions(const identity& issuer, std::string_view holder) {
+  std::vector<std::string> out;
+  if (const auto* token = dynamic_cast<const user_identity*>(&issuer))
+    for (const auto& grant : token->grants()) {
+      if (grant.starts_with(condition_grant))
+        out.push_back(grant);
+      else if (grant.starts_with(job_grant) && holder != issuer.name())
+        out.push_back(std::string(condition_grant) + grant);
+    }
+  return out;
+}
+
+bool token_conditions_hold(const msg::object_view& view, std::span<const std::string> grants) {
+  return std::ranges::all_of(grants, [&view](std::string_view grant) {
+    if (!grant.starts_with(condition_grant))
+      return true;
+    // The machine can write its job, but cannot give it a claim that it lacks itself.
+    auto job = json::parse_stored(view.get("jobs", grant.substr(grant.rfind('/') + 1)));
+    return job && is_under_way(*job) &&
+           !contains_all(machine_claims(json::text_at(*job, "Machine")), claims_of(*job, "ExtraClaims"));
+  });
 }
 
 bool is_machine(const identity& who) {
@@ -139,7 +211,7 @@ std::string machine_token_signer::for_profile(std::string_view profile, std::chr
                     {now_,
                      lifetime.count(),
                      {"profiles,params", "", "", {}},
-                     {std::string(profile_grant).append(profile)}});
+                     {std::string(profile_grant).append(profile), serial_of(view_, holder_.name, profile)}});
 }
 
 } // namespace holdfast::api

@@ -4,6 +4,8 @@
 //   reservations     adds the permissions to create and update the reservation of the machine's address
 //   jobs/UUID        adds the job's ExtraClaims; the token is valid only while the job is created or running
 //   profiles/NAME    replaces the machine's permissions by those to read and update the profile
+//   serial/N         ties that to one assignment of the profile
+//   via/jobs/UUID    ends any token that was obtained with the job's extra claims when these end
 //
 // Pure; any thread.
 #pragma once
@@ -33,7 +35,9 @@ inline constexpr std::string_view unknown_machine = "unknown";
                                                                      std::string_view uuid,
                                                                      std::span<const std::string> grants);
 [[nodiscard]] std::vector<std::string> default_machine_grants(const identity& issuer);
-[[nodiscard]] std::string changed_machine_grant(const msg::change& change);
+[[nodiscard]] std::vector<std::string> changed_machine_grants(const msg::change& change);
+[[nodiscard]] std::vector<std::string> token_conditions(const identity& issuer, std::string_view holder);
+[[nodiscard]] bool token_conditions_hold(const msg::object_view& view, std::span<const std::string> grants);
 
 [[nodiscard]] bool is_machine(const identity& who);
 /// Whether `who` has all these claims, in every tenant.
