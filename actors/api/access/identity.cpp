@@ -213,6 +213,11 @@ const std::set<std::string, std::less<>>* user_identity::tenant_keys(std::string
   return found == tenant_.end() ? nullptr : &found->keys;
 }
 
+bool user_identity::is_account() const {
+  return name_.starts_with(installed_model().agents.name_prefix) ? contains(claims_, "info", "get", "*")
+                                                                 : std::ranges::count(grants_, etcd_login_grant) == 0;
+}
+
 std::size_t user_identity::names_held() const {
   const auto size_of = [](const claim& one) {
     return one.scopes.size() + one.actions.size() + one.specifics.size();

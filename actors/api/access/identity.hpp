@@ -30,6 +30,9 @@ inline constexpr std::string_view superuser_role = "superuser";
 /// The user that an empty store gets, so that somebody can log in.
 inline constexpr std::string_view default_user = "rocketskates";
 
+/// The grant of a token that the etcd port has issued.
+inline constexpr std::string_view etcd_login_grant = "etcd-login";
+
 struct user_record {
   std::string name;
   std::string secret; ///< with its salt
@@ -82,6 +85,7 @@ public:
   [[nodiscard]] bool hidden(std::string_view prefix, std::string_view key) const override;
   [[nodiscard]] bool hides_some(std::string_view prefix) const override;
   [[nodiscard]] const std::set<std::string, std::less<>>* tenant_keys(std::string_view prefix) const override;
+  [[nodiscard]] bool is_account() const override;
   [[nodiscard]] std::size_t names_held() const override;
   [[nodiscard]] std::optional<error_body> overreach(const msg::object_view& before,
                                                     const msg::transaction& tx,

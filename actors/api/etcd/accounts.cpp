@@ -22,8 +22,10 @@ account_ptr account_of_token(const msg::object_view& view, const std::string& to
   if (!claims)
     throw status(errors::invalid_token);
   // Tokens of machines and of the cluster end by changes that the cache does not follow.
+  const bool from_job =
+      std::ranges::count(claims->grants, api::etcd_login_grant) != std::ssize(claims->grants);
   const auto who = api::identity_of(view, secrets, *claims);
-  if (!who || !claims->grants.empty() || !view.get(api::users_prefix, claims->user) ||
+  if (!who || from_job || !view.get(api::users_prefix, claims->user) ||
       !view.get(api::users_prefix, claims->grantor))
     throw status(errors::invalid_token);
   return std::make_shared<const account>(*who, claims->expires_s * 1000);
@@ -95,6 +97,7 @@ boost::asio::awaitable<std::string> issue_etcd_token(const etcd_parts& parts, st
       throw status(errors::authentication_failed);
     api::token_terms terms{{msg::wall_ms()}, token_lifetime.count()};
     terms.limits.scope = claim_scope;
+    terms.grants.emplace_back(api::etcd_login_grant);
     co_return api::sign_token(view, *who, *user, std::move(terms));
   } catch (const api::api_error& error) {
     throw login_refusal(error.body());

@@ -130,6 +130,8 @@ public:
   [[nodiscard]] virtual bool hides_some(std::string_view /*prefix*/) const { return true; }
   /// The only keys of this prefix that are not hidden, for as long as the identity lives. Null: they are not listed.
   [[nodiscard]] virtual const std::set<std::string, std::less<>>* tenant_keys(std::string_view /*prefix*/) const { return nullptr; }
+  /// False for a token with one purpose, which does not get the state of the cluster that every account may read.
+  [[nodiscard]] virtual bool is_account() const { return true; }
   /// How many names its claims and its tenant hold: a measure of its memory.
   [[nodiscard]] virtual std::size_t names_held() const { return 0; }
   /// The refusal (403) of a transaction that would give a right which this identity does not have. Nothing

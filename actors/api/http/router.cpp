@@ -251,6 +251,9 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
       throw api_error(too_many_connections(head.method_name, who->name()));
     ctx.who = std::move(who);
   }
+  if (found != nullptr && found->who.what() == admit::rule::every_account && ctx.who && !ctx.who->is_account() &&
+      (found->pattern == "info" || found->pattern == "/metrics" || found->pattern.starts_with("system/")))
+    throw api_error(claim_missing(head.target, "info", "get", "*"));
   if (found != nullptr && needs_right(*found, ctx))
     co_await check_right(found->who, ctx);
 }
