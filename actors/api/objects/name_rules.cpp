@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <clocale>
 #include <cwctype>
@@ -102,7 +103,33 @@ std::string stored_key(const kind& desc, std::string_view asked) {
   return key;
 }
 
+std::optional<std::string> parse_hardware_address(std::string_view text) {
+  constexpr std::string_view separators = ":-. ";
+  constexpr std::size_t ethernet = 12, eui64 = 16, infiniband = 40; // digits
+  const auto lower = util::to_lower(util::trim(text));
+  // Groups of one byte may lack a leading zero, as ether_aton() allows.
+  const bool bytewise = std::ranges::count_if(lower, [=](char c) { return separators.find(c) != separators.npos; }) >= 5;
+  std::string digits;
+  for (std::size_t from = 0; from <= lower.size();) {
+    const auto size = std::min(lower.find_first_of(separators, from), lower.size()) - from;
+    if (size == 0 || (bytewise ? size > 2 : size % 2 != 0))
+      return std::nullopt;
+    digits.append(size == 1 ? "0" : "").append(lower, from, size);
+    from += size + 1;
+  }
+  if (digits.size() == ethernet + 2 && digits.starts_with("01")) // the hardware type, as in BOOTIF
+    digits.erase(0, 2);
+  if ((digits.size() != ethernet && digits.size() != eui64 && digits.size() != infiniband) ||
+      digits.find_first_not_of("0123456789abcdef") != std::string::npos)
+    return std::nullopt;
+  for (auto at = digits.size() - 2; at > 0; at -= 2)
+    digits.insert(at, 1, ':');
+  return digits;
+}
+
 std::string normal_hardware_address(std::string_view text) {
+  if (auto address = parse_hardware_address(text))
+    return std::move(*address);
   auto digits = util::to_lower(util::trim(text));
   std::erase_if(digits, [](char c) { return c == ':' || c == '-' || c == '.'; });
   if (digits.size() % 2 != 0 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)

@@ -240,8 +240,8 @@ gt::value mac_address(const record& machine, gt::arguments args) {
   scope.used_mac = true;
   const auto all = json::array_at(machine.data, "HardwareAddrs");
   // Boot loaders ask for the address in lower case, however it was stored.
-  auto address =
-      normal_hardware_address(scope.mac_index < all.size() ? json::text(all[scope.mac_index]) : "");
+  auto address = parse_hardware_address(scope.mac_index < all.size() ? json::text(all[scope.mac_index]) : "")
+                     .value_or("");
   scope.used_missing_address |= address.empty();
   const auto format = args.empty() ? "" : args[0].as_string();
   if (format == "pxelinux" || format == "rpi4")
