@@ -1,6 +1,7 @@
 #include "actors/api/objects/object_routes.hpp"
 
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/http/client_address.hpp"
 #include "actors/api/http/etag.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/indirect_filters.hpp"
@@ -13,6 +14,7 @@
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "net/http/http_status.hpp"
+#include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/values.hpp"
 
@@ -277,6 +279,7 @@ write_request write_request_of(request_context& ctx, const kind& desc, std::stri
   if (request.key.empty()) // only a creation needs them
     request.fresh = draw_fresh_values();
   request.asker = ctx.who.get();
+  request.client_ip = net::without_port(client_of(ctx.head()));
   request.check = [&ctx, &desc](std::string_view action, std::string_view object) {
     if (ctx.who && ctx.who->superuser())
       return;

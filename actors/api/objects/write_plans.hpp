@@ -42,6 +42,7 @@ struct write_request {
   /// Who gets the answer, which shows only what he may see. Outlives the request. Null: nobody.
   const identity* asker = nullptr;
   bool strict = false; ///< `?strict=true`: the kind's rules may refuse what they otherwise warn about
+  std::string_view client_ip{}; ///< from which the request came; outlives it
 };
 
 struct write_plan {

@@ -12,6 +12,7 @@
 #include "actors/api/rebar/machines/machine_routes.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/maintenance.hpp"
+#include "actors/api/rebar/network/address_owners.hpp"
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
@@ -42,6 +43,10 @@ std::function<void(json::value&, json::allocator&)> param_decryptor(const kind& 
   return [&desc, opener = value_opener(view)](json::value& object, json::allocator& memory) {
     opener.open_all(desc, object, memory);
   };
+}
+
+std::vector<std::string> lease_terms(const msg::object_record& lease) {
+  return {host_term("leases", lease)};
 }
 
 void finish_rebar_write(transaction_draft& draft, const write_request& request) {
@@ -104,7 +109,7 @@ const data_model& rebar_model() {
       .add_routes = add_rebar_routes,
       .add_system_routes = add_pref_routes,
       .activate = start_maintenance,
-      .indexers = {{"reservations", reservation_terms}},
+      .indexers = {{"reservations", reservation_terms}, {"leases", lease_terms}},
       .finish_write = finish_rebar_write,
   };
   return model;

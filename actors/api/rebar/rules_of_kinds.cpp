@@ -11,6 +11,7 @@
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/kind_table.hpp"
+#include "actors/api/rebar/network/machine_addresses.hpp"
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
@@ -36,6 +37,18 @@ void check_template_inputs(transaction_draft&, const write_request& request, con
     require_parsable_templates(*request.desc, before, after);
 }
 
+std::vector<std::string> machine_warnings(const json::value& machine, const transaction_draft& draft) {
+  auto out = hardware_address_defects({}, machine, draft);
+  std::ranges::move(assignment_warnings(machine, draft), std::back_inserter(out));
+  return out;
+}
+
+std::optional<write_plan> check_deleted_reservation(transaction_draft& draft, const write_request& request,
+                                                    std::string_view, const json::value& reservation) {
+  refuse_foreign_reservation(draft.base(), request.asker, reservation);
+  return std::nullopt;
+}
+
 rules_table special_rules() {
   return {
       {"bootenvs",
@@ -47,12 +60,14 @@ rules_table special_rules() {
         .check_delete = refuse_open_job,
         .deleting = delete_job_log,
         .actions = {"log"}}},
+      {"leases", {.written = follow_lease}},
       {"machines",
        {.fill = fill_new_machine,
         .written = follow_machine,
         .complete = add_feature_flags,
         .defects = machine_defects,
-        .warnings = assignment_warnings,
+        .warnings = machine_warnings,
+        .audit = hardware_address_defects,
         .deleting = end_current_job,
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
@@ -61,7 +76,8 @@ rules_table special_rules() {
        {.written = check_reservation,
         .complete = complete_reservation,
         .warnings = reservation_warnings,
-        .audit = reservation_defects}},
+        .audit = reservation_defects,
+        .deleting = check_deleted_reservation}},
       {"roles", {.check_delete = refuse_used_role}},
       {"stages", {.fill = fill_new_stage, .check_delete = refuse_preferred_stage}},
       {"subnets",

@@ -10,6 +10,7 @@
 #include "actors/api/rebar/content/content_meta.hpp"
 #include "actors/api/rebar/content/pack_versions.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
+#include "actors/api/rebar/network/machine_addresses.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
@@ -279,6 +280,7 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
       }
       if (desc.name == "machines") {
         const auto before = json::parse_stored(draft.base().get(desc.name, key));
+        follow_addresses(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
         follow_assignments(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
       }
       put_object(draft, desc, key, object, object.GetAllocator(), name, true);

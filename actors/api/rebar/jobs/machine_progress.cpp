@@ -3,6 +3,7 @@
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
+#include "actors/api/rebar/network/machine_addresses.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 
@@ -69,6 +70,7 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
   put_task_list(verdict.list, after, memory);
+  follow_addresses(draft, request, before, after, memory);
   follow_assignments(draft, request, before, after, memory, chose_tasks);
   follow_pool_status(draft.base(), after, memory, booting);
 }

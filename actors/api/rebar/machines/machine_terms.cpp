@@ -51,6 +51,8 @@ std::vector<std::string> machine_terms(const msg::object_record& machine) {
       runnable = one.value == "true";
     else if (one.name == "HardwareAddrs")
       add_address_terms(one.value, terms);
+    else if (one.name == "Address" && one.value.size() > 2)
+      terms.push_back(index_term("Machine at", json::unquoted(one.value)));
     else if (one.name == "Fingerprint")
       add_fingerprint_terms(one.value, terms);
     return true;

@@ -6,6 +6,8 @@
 #include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/default_rules.hpp"
+#include "actors/api/rebar/network/address_owners.hpp"
+#include "actors/api/rebar/network/machine_addresses.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "store/derived/term_index.hpp"
 #include "util/json_texts.hpp"
@@ -126,7 +128,7 @@ std::vector<std::string> added_defects(const transaction_draft& draft, const kin
 } // namespace
 
 std::vector<std::string> reservation_terms(const msg::object_record& reservation) {
-  return {token_term(escaped_field(reservation.json, "Token"))};
+  return {token_term(escaped_field(reservation.json, "Token")), host_term("reservations", reservation)};
 }
 
 std::vector<std::string> subnet_defects(std::string_view key, const json::value& subnet,
@@ -187,6 +189,9 @@ void check_subnet(transaction_draft& draft, const write_request& request, const 
 void check_reservation(transaction_draft& draft, const write_request& request, const json::value* before,
                        json::value& after, json::allocator& memory) {
   complete_reservation({}, after, memory);
+  if (before)
+    refuse_foreign_reservation(draft.base(), request.asker, *before);
+  refuse_foreign_reservation(draft.base(), request.asker, after);
   if (const auto address = ipv4_number(json::text_at(after, "Addr")))
     if (const auto home = subnet_within(draft, {*address, *address}))
       draft.expect_presence("subnets", home->name);
