@@ -34,6 +34,10 @@ constexpr std::string_view entry_path = "/holdfast.ipxe";
 constexpr std::string_view entry_chain =
     "#!ipxe\nchain holdfast.ipxe?mac=${netX/mac:hexhyp}&ip=${netX/ip} ||\nexit 1\n";
 
+boot_client client_at(const net::http_head& head, msg::log_time now) {
+  return {std::string(net::without_port(head.peer)), now};
+}
+
 std::string joined_messages(const error_body& error) {
   return fmt::format("{}", fmt::join(error.messages, "\n"));
 }
@@ -153,7 +157,8 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
     out.view = co_await current_view(*exchange);
     if (const auto file = find ? std::nullopt : find_replicated(*out.view, path))
       co_return located{nullptr, *file};
-    auto work = [&] { return find ? find(out.view) : locator().locate(out.view, path); };
+    const auto client = client_at(exchange->head(), parts_.now());
+    auto work = [&] { return find ? find(out.view) : locator().locate(out.view, path, client); };
     out.where = co_await runtime::offload(lookup_thread_.get_executor(), std::move(work));
     const auto* pending = std::get_if<pending_iso>(&out.where);
     if (pending == nullptr)
@@ -227,10 +232,11 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::entry_script(exch
   const std::string ip(head.query_value("ip").value_or(""));
   if (!head.query_value("mac"))
     co_return std::string(entry_chain);
-  if (mac.empty() || mac.find_first_not_of("0123456789abcdef:") != std::string::npos ||
-      (!ip.empty() && !net::is_ip(ip)))
+  if (!parse_hardware_address(mac) || (!ip.empty() && !net::is_ip(ip)))
     refuse_boot_request(http_status::bad_request, "mac must be a hardware address, and ip an IP address");
-  lookup find = [this, &mac, &ip](const msg::view_ptr& view) { return locator().script_for(view, mac, ip); };
+  lookup find = [this, &mac, &ip, client = client_at(head, parts_.now())](const msg::view_ptr& view) {
+    return locator().script_for(view, mac, ip, client);
+  };
   try {
     auto script = co_await content_of(exchange, head.path, std::move(find));
     if (std::holds_alternative<std::monostate>(script))

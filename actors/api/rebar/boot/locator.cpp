@@ -4,10 +4,12 @@
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/query/projection.hpp"
-#include "actors/api/rebar/machines/machine_terms.hpp"
+#include "actors/api/rebar/grants/grant_record.hpp"
+#include "actors/api/rebar/network/address_owners.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "store/comparable_view.hpp"
 #include "store/file_path.hpp"
+#include "util/ip_text.hpp"
 #include "util/json_texts.hpp"
 
 #include <fmt/format.h>
@@ -20,14 +22,32 @@ namespace {
 
 json::document machine_fields(const msg::object_view& view, std::string_view key) {
   const auto stored = view.get("machines", key);
-  return stored ? projection({"Name", "Arch", "HardwareAddrs"}).parse(*stored)
+  return stored ? projection({"Name", "Arch", "Address", "HardwareAddrs"}).parse(*stored)
                 : json::document(rapidjson::kObjectType);
 }
 
-std::vector<std::string> hardware_addresses(const msg::object_view& view, std::string_view machine) {
-  auto out = json::texts_at(machine_fields(view, machine), "HardwareAddrs");
-  std::ranges::transform(out, out.begin(), normal_hardware_address);
-  return out;
+constexpr std::int64_t report_lifetime_ms = 120'000;
+
+/// The only machines for which a computed path may be this one, because a machine can choose its name and params.
+/// Nothing if it may be any.
+std::optional<std::set<std::string>> owners_of_path(const msg::object_view& view, std::string_view path) {
+  constexpr std::string_view folder = "/machines/";
+  constexpr std::string_view ending = ".ipxe";
+  std::set<std::string> owners;
+  if (path == "/default.ipxe" || path == "/pxelinux.cfg/default" || path == "/grub/grub.cfg")
+    return owners;
+  if (path.starts_with(folder)) {
+    if (const auto key = path.substr(folder.size(), path.find('/', folder.size()) - folder.size());
+        view.get("machines", key))
+      owners.emplace(key);
+  } else if (path.ends_with(ending)) {
+    const auto name = path.substr(1, path.size() - 1 - ending.size());
+    if (net::is_ip(name))
+      owners = machines_at(view, name);
+    else if (const auto mac = parse_hardware_address(name))
+      owners = machines_with(view, {*mac});
+  }
+  return owners.empty() ? std::nullopt : std::optional(std::move(owners));
 }
 
 std::optional<msg::file_record> find_needed(const msg::object_view& view, const needed_file& file) {
@@ -88,11 +108,31 @@ bool boot_locator::prepare(const msg::view_ptr& view, std::chrono::milliseconds 
   return paths_.refresh([this, end] { return !*stopped_ && msg::thread_cpu_time() < end; });
 }
 
-std::optional<boot_template> boot_locator::machine_template(const std::string& path) {
+std::string boot_locator::host_at(std::string_view ip, const boot_client& client) const {
+  const auto report = reported_.find({client.peer, std::string(ip)});
+  const auto lease = view_->get("leases", address_key(ip).value_or(""));
+  if (report != reported_.end() && client.now.ms - report->second.at.ms < report_lifetime_ms &&
+      (!lease || lease->rev <= msg::revision{report->second.index}))
+    return report->second.mac;
+  return holder_of_address(*view_, ip, client.now);
+}
+
+std::optional<boot_template> boot_locator::machine_template(const std::string& path,
+                                                            const boot_client& client) {
   constexpr std::size_t most_named = 5;
   if (!paths_.refresh([this] { return !*stopped_; }))
     refuse_boot_request(http_status::service_unavailable, "The boot actor is restarting; try again");
-  const auto found = paths_.of_machines(path, most_named);
+  const auto owners = owners_of_path(*view_, path);
+  const auto found =
+      paths_.of_machines(path, most_named, [&](std::string_view machine, rendering::boot_entry entry) {
+        if (entry.computed && owners && !owners->contains(std::string(machine)))
+          return false;
+        // DHCP may have given the address to another host, which must not be installed in that machine's place.
+        const auto fields = machine_fields(*view_, machine);
+        const auto name = std::string_view(path).substr(1, path.rfind('.') - 1);
+        const auto ip = net::is_ip(name) ? name : entry.by_address ? ip_address(fields) : "";
+        return ip.empty() || !is_foreign_host(*view_, fields, host_at(ip, client));
+      });
   if (found.size() <= 1)
     return found.empty() ? std::nullopt : std::optional(found.front());
   std::vector<std::string> names;
@@ -152,7 +192,8 @@ boot_location boot_locator::in_images(const std::string& path, std::string& defe
   return {};
 }
 
-boot_location boot_locator::locate(const msg::view_ptr& view, const std::string& path) {
+boot_location boot_locator::locate(const msg::view_ptr& view, const std::string& path,
+                                   const boot_client& client) {
   advance(view);
   if (auto file = paths_.of_unknown_machines(path))
     return std::move(*file);
@@ -160,7 +201,7 @@ boot_location boot_locator::locate(const msg::view_ptr& view, const std::string&
   auto stored = in_images(path, defect);
   if (std::holds_alternative<msg::file_record>(stored))
     return stored;
-  if (auto file = machine_template(path))
+  if (auto file = machine_template(path, client))
     return when_unpacked(std::move(*file));
   if (!defect.empty() && std::holds_alternative<std::monostate>(stored))
     refuse_boot_request(http_status::not_found, defect);
@@ -168,18 +209,27 @@ boot_location boot_locator::locate(const msg::view_ptr& view, const std::string&
 }
 
 boot_location boot_locator::script_for(const msg::view_ptr& view, const std::string& mac,
-                                       const std::string& ip) {
+                                       const std::string& ip, const boot_client& client) {
+  constexpr std::size_t most_reports = 16'384;
   advance(view);
-  if (auto file = machine_template("/" + mac + ".ipxe"))
+  if (reported_.size() >= most_reports)
+    reported_.erase(
+        std::ranges::min_element(reported_, {}, [](const auto& one) { return one.second.at.ms; }));
+  reported_[{client.peer, ip}] = {mac, client.now, view->applied_index()};
+  if (auto file = machine_template("/" + mac + ".ipxe", client)) {
+    for (const auto& other : machines_at(*view, ip))
+      if (other != file->machine && hardware_addresses(*view, other).empty() &&
+          read_grants(*view, assignment("machines", file->machine)).self_reported)
+        refuse_boot_request(http_status::conflict,
+                            fmt::format("The machine {} has the address {}, but the machine {} reports the "
+                                        "hardware address {}. Set the HardwareAddrs of both",
+                                        other, ip, file->machine, mac));
     return when_unpacked(std::move(*file));
-  // DHCP may have given the address to another host, which must not be installed in that machine's place.
-  if (auto file = machine_template("/" + ip + ".ipxe"))
-    if (const auto own = hardware_addresses(*view, file->machine);
-        own.empty() || std::ranges::count(own, mac) != 0)
-      return when_unpacked(std::move(*file));
-  for (const auto& machine : machines_resembling(*view, json::value(), {mac}))
-    if (std::ranges::count(hardware_addresses(*view, machine), mac) != 0)
-      return {};
+  }
+  if (auto file = machine_template("/" + ip + ".ipxe", client))
+    return when_unpacked(std::move(*file));
+  if (!machines_with(*view, {mac}).empty())
+    return {};
   if (auto file = paths_.of_unknown_machines("/default.ipxe"))
     return std::move(*file);
   return {};

@@ -145,13 +145,16 @@ std::optional<boot_template> path_index::of_unknown_machines(const std::string& 
   return boot_template{"", owners_.at("").boot_env, row->entry, path};
 }
 
-std::vector<boot_template> path_index::of_machines(const std::string& path, std::size_t most) const {
+std::vector<boot_template> path_index::of_machines(
+    const std::string& path, std::size_t most,
+    const std::function<bool(std::string_view machine, rendering::boot_entry)>& accept) const {
   assert(outdated_.empty());
   std::vector<boot_template> out;
   const auto hash = std::hash<std::string>()(path);
   for (auto row = rows_.lower_bound({hash}); row != rows_.end() && row->hash == hash && out.size() < most;
        ++row)
-    if (!row->machine.empty() && (out.empty() || out.back().machine != row->machine))
+    if (!row->machine.empty() && (out.empty() || out.back().machine != row->machine) &&
+        accept(row->machine, row->entry))
       out.push_back(
           {std::string(row->machine), owners_.find(row->machine)->second.boot_env, row->entry, path});
   return out;

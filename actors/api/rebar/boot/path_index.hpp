@@ -32,8 +32,10 @@ public:
   bool refresh(const std::function<bool()>& go_on);
 
   [[nodiscard]] std::optional<boot_template> of_unknown_machines(const std::string& path);
-  /// One for each machine that has the path, up to `most`. refresh() has returned true.
-  [[nodiscard]] std::vector<boot_template> of_machines(const std::string& path, std::size_t most) const;
+  /// One for each machine that has the path and that `accept` takes, up to `most`. refresh() has returned true.
+  [[nodiscard]] std::vector<boot_template>
+  of_machines(const std::string& path, std::size_t most,
+              const std::function<bool(std::string_view machine, rendering::boot_entry)>& accept) const;
   /// The paths that could not be rendered since the last call.
   [[nodiscard]] path_failures take_failures() { return std::exchange(failures_, {}); }
 

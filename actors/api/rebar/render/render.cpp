@@ -111,7 +111,7 @@ std::string entry_json(session& scope, const template_entry& entry, bool is_task
 void render_path(session& scope, const json::value& entry) {
   const bool is_task = scope.owner().prefix == "tasks";
   const auto path = json::text_at(entry, "Path");
-  scope.used_mac = scope.used_missing_address = false;
+  scope.used_mac = scope.used_address = scope.used_missing_address = false;
   scope.path = render_source(scope, json::string_at(entry, "Name") + " (Path)", path);
   // Without a path, the agent would run the contents instead of writing them.
   if (scope.path.empty() && !path.empty())
@@ -163,7 +163,9 @@ bool add_boot_paths(session& scope, const json::value& entry, std::uint32_t posi
     each_path(scope, entry, [&] {
       // Otherwise all machines without an address would claim one path, which anyone can guess.
       if (!scope.used_missing_address && scope.path.find("<nil>") == std::string::npos)
-        out.paths.emplace_back(scope.path, boot_entry{position, static_cast<std::uint32_t>(scope.mac_index)});
+        out.paths.emplace_back(scope.path,
+                               boot_entry{position, static_cast<std::uint32_t>(scope.mac_index),
+                                          scope.used_address, has_actions(json::text_at(entry, "Path"))});
     });
   } catch (const gt::error& failure) {
     const bool at_limit = failure.kind() == gt::error_kind::limit;

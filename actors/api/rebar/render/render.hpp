@@ -56,6 +56,8 @@ struct result {
 struct boot_entry {
   std::uint32_t position = 0;  ///< in Templates
   std::uint32_t mac_index = 0; ///< in HardwareAddrs
+  bool by_address = false;     ///< its path has the machine's IP address
+  bool computed = false;       ///< its path is a template
   auto operator<=>(const boot_entry&) const = default;
 };
 

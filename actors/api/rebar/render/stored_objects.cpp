@@ -170,6 +170,7 @@ gt::value convert_field(session& scope, const field& desc, const json::value& it
 std::optional<gt::value> record::member(gt::context& context, std::string_view name,
                                         gt::arguments args) const {
   context.charge(steps_per_lookup);
+  scope.used_address = scope.used_address || name == "Address" || name == "HexAddress";
   if (auto result = methods ? methods(*this, name, args) : std::nullopt)
     return result;
   const auto find_in = [name](std::span<const field> table) {
