@@ -85,12 +85,12 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
              std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
     if (const auto other = extensions->paths.find(exchange->head().path); other != extensions->paths.end())
       co_return co_await other->second(std::move(exchange));
+    for (const auto& [folder, handler] : extensions->folders)
+      if (exchange->head().path.starts_with(folder) && only_reads(exchange->head()))
+        co_return co_await handler(std::move(exchange));
     if (connected_to_agent_proxy(exchange->head()))
       exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
-    const auto& redirects = extensions->redirects;
-    for (auto redirect = redirects.begin(); !own && redirect != redirects.end(); ++redirect)
-      own = (*redirect)(exchange->head());
     if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
       own = preflight_answer(exchange->head());
       exchange = readable_by_portal(std::move(exchange));

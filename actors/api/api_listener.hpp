@@ -18,11 +18,9 @@ struct browser_options {
   std::string portal{}; ///< the origin whose pages may call the API (web/portal.hpp); empty: none
 };
 
-using request_filter = std::function<std::optional<net::http_response>(const net::http_head&)>;
-
 /// What other actors serve on the API's port.
 struct listener_extensions {
-  std::vector<request_filter> redirects;
+  std::map<std::string, net::http_handler> folders; ///< for GET and HEAD
   std::map<std::string, net::http_handler> paths;
 };
 
@@ -38,11 +36,10 @@ public:
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
   /// Another server, which listens on the same IP address. It moves, serves the virtual IPs and stops with the API.
-  /// `redirect` may answer a request to the API's port before the API sees it.
-  void add_server(std::shared_ptr<net::http_server> server, request_filter redirect = {}) {
-    others_.push_back(std::move(server));
-    if (redirect)
-      extensions_->redirects.push_back(std::move(redirect));
+  void add_server(std::shared_ptr<net::http_server> server) { others_.push_back(std::move(server)); }
+  /// `handler` gets the reads of the paths that begin with `folder`, without authentication.
+  void add_folder(std::string folder, net::http_handler handler) {
+    extensions_->folders.emplace(std::move(folder), std::move(handler));
   }
   /// A server on an address of its own, which only stops with the API.
   void stop_with(std::shared_ptr<net::http_server> server) { fixed_.push_back(std::move(server)); }

@@ -3,6 +3,7 @@
     boot_options.py DAEMON CLI [TEST...]
 """
 import json
+import os
 import pathlib
 import socket
 import sys
@@ -66,14 +67,15 @@ def test_port_is_reported(place, _):
     equal(server.text(path), wanted)
 
 
-def test_api_port_redirects(place, _):
+def test_api_port(place, _):
     """The community pack's discovery script fetches these paths from the API's port, without credentials."""
     server = start_server(place)
     anonymous = server.node.client(authorization="")
-    for path in (server.machine_file("{{.GenerateToken}}")[1], "files/a%20b?x=1"):
+    data = os.urandom(3 << 20)
+    server.upload("files/a%20b", data)
+    for path, wanted in ((server.machine_file("rendered")[1], b"rendered"), ("files/a%20b?x=1", data)):
         for method in ("GET", "HEAD"):
-            status, headers, data = anonymous.request(method, "/" + path, headers={"Host": "other.invalid"})
-            equal((path, status, headers.get("location"), b"hf1." in data), (path, 307, f"{server.url}/{path}", False))
+            expect(anonymous.request(method, "/" + path)[::2] == (200, wanted if method == "GET" else b""), f"{method} {path}")
     for method, path in (("POST", "/files/jq"), ("GET", "/api/v3/files/jq"), ("GET", "/api/v3/machines"), ("GET", "/filesystem")):
         equal((method, path, anonymous.request(method, path)[0]), (method, path, 401))
 
@@ -151,5 +153,5 @@ def test_doctor(place, cli):
 
 
 if __name__ == "__main__":
-    run_apart((test_off_by_default, test_port_is_reported, test_api_port_redirects, test_variable, test_unusable_ports,
+    run_apart((test_off_by_default, test_port_is_reported, test_api_port, test_variable, test_unusable_ports,
                test_members_that_differ, test_doctor), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])

@@ -20,9 +20,9 @@ void service::listen_for_boot(const std::string& ip, const net::http_limits& lim
         " (--boot-port). If the shipped service `http` has the port, run: holdfast services "
         "disable http");
   }
-  listener_->add_server(boot_listener_->http, [port = settings_.boot_port](const net::http_head& head) {
-    return api::redirect_from_api(head, port);
-  });
+  listener_->add_server(boot_listener_->http);
+  for (const auto* folder : {"/machines/", "/files/"})
+    listener_->add_folder(folder, boot_listener_->api_port_handler());
 }
 
 node::child_group service::boot_child() {

@@ -57,7 +57,7 @@ private:
 
 /// `life` is a copy, which keeps the server until the request has ended.
 runtime::task serve_boot_request(boot_listener::current_life life,
-                                 std::shared_ptr<net::http_exchange> exchange) {
+                                 std::shared_ptr<net::http_exchange> exchange, bool on_api_port) {
   auto refusal =
       boot_error(http_status::service_unavailable,
                  "The boot actor of this member is not running; try again, or run holdfast doctor");
@@ -65,7 +65,7 @@ runtime::task serve_boot_request(boot_listener::current_life life,
     co_return co_await exchange->respond(std::move(refusal));
   try {
     const auto executor = life.tasks->executor();
-    auto work = life.server->handle(exchange);
+    auto work = life.server->handle(exchange, on_api_port);
     co_await runtime::run_on(executor, std::move(work));
   } catch (const std::exception& error) {
     if (!runtime::is_cancellation(error))
@@ -86,9 +86,15 @@ boot_listener::boot_listener(const boost::asio::any_io_executor& loop, net::http
     return boot_error(status, message);
   };
   const auto handler = [current = life](std::shared_ptr<net::http_exchange> exchange) {
-    return serve_boot_request(*current, std::move(exchange));
+    return serve_boot_request(*current, std::move(exchange), false);
   };
   http = std::make_shared<net::http_server>(loop, nullptr, handler, std::move(options));
+}
+
+net::http_handler boot_listener::api_port_handler() const {
+  return [current = life](std::shared_ptr<net::http_exchange> exchange) {
+    return serve_boot_request(*current, std::move(exchange), true);
+  };
 }
 
 caf::actor start_boot(caf::actor_system& system, const runtime::card_ptr& card, const boot_listener& listener,

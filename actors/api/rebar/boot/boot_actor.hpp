@@ -17,6 +17,9 @@ struct boot_listener {
 
   boot_listener(const boost::asio::any_io_executor& loop, net::http_limits limits);
 
+  /// Digital Rebar also serves boot files on its API port, and its discovery scripts fetch them there.
+  [[nodiscard]] net::http_handler api_port_handler() const;
+
   boost::asio::any_io_executor executor;
   std::shared_ptr<current_life> life = std::make_shared<current_life>(); ///< empty between two lives
   std::shared_ptr<net::http_server> http;

@@ -100,10 +100,21 @@ net::http_response boot_error(unsigned status, std::string_view message) {
   return out;
 }
 
-std::optional<net::http_response> redirect_from_api(const net::http_head& head, std::uint16_t port) {
-  if (!only_reads(head) || !(head.path.starts_with("/machines/") || head.path.starts_with("/files/")))
+void boot_server::note_client(const net::http_head& head) {
+  constexpr std::size_t most_clients = 65'536;
+  if (clients_.size() >= most_clients)
+    clients_.clear();
+  clients_[std::string(net::without_port(head.peer))] = runtime::clock::now();
+}
+
+std::optional<net::http_response> boot_server::refusal_on_api_port(const net::http_head& head) const {
+  constexpr auto remembered = std::chrono::minutes(10);
+  const std::string peer(net::without_port(head.peer));
+  const auto known = clients_.find(peer);
+  if (net::is_loopback(peer) ||
+      (known != clients_.end() && runtime::clock::now() - known->second < remembered))
     return std::nullopt;
-  return redirect_to_boot_port(head, as_reached({}, head).address, port);
+  return redirect_to_boot_port(head, as_reached({}, head).address, parts_.node->facts().boot_port);
 }
 
 boot_locator& boot_server::locator() {
@@ -248,7 +259,7 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::entry_script(exch
   }
 }
 
-runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record file) {
+runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record file, bool encrypted) {
   auto plan = plan_download(exchange->head(), file);
   if (http_status::is_error(plan.head.status)) {
     auto refusal = refused_range(std::move(plan));
@@ -272,7 +283,7 @@ runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record f
     const auto opened = co_await parts_.files->open(file.content, false);
     if (opened.why)
       refuse_boot_request(http_status::service_unavailable, opened.why.text);
-    download.emplace(cache_, file.content, opened.from, plan.from, plan.length);
+    download.emplace(cache_, file.content, opened.from, plan.from, plan.length, encrypted);
     try {
       first = co_await download->next();
     } catch (const api_error&) {
@@ -290,10 +301,21 @@ runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record f
       throw std::runtime_error(failure.what());
     }
   };
+  if (encrypted) {
+    std::function<boost::asio::awaitable<std::string>()> bytes =
+        [&next, left = plan.length]() mutable -> boost::asio::awaitable<std::string> {
+      if (left == 0)
+        co_return std::string();
+      auto part = co_await next();
+      left -= part.bytes.size();
+      co_return std::move(part.bytes);
+    };
+    co_return co_await exchange->respond_stream(std::move(plan.head), plan.length, std::move(bytes));
+  }
   co_await exchange->respond_parts(std::move(plan.head), plan.length, std::move(next));
 }
 
-runtime::task boot_server::serve(exchange_ptr exchange) {
+runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
   const auto& head = exchange->head();
   if (head.path.size() > longest_boot_path)
     refuse_boot_request(http_status::bad_request, "The path is too long");
@@ -311,7 +333,7 @@ runtime::task boot_server::serve(exchange_ptr exchange) {
       content = co_await entry_script(exchange);
   }
   if (const auto* file = std::get_if<msg::file_record>(&content))
-    co_return co_await send_stored(exchange, *file);
+    co_return co_await send_stored(exchange, *file, encrypted);
   const auto* text = std::get_if<std::string>(&content);
   auto response = text != nullptr ? rendered_response(head, *text)
                                   : boot_error(http_status::not_found,
@@ -347,9 +369,13 @@ void boot_server::log_failure(const net::http_head& head, const error_body& erro
         .warn();
 }
 
-runtime::task boot_server::handle(exchange_ptr exchange) {
+runtime::task boot_server::handle(exchange_ptr exchange, bool on_api_port) {
   const auto& head = exchange->head();
   auto refusal = refusal_for_role(head);
+  if (!on_api_port)
+    note_client(head);
+  else if (!refusal)
+    refusal = refusal_on_api_port(head);
   if (head.method != net::http_method::get && head.method != net::http_method::head) {
     refusal = boot_error(http_status::method_not_allowed, "The boot port takes only GET and HEAD");
     refusal->headers.emplace_back("Allow", "GET, HEAD");
@@ -357,7 +383,7 @@ runtime::task boot_server::handle(exchange_ptr exchange) {
   std::optional<error_body> error;
   try {
     if (!refusal)
-      co_return co_await serve(exchange);
+      co_return co_await serve(exchange, on_api_port);
   } catch (const api_error& failure) {
     error = failure.body();
   } catch (const msg::work_exceeded&) {

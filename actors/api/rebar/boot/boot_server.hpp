@@ -25,17 +25,12 @@ struct boot_parts {
 /// A refusal in plain text.
 [[nodiscard]] net::http_response boot_error(unsigned status, std::string_view message);
 
-/// Digital Rebar also serves boot files on its API port, and its discovery scripts fetch them there. A redirect lets
-/// them work, and shows nothing to a client that a firewall keeps from the boot port.
-[[nodiscard]] std::optional<net::http_response> redirect_from_api(const net::http_head& head,
-                                                                  std::uint16_t port);
-
 class boot_server {
 public:
   explicit boot_server(boot_parts parts) : parts_(std::move(parts)) {}
 
   /// The caller keeps this object alive, as with the next one.
-  runtime::task handle(std::shared_ptr<net::http_exchange> exchange);
+  runtime::task handle(std::shared_ptr<net::http_exchange> exchange, bool on_api_port);
   /// Keeps the index of paths up to date, so that requests rarely wait for it.
   runtime::task follow_store();
   /// The store was loaded anew, so equal revisions may stand for other objects.
@@ -59,9 +54,12 @@ private:
   /// Renders templates and follows links.
   boost::asio::awaitable<boot_content> content_of(exchange_ptr exchange, std::string path, lookup find);
   boost::asio::awaitable<boot_content> entry_script(exchange_ptr exchange);
-  runtime::task serve(exchange_ptr exchange);
-  runtime::task send_stored(exchange_ptr exchange, msg::file_record file);
+  runtime::task serve(exchange_ptr exchange, bool encrypted);
+  runtime::task send_stored(exchange_ptr exchange, msg::file_record file, bool encrypted);
   [[nodiscard]] std::optional<net::http_response> refusal_for_role(const net::http_head& head) const;
+  /// Redirects a client of the API port that a firewall may keep from the boot port.
+  [[nodiscard]] std::optional<net::http_response> refusal_on_api_port(const net::http_head& head) const;
+  void note_client(const net::http_head& head);
   void log_failure(const net::http_head& head, const error_body& error);
   /// On lookup_thread_.
   boot_locator& locator();
@@ -71,6 +69,8 @@ private:
   std::atomic<bool> discard_ = false;
   boot_locator locator_{closed_};
   content_cache cache_;
+  std::map<std::string, runtime::clock::time_point>
+      clients_;             ///< the last request to the boot port, by IP address
   std::size_t waiting_ = 0; ///< requests whose content is not known yet
   net::log_limiter failures_{std::chrono::minutes(1), 32};
   work_pool workers_;

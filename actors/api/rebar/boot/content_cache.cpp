@@ -41,9 +41,9 @@ struct content_cache::chunk {
 };
 
 content_cache::download::download(content_cache& cache, msg::blob content, msg::source_ptr source,
-                                  std::uint64_t from, std::uint64_t length)
+                                  std::uint64_t from, std::uint64_t length, bool encrypted)
     : cache_(cache), content_(content), source_(std::move(source)), at_(from), end_(from + length),
-      is_long_(length >= chunk_bytes) {
+      shares_chunks_(length >= chunk_bytes && !encrypted) {
   ++cache_.readers_[content_.id];
   ++cache_.downloads_;
 }
@@ -63,7 +63,7 @@ boost::asio::awaitable<net::body_part> content_cache::download::next() {
   const auto share = std::max(least_part_bytes, bytes_a_turn / cache_.downloads_);
   const auto most = std::min({end_ - at_, chunk_bytes - within, share});
   std::shared_ptr<chunk> shared;
-  if (is_long_ && cache_.readers_[content_.id] > 1)
+  if (shares_chunks_ && cache_.readers_[content_.id] > 1)
     shared = co_await cache_.chunk_at(content_, *source_, at_ - within);
   net::body_part out;
   if (shared) {

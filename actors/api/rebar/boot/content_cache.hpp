@@ -15,7 +15,7 @@ public:
   class download {
   public:
     download(content_cache& cache, msg::blob content, msg::source_ptr source, std::uint64_t from,
-             std::uint64_t length);
+             std::uint64_t length, bool encrypted);
     ~download();
     download(const download&) = delete;
     download& operator=(const download&) = delete;
@@ -29,7 +29,7 @@ public:
     msg::source_ptr source_;
     std::uint64_t at_;
     std::uint64_t end_;
-    bool is_long_; ///< a short range is not worth reading a whole chunk
+    bool shares_chunks_; ///< a short range is not worth reading a whole chunk, and TLS needs a copy
   };
 
 private:
