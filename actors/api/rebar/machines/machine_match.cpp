@@ -5,6 +5,7 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
+#include "actors/api/rebar/network/address_owners.hpp"
 #include "util/json_texts.hpp"
 #include "util/values.hpp"
 
@@ -40,7 +41,8 @@ std::size_t points_of_parts(const std::set<std::string>& stored, const std::set<
 
 } // namespace
 
-std::string whoami_json(const msg::object_view& view, std::string_view body, const identity& asker) {
+std::string whoami_json(const msg::object_view& view, std::string_view body, const identity& asker,
+                        std::string_view discovery_token) {
   auto asked = json::parse(body);
   if (!asked || !asked->IsObject())
     throw api_error(undecodable("POST", asked ? "whoami takes an object" : asked.error()));
@@ -72,11 +74,17 @@ std::string whoami_json(const msg::object_view& view, std::string_view body, con
       found = points > best ? key : "";
     best = std::max(best, points);
   }
+  // A machine writes its own fingerprint, and could copy another's to have that host run its tasks.
+  if (!discovery_token.empty())
+    if (const auto owners = machines_with(view, links); !owners.empty() && !owners.contains(found))
+      found.clear();
   auto& memory = asked->GetAllocator();
   json::value result(rapidjson::kObjectType);
   if (!found.empty()) {
     json::set_member(result, "Score", json::value(std::uint64_t{best}), memory);
     json::set_text(result, "Uuid", found, memory);
+    if (!discovery_token.empty()) // the discovery scripts continue with this field
+      json::set_text(result, "Token", discovery_token, memory);
   }
   json::set_member(*asked, "Result", std::move(result), memory);
   return json::compact(*asked);

@@ -15,6 +15,7 @@ class identity;
 /// `whoami` for. `Result` is empty when none is alike enough, or two are equally so. It never holds a token,
 /// because a fingerprint is no secret. Throws api_error 400 for a body that is no JSON object.
 [[nodiscard]] std::string whoami_json(const msg::object_view& view, std::string_view body,
-                                      const identity& asker);
+                                      const identity& asker,
+                                      std::string_view discovery_token = {});
 
 } // namespace holdfast::api

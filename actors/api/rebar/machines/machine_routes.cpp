@@ -8,6 +8,7 @@
 #include "actors/api/rebar/machines/machine_match.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/rebar/machines/pool_steps.hpp"
+#include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/text/time_span.hpp"
 #include "actors/runtime/clock.hpp"
 
@@ -136,7 +137,10 @@ awaitable<http_response> get_active_pools(request_context& ctx) {
 awaitable<http_response> post_whoami(request_context& ctx) {
   const auto body = co_await ctx.json_body(longest_machine_wish);
   const auto view = co_await ctx.view();
-  auto look = [&] { return whoami_json(*view, body, *ctx.who); };
+  const auto credential = ctx.head().header("authorization");
+  const bool discovers = ctx.who->name() == "machines/" + std::string(unknown_machine);
+  const auto token = discovers ? credential.substr(credential.rfind(' ') + 1) : std::string_view();
+  auto look = [&] { return whoami_json(*view, body, *ctx.who, token); };
   co_return json_response(co_await ctx.made(std::move(look)));
 }
 

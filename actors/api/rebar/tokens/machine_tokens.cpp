@@ -87,7 +87,7 @@ std::vector<claim> profile_claims(std::string_view profile) {
 msg::result<std::vector<claim>> granted_machine_claims(const msg::object_view& view, std::string_view uuid,
                                                        std::span<const std::string> grants) {
   if (uuid == unknown_machine)
-    return std::vector{make_claim("machines", "create,get,list", "*")};
+    return std::vector{make_claim("machines", "create,get,list,whoami", "*")};
   auto claims = machine_claims(uuid);
   for (const std::string_view grant : grants) {
     if (grant.starts_with(profile_grant)) {
