@@ -100,6 +100,8 @@ std::string_view decode_target(std::string_view target, http_head& head) {
   if (mark < target.size())
     if (const auto why = decode_query(target.substr(mark + 1), query); !why.empty())
       return why;
+  if (path.starts_with("//api/")) // drpcli appends the path to an endpoint that may end with a slash
+    path.erase(0, 1);
   head.path = path;
   head.query = std::move(query);
   return {};
