@@ -78,6 +78,7 @@ void archive_intake::take_entry(archive_entry entry) {
   if (++entries_ > most_archive_entries)
     return refuse(msg::outcome::invalid,
                   "The archive has more than " + std::to_string(most_archive_entries) + " entries");
+  files_ += entry.what == entry_kind::directory ? 0 : 1;
   name_bytes_ += entry.path.size() + entry.target.size();
   if (name_bytes_ > most_archive_names)
     return refuse(msg::outcome::invalid, "The names in the archive have more than " +
@@ -171,6 +172,8 @@ void archive_intake::finish() {
   settle();
   if (ended())
     return;
+  if (udf_ && !is_complete_tree(*udf_, files_, unpacked_))
+    return refuse(msg::outcome::invalid, udf_->defect);
   const auto cut = image_bytes_ > 0 ? size_defect(image_bytes_, unpacked_) : std::string();
   if (!cut.empty())
     return refuse(msg::outcome::invalid, cut);

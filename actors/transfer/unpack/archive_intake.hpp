@@ -30,6 +30,8 @@ public:
   /// Keeps this content pinned as long as the extracted files are.
   void pin(const msg::blob_id& id) { made_.push_back(id); }
 
+  void compare_with(udf_tree udf) { udf_ = std::move(udf); }
+
   void step();
   [[nodiscard]] bool ended() const { return from_ == nullptr; }
   /// Once it ended: what came out, synced and pinned here, or why not.
@@ -52,6 +54,8 @@ private:
   blob_store& into_;
   entry_source from_;
   std::uint64_t image_bytes_;
+  std::optional<udf_tree> udf_;
+  std::uint64_t files_ = 0; ///< entries other than directories
   msg::unpacked result_;
   archive_names names_;
   std::string buffer_; ///< what the reader said and was not taken yet

@@ -121,6 +121,8 @@ private:
     const char* name = archive_entry_pathname(entry_);
     const auto path = clean_name(name ? name : archive_entry_pathname_utf8(entry_));
     const auto type = archive_entry_filetype(entry_);
+    if (has_format(reader_, ARCHIVE_FORMAT_ISO9660) && !msg::valid_utf8(path))
+      return send(entry_kind::skipped, util::escape_controls(path), "its name is not UTF-8");
     if (type == AE_IFDIR)
       return send(entry_kind::directory, path.ends_with('/') ? path : path + '/');
     if (path.ends_with("Icon\r"))

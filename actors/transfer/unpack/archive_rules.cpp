@@ -113,10 +113,37 @@ std::string image_defect(std::string_view start) {
   for (auto sector = first_descriptor;; ++sector) {
     const auto name = descriptor_at(start, sector);
     if (name == "NSR02" || name == "NSR03")
-      return "It is an image in UDF format, which cannot be unpacked here: mount it and upload its directory";
+      return "It is an image in UDF format without a complete ISO 9660 tree: mount it, pack its files with tar, and "
+             "upload that archive";
     if (!is_descriptor(name))
       return {};
   }
+}
+
+std::optional<std::uint64_t> udf_file_count(std::string_view start) {
+  // The logical volume integrity descriptor: ECMA-167 part 3 clause 10.10, and UDF clause 2.2.6.4.
+  constexpr std::uint64_t integrity_tag = 9;
+  constexpr std::size_t location_at = 12, partitions_at = 72, tables_at = 80, identifier_size = 32;
+  for (auto sector = first_descriptor; (sector + 1) * image_sector <= start.size(); ++sector) {
+    const auto number = [bytes = start.substr(sector * image_sector)](std::size_t at, std::size_t size) {
+      std::uint64_t out = 0;
+      while (size-- > 0)
+        out = out << 8U | static_cast<unsigned char>(bytes[at + size]);
+      return out;
+    };
+    const auto count_at = tables_at + 8 * number(partitions_at, 4) + identifier_size;
+    if (number(0, 2) == integrity_tag && number(location_at, 4) == sector && count_at + 4 <= image_sector)
+      return number(count_at, 4);
+  }
+  return std::nullopt;
+}
+
+bool is_complete_tree(const udf_tree& udf, std::uint64_t files, std::uint64_t bytes) {
+  // Without a count, the files must fill the image, but for both sets of directories.
+  constexpr std::uint64_t fixed_overhead = std::uint64_t{2} << 20;
+  const bool fills_image = bytes + 3 * image_sector * files + fixed_overhead + udf.image_bytes / 16 >= udf.image_bytes;
+  // A single file is usually the note that the image needs UDF.
+  return udf.files ? files >= *udf.files && (files > 1 || fills_image) : fills_image;
 }
 
 bool is_iso_image(std::string_view start) {
@@ -130,8 +157,8 @@ std::string size_defect(std::uint64_t image_bytes, std::uint64_t unpacked_bytes)
   if (image_bytes <= first_cut || unpacked_bytes + image_bytes / share + spare >= image_bytes)
     return {};
   return "Only " + std::to_string(unpacked_bytes) + " of " + std::to_string(image_bytes) +
-         " bytes of the image were extracted, because files above 4 GiB are not supported: mount it and "
-         "upload its directory";
+         " bytes of the image were extracted, because files above 4 GiB are not supported: mount it, pack "
+         "its files with tar, and upload that archive";
 }
 
 } // namespace holdfast::transfer

@@ -54,6 +54,18 @@ struct entry_read {
 
 /// Why this image cannot be unpacked, judged by its first 256 KiB: UDF, which libarchive does not read. Empty: it can.
 [[nodiscard]] std::string image_defect(std::string_view start);
+/// The number of files that the UDF tree of an image states in these bytes.
+[[nodiscard]] std::optional<std::uint64_t> udf_file_count(std::string_view start);
+
+/// Of a hybrid image, which also has an ISO 9660 tree.
+struct udf_tree {
+  std::string defect; ///< unless that one is complete
+  std::optional<std::uint64_t> files;
+  std::uint64_t image_bytes = 0;
+};
+/// Whether an ISO 9660 tree with so many files and bytes has all that the UDF tree has.
+[[nodiscard]] bool is_complete_tree(const udf_tree& udf, std::uint64_t files, std::uint64_t bytes);
+
 /// True for the first 256 KiB of an ISO 9660 image.
 [[nodiscard]] bool is_iso_image(std::string_view start);
 /// Why what came out of an ISO image is not all of it: members above 4 GiB come out cut. Empty: it is.

@@ -54,7 +54,8 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
   const auto start = (*opened)->read(0, image_start);
   if (!start)
     return refuse_archive(msg::outcome::failed, "The archive cannot be read: " + start.failure().what);
-  if (auto defect = image_defect(*start); !defect.empty())
+  auto defect = image_defect(*start);
+  if (!defect.empty() && !is_iso_image(*start))
     return refuse_archive(msg::outcome::invalid, std::move(defect));
   const net::unique_fd file(::open((root + "/" + path).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   if (!file.valid())
@@ -64,6 +65,8 @@ begun_intake open_archive(blob_store& blobs, const std::string& root, const msg:
   auto read = [held, child] { return child->read(); };
   const auto image_bytes = is_iso_image(*start) ? archive.size : 0;
   const auto intake = std::make_shared<archive_intake>(blobs, std::move(read), image_bytes);
+  if (!defect.empty())
+    intake->compare_with({std::move(defect), udf_file_count(*start), archive.size});
   intake->pin(archive.id); // it gets its name together with its files
   return {intake, {}};
 }
