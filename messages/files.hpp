@@ -123,6 +123,8 @@ struct unpacked {
   std::vector<unpacked_file> files;
   std::vector<std::string> holders;
   std::vector<std::string> warnings{}; ///< entries that were left out, each with the cause
+  /// Those of them that are links to a directory above themselves, and their targets. Both are directory keys.
+  std::vector<std::pair<std::string, std::string>> parent_links{};
 };
 using unpacked_ptr = std::shared_ptr<const unpacked>;
 

@@ -177,7 +177,7 @@ void archive_intake::finish() {
   const auto cut = image_bytes_ > 0 ? size_defect(image_bytes_, unpacked_) : std::string();
   if (!cut.empty())
     return refuse(msg::outcome::invalid, cut);
-  result_.why = names_.finish(result_.files, &result_.warnings);
+  result_.why = names_.finish(result_.files, &result_.warnings, &result_.parent_links);
   if (result_.why)
     result_.files.clear();
   from_ = nullptr;

@@ -63,9 +63,11 @@ public:
   std::map<std::string, msg::blob> files;
   std::set<std::string> directories;
   std::map<std::string, std::string> skipped;
+  std::vector<std::pair<std::string, std::string>> parent_links;
 
 private:
   static constexpr int most_hops = 40; // as in Linux
+  static constexpr std::size_t most_parent_links = 256;
   static constexpr std::size_t most_lookups = 50 * most_archive_entries;
 
   std::string counted(std::string key) {
@@ -130,6 +132,8 @@ private:
     } else if (std::ranges::any_of(open_links_,
                                    [&](const auto& open) { return open.starts_with(*target); })) {
       skipped.emplace(to, "the link is a loop");
+      if (parent_links.size() < most_parent_links)
+        parent_links.emplace_back(to + '/', *target);
     } else {
       directories.insert(to + '/');
       copy_directory(*target, to + '/'); // the depth limit of a path bounds this recursion
@@ -145,7 +149,8 @@ private:
 };
 
 msg::file_refusal archive_names::finish(std::vector<msg::unpacked_file>& out,
-                                        std::vector<std::string>* warnings) const {
+                                        std::vector<std::string>* warnings,
+                                        std::vector<std::pair<std::string, std::string>>* parent_links) const {
   constexpr std::size_t most_warnings = 100;
   expansion tree(*this);
   tree.skipped = skipped_;
@@ -155,6 +160,8 @@ msg::file_refusal archive_names::finish(std::vector<msg::unpacked_file>& out,
     return {msg::outcome::invalid,
             std::string("The links of the archive cannot be expanded: ") + error.what()};
   }
+  if (parent_links)
+    *parent_links = std::move(tree.parent_links);
   if (warnings) {
     for (auto at = tree.skipped.begin(); at != tree.skipped.end() && warnings->size() < most_warnings; ++at)
       warnings->push_back(at->first + " was left out: " + at->second);

@@ -25,7 +25,8 @@ public:
   /// All files and directories by key, with links replaced by what they lead to. `warnings` gets what is left out.
   /// Refuses when a file is where a directory must be, or the links expand beyond the limits of an archive.
   [[nodiscard]] msg::file_refusal finish(std::vector<msg::unpacked_file>& out,
-                                         std::vector<std::string>* warnings = nullptr) const;
+                                         std::vector<std::string>* warnings = nullptr,
+                                         std::vector<std::pair<std::string, std::string>>* parent_links = nullptr) const;
 
 private:
   class expansion;

@@ -59,6 +59,19 @@ bool states_digest(std::string_view checksum, std::string_view digest) {
   return text.substr(0, text.find_first_of(" \t")) == digest;
 }
 
+/// The name of the unpacked file that a mounted image has at `path`.
+std::string stored_path(const json::value& layout, std::string_view path) {
+  const bool upper_case = json::flag_at(layout, "UpperCase");
+  const auto* links = json::object_at(layout, "Links");
+  std::string out;
+  for (const char c : path) {
+    out += upper_case && c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    if (const auto* target = c == '/' && links ? json::member(*links, out) : nullptr)
+      out = json::text(*target);
+  }
+  return out;
+}
+
 std::string iso_defect(const transaction_draft& store, const boot_image& image,
                        std::vector<reliance>& relied) {
   const auto iso = status_of_iso(store, image);
@@ -138,8 +151,11 @@ std::optional<msg::file_record> find_unpacked(const transaction_draft& store, co
                                               std::string_view path) {
   if (path.starts_with('/'))
     path.remove_prefix(1);
-  const auto text =
-      store.get(msg::isos_prefix, unpacked_directory_of(to_string(iso.content.id)).append(path));
+  const auto digest = to_string(iso.content.id);
+  const auto directory = unpacked_directory_of(digest);
+  auto text = store.get(msg::isos_prefix, directory + std::string(path));
+  if (const auto layout = json::parse(text ? "" : store.get(layouts_prefix, digest).value_or("")))
+    text = store.get(msg::isos_prefix, directory + stored_path(*layout, path));
   return text ? msg::parse_file_record(*text) : std::nullopt;
 }
 

@@ -3,17 +3,20 @@
 //   prefix      key                              object
 //   _isos       .holdfast-unpacked/SHA256/PATH   the files of the ISO with that digest
 //   _unpacked   SHA256                           {"Names":n} once all n names are there, or {"Error":"why not"}
+//   _layouts    SHA256                           {"UpperCase":bool, "Links":{LINK/: TARGET/}}: other names of these files
 //
-// Both can be made again from the ISO. Releases before 0.4.0 replicate them, and take the first for ordinary files.
+// All can be made again from the ISO. Releases before 0.4.0 replicate them, and take the first for ordinary files.
 #pragma once
 
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
+#include "store/file_path.hpp"
 #include "store/file_records.hpp"
 
 namespace holdfast::api {
 
-inline constexpr std::string_view unpacked_prefix = "_unpacked";
+using msg::layouts_prefix;
+using msg::unpacked_prefix;
 
 struct boot_image {
   std::string boot_env;

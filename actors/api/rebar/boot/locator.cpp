@@ -160,6 +160,14 @@ boot_location boot_locator::when_unpacked(boot_template file) const {
 // The longest root goes first, because those of other architectures and of installers lie within that of their OS.
 boot_location boot_locator::in_images(const std::string& path, std::string& defect) const {
   const transaction_draft store(view_);
+  // Tasks request the root to learn whether the installation media are there.
+  for (auto [at, last] = images_.equal_range(path); at != last; ++at) {
+    const auto state = status_of_iso(store, at->second).state;
+    if (state == iso_state::pending)
+      return pending_iso{at->second.iso};
+    if (state == iso_state::unpacked)
+      return msg::file_record();
+  }
   for (auto end = path.size(); end != 0 && (end = path.rfind('/', end - 1)) != std::string::npos;) {
     const auto inner = std::string_view(path).substr(end);
     std::optional<std::pair<msg::file_record, const boot_image*>> found;

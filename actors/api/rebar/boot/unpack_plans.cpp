@@ -21,6 +21,20 @@ std::string complete_record(const msg::object_view& view, const std::string& dig
   return msg::json_object().number("Names", names_below(view, unpacked_directory_of(digest))).take();
 }
 
+/// Plain ISO 9660 has only upper case, which Linux shows as lower case.
+std::string layout_record(const msg::unpacked& content) {
+  const auto has_lower_case = [](const msg::unpacked_file& file) {
+    return std::ranges::any_of(file.path, [](char c) { return c >= 'a' && c <= 'z'; });
+  };
+  msg::json_object links;
+  for (const auto& [link, target] : content.parent_links)
+    links.text(link, target);
+  return msg::json_object()
+      .flag("UpperCase", std::ranges::none_of(content.files, has_lower_case))
+      .raw("Links", links.take())
+      .take();
+}
+
 /// The ISOs that bootenvs name and whose checksums match, by digest.
 std::map<std::string, wanted_iso> wanted_isos(const msg::view_ptr& view) {
   std::map<std::string, wanted_iso> out;
@@ -70,7 +84,8 @@ unpack_survey survey_isos(const msg::view_ptr& view) {
   // A member of an earlier release lets users delete the files, so the record alone is no proof.
   std::erase_if(out.incomplete, [&view](const auto& row) {
     const auto record = view->get(unpacked_prefix, row.first);
-    return record && record->json == complete_record(*view, row.first);
+    return record && record->json == complete_record(*view, row.first) &&
+           view->get(layouts_prefix, row.first);
   });
   return out;
 }
@@ -81,6 +96,8 @@ msg::transaction plan_unpacked_removal(const msg::view_ptr& view, const std::str
     draft.remove(unpacked_prefix, digest);
   else
     draft.expect_unchanged(unpacked_prefix, digest);
+  if (draft.exists(layouts_prefix, digest))
+    draft.remove(layouts_prefix, digest);
   // From the end, so that no directory goes before its files.
   const auto [first, count] = index_range{msg::isos_prefix, unpacked_directory_of(digest)}.bounds(*view);
   const auto removed = std::min(count, unpacked_names_a_write);
@@ -113,7 +130,8 @@ std::vector<file_commit> commits_of_iso(const msg::blob& iso, const msg::unpacke
 }
 
 msg::transaction plan_unpack_outcome(const msg::view_ptr& view, const msg::blob& iso,
-                                     const std::vector<file_commit>& commits, std::string_view error) {
+                                     const msg::unpacked& content, const std::vector<file_commit>& commits,
+                                     std::string_view error) {
   for (const auto& commit : commits)
     for (const auto& name : commit.names)
       if (!view->get(msg::isos_prefix, name.path))
@@ -123,6 +141,8 @@ msg::transaction plan_unpack_outcome(const msg::view_ptr& view, const msg::blob&
   draft.put(unpacked_prefix, digest,
             error.empty() ? complete_record(*view, digest) : msg::json_object().text("Error", error).take());
   draft.forget_if_unchanged(unpacked_prefix, digest);
+  draft.put(layouts_prefix, digest, layout_record(content));
+  draft.forget_if_unchanged(layouts_prefix, digest);
   auto wanted = wanted_isos(view);
   for (const auto& name : wanted[digest].names)
     settle_references_to(draft, msg::isos_prefix, name);

@@ -30,6 +30,7 @@ struct unpack_survey {
 /// Stores the outcome, with the new availability of the bootenvs. `error` is empty once `commits` are applied.
 /// Throws std::runtime_error if a name of theirs is missing.
 [[nodiscard]] msg::transaction plan_unpack_outcome(const msg::view_ptr& view, const msg::blob& iso,
+                                                   const msg::unpacked& content,
                                                    const std::vector<file_commit>& commits,
                                                    std::string_view error);
 

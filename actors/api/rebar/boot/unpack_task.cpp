@@ -17,6 +17,9 @@ void log_unpacked(const std::string& name, const msg::blob& iso, const msg::unpa
   constexpr std::size_t most_named = 5;
   const auto directory = unpacked_directory_of(to_string(iso.id));
   auto left_out = content.warnings;
+  for (const auto& link : content.parent_links)
+    std::erase_if(left_out, [start = link.first.substr(0, link.first.size() - 1) +
+                                     ' '](const std::string& text) { return text.starts_with(start); });
   for (const auto& file : content.files)
     if (!file.path.ends_with('/') && !msg::path_defect(directory + file.path).empty())
       left_out.push_back(file.path + " was left out: its path is too long or too deep");
@@ -150,7 +153,7 @@ private:
                                                  "delete files and wait up to 15 minutes")
                                    : why.text.substr(why.text.starts_with(name + ": ") ? name.size() + 2 : 0);
     std::function<msg::transaction(const msg::view_ptr&)> plan = [&](const msg::view_ptr& view) {
-      return plan_unpack_outcome(view, iso.content, commits, error);
+      return plan_unpack_outcome(view, iso.content, *content, commits, error);
     };
     co_await write(std::move(plan));
     if (lacks_space)
