@@ -30,6 +30,7 @@ struct needed_file {
   /// Why the file, which exists, cannot be used; empty if it can. Adds the other objects that it reads to `relied`.
   std::function<std::string(const transaction_draft& draft, std::vector<reliance>& relied)> defect{};
   bool may_be_absent = false;
+  bool reported = true; ///< false: its absence is left out of the object's Errors
 };
 
 struct kind_rules {

@@ -114,7 +114,7 @@ private:
     // A deletion that has not reached this object yet must not pass for a defect that an earlier release tolerated.
     bool deletion_pending = false;
     for (auto& set : desc_.rules->files(object_)) {
-      const auto lacked = lacking.size();
+      bool whole = true;
       for (auto& file : set) {
         msg::work_meter::spend();
         const bool exists = draft_.exists(file.prefix, file.path);
@@ -123,12 +123,14 @@ private:
         if (reads_content)
           defect = file.defect(draft_, out_.relied);
         if (!defect.empty()) {
-          lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " " + defect);
+          whole = false;
+          if (file.reported)
+            lacking.push_back(std::string(msg::public_name(file.prefix)) + "/" + file.path + " " + defect);
           deletion_pending |= draft_.exists(revalidation_prefix, ref_head(file.prefix, file.path));
         }
         out_.relied.push_back({file.prefix, std::move(file.path), reads_content});
       }
-      one_is_whole = one_is_whole || lacking.size() == lacked;
+      one_is_whole = one_is_whole || whole;
     }
     if (!one_is_whole)
       for (std::set<std::string> told; auto& text : lacking) {

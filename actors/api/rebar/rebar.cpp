@@ -1,6 +1,7 @@
 #include "actors/api/rebar/rebar.hpp"
 
 #include "actors/api/rebar/absent_routes.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/rebar/content/content_routes.hpp"
 #include "actors/api/rebar/content/features.hpp"
@@ -66,6 +67,7 @@ void finish_rebar_write(transaction_draft& draft, const write_request& request) 
   }
   if (may_change_defaults)
     follow_defaults(draft, request.asker);
+  follow_repositories(draft);
 }
 
 void add_rebar_routes(router& routes) {

@@ -58,10 +58,27 @@ private:
                        machines > 0 ? fmt::format("{} machine(s)", machines) : "unknown machines",
                        errors.front()),
            "upload what it lacks, or choose another bootenv"});
+    if (machines > 0)
+      check_uploads(env);
     // One usable architecture makes a bootenv available, and hides the defects of the others.
     if (errors.empty())
       for (const auto& defect : defects_of_isos(env, store_))
         found_.push_back({fmt::format("bootenvs/{}: {}", key, defect), "correct or delete that ISO"});
+  }
+
+  void check_uploads(const json::value& env) {
+    for (const auto& image : images_of(env))
+      for (const auto& file : image.files) {
+        const auto shared = uploaded_file(file);
+        const auto own = own_uploaded_file(image, file);
+        if (file.starts_with("../") || image.iso.empty() || !store_.exists(shared.prefix, shared.path) ||
+            store_.exists(own.prefix, own.path) || find_unpacked(store_, status_of_iso(store_, image), file))
+          continue;
+        if (const auto& first = uploads_.try_emplace(shared.path, image.os).first->second; first != image.os)
+          found_.push_back(
+              {fmt::format("{} and {} both boot from the upload {}", first, image.os, shared.path),
+               fmt::format("upload one for each, such as files/{}", own.path)});
+      }
   }
 
   void check_roots(const json::value& env) {
@@ -84,6 +101,7 @@ private:
   transaction_draft store_;
   std::string unknown_;
   std::map<std::string, std::pair<msg::blob, std::string>> roots_; ///< the first ISO and bootenv of each
+  std::map<std::string, std::string> uploads_;                     ///< the first OS that uses each
   std::vector<boot_problem> found_;
 };
 

@@ -1,7 +1,10 @@
 #include "actors/api/rebar/boot/images.hpp"
 
+#include "actors/api/objects/dependants/revalidation.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
+#include "actors/api/text/stored_json.hpp"
 #include "store/file_path.hpp"
 #include "util/json_texts.hpp"
 #include "util/values.hpp"
@@ -31,6 +34,7 @@ boot_image image_for(const json::value& env, std::string_view arch, const json::
   const auto& os = *json::member(env, "OS");
   boot_image out;
   out.boot_env = json::text_at(env, "Name");
+  out.os = json::text_at(os, "Name");
   out.arch = rendering::canonical_arch(arch);
   out.root = cleaned_or_empty([&] { return image_path(env, arch, ""); });
   if (out.root == "/")
@@ -72,6 +76,17 @@ std::string stored_path(const json::value& layout, std::string_view path) {
   return out;
 }
 
+/// The value of the profile `global`, or else the param's default, as JSON.
+std::string site_repositories(const transaction_draft& store) {
+  const msg::object_ref global(store.get("profiles", "global").value_or("{}"), {});
+  if (auto found = msg::find_param(*global, repositories_param))
+    return std::string(found->take_value());
+  const auto param = json::parse_stored(store.get("params", repositories_param));
+  const auto* schema = param ? json::object_at(*param, "Schema") : nullptr;
+  const auto* fallback = schema ? json::member(*schema, "default") : nullptr;
+  return fallback ? json::compact(*fallback) : "[]";
+}
+
 std::string iso_defect(const transaction_draft& store, const boot_image& image,
                        std::vector<reliance>& relied) {
   const auto iso = status_of_iso(store, image);
@@ -80,12 +95,18 @@ std::string iso_defect(const transaction_draft& store, const boot_image& image,
   if (iso.state != iso_state::unpacked)
     return iso.defect;
   for (const auto& file : image.files) {
-    const auto path = cleaned_or_empty([&] { return rendering::clean_path("/" + file); });
-    const auto uploaded = uploaded_file(file);
-    if (!is_on_other_server(file) && !find_unpacked(store, iso, path) &&
-        !store.exists(uploaded.prefix, uploaded.path))
-      return fmt::format("does not contain {}: correct Kernel and Initrds, which are paths inside the ISO",
-                         file);
+    // Only pxelinux loads a .c32 module, and it brings its own.
+    const bool outside = file.starts_with("../");
+    if ((outside && file.ends_with(".c32")) || !lacks_boot_file(store, image, file))
+      continue;
+    if (outside)
+      return fmt::format("needs {}, which is outside any ISO: upload it as files/{}", file,
+                         uploaded_file(file).path);
+    if (const auto repositories = json::parse(site_repositories(store));
+        !repositories || boot_location_in(*repositories, image).empty())
+      return fmt::format("does not contain {}: upload it as files/{}, or correct Kernel and Initrds, which "
+                         "are paths inside the ISO",
+                         file, own_uploaded_file(image, file).path);
   }
   return {};
 }
@@ -122,6 +143,44 @@ needed_file uploaded_file(std::string_view file) {
   if (among_isos || file.starts_with("files/"))
     file.remove_prefix(file.find('/') + 1);
   return {among_isos ? msg::isos_prefix : msg::files_prefix, std::string(file)};
+}
+
+needed_file own_uploaded_file(const boot_image& image, std::string_view file) {
+  return {.prefix = msg::files_prefix,
+          .path = fmt::format("{}/{}{}", image.os, image.arch == "amd64" ? "" : image.arch + "/",
+                              uploaded_file(file).path),
+          .reported = false};
+}
+
+std::string boot_location_in(const json::value& repositories, const boot_image& image) {
+  if (!repositories.IsArray() || !image.boot_env.ends_with("-install"))
+    return {};
+  for (const auto& entry : repositories.GetArray()) {
+    const auto arch = rendering::canonical_arch(json::text_at(entry, "arch"));
+    if (json::flag_at(entry, "installSource") && (arch.empty() || arch == image.arch) &&
+        std::ranges::count(json::texts_at(entry, "os"), image.os) != 0)
+      return json::string_at(entry, "bootloc");
+  }
+  return {};
+}
+
+bool lacks_boot_file(const transaction_draft& store, const boot_image& image, std::string_view file) {
+  const auto exists = [&store](const needed_file& one) { return store.exists(one.prefix, one.path); };
+  const auto path = cleaned_or_empty([&] { return rendering::clean_path("/" + std::string(file)); });
+  return !is_on_other_server(file) && !find_unpacked(store, status_of_iso(store, image), path) &&
+         !exists(own_uploaded_file(image, file)) && !exists(uploaded_file(file));
+}
+
+void follow_repositories(transaction_draft& draft) {
+  if ((!draft.is_changed("profiles", "global") && !draft.is_changed("params", repositories_param)) ||
+      site_repositories(draft) == site_repositories(draft.without_changes()))
+    return;
+  draft.base().scan("bootenvs", "", [&draft](std::string_view, const msg::object_ref& stored) {
+    for (const auto& image : images_of(projection({"Name", "OS"}).parse(*stored)))
+      if (draft.exists(msg::isos_prefix, image.iso))
+        settle_references_to(draft, msg::isos_prefix, image.iso);
+    return true;
+  });
 }
 
 iso_status status_of_iso(const transaction_draft& store, const boot_image& image) {
@@ -179,6 +238,13 @@ std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
       };
       uploads.push_back({msg::isos_prefix, image.iso, std::move(checksum), true});
     }
+    auto own = uploads;
+    for (auto& file : own)
+      if (!file.may_be_absent)
+        file = own_uploaded_file(image, file.path);
+      else
+        file.reported = false;
+    sets.insert(std::prev(sets.end()), std::move(own));
     if (image.iso.empty() || image.files.empty())
       continue;
     needed_file iso{msg::isos_prefix, image.iso};

@@ -20,6 +20,7 @@ using msg::unpacked_prefix;
 
 struct boot_image {
   std::string boot_env;
+  std::string os;
   std::string arch;
   std::string root; ///< the path below which it is served, without a final slash
   std::string iso;  ///< may be empty, as may the next two
@@ -33,6 +34,18 @@ struct boot_image {
 [[nodiscard]] std::string image_path(const json::value& env, std::string_view arch, std::string_view file);
 /// The uploaded file that can stand in for a kernel or initrd: one of `files`, unless the path begins with isos/.
 [[nodiscard]] needed_file uploaded_file(std::string_view file);
+
+/// The one for this image alone, which goes first: files/OS[/ARCH]/FILE.
+[[nodiscard]] needed_file own_uploaded_file(const boot_image& image, std::string_view file);
+
+inline constexpr std::string_view repositories_param = "package-repositories";
+/// The `bootloc` of an installer's source among `repositories`: the URL of a directory with its kernel and initrds.
+[[nodiscard]] std::string boot_location_in(const json::value& repositories, const boot_image& image);
+/// Whether neither the image's ISO nor an upload has this file.
+[[nodiscard]] bool lacks_boot_file(const transaction_draft& store, const boot_image& image,
+                                   std::string_view file);
+/// Judges the installers again if the draft changes the repositories that all machines inherit.
+void follow_repositories(transaction_draft& draft);
 
 enum class iso_state : std::uint8_t { absent, wrong_checksum, pending, failed, unpacked };
 

@@ -60,7 +60,8 @@ std::optional<msg::file_record> find_uploaded(const msg::object_view& view, cons
   for (const auto& file : image.files) {
     if (file.size() > msg::longest_file_path || rendering::clean_path("/" + file) != inner)
       continue;
-    return find_needed(view, uploaded_file(file));
+    const auto own = find_needed(view, own_uploaded_file(image, file));
+    return own ? own : find_needed(view, uploaded_file(file));
   }
   return std::nullopt;
 }

@@ -12,8 +12,6 @@
 namespace holdfast::api::rendering {
 namespace {
 
-constexpr std::string_view repositories_param = "package-repositories";
-
 class repository final : public gt::object {
 public:
   repository(session& owner, gt::value entry, std::string_view os)

@@ -301,11 +301,32 @@ gt::value initrds_for(const record& env, std::string_view arch) {
               : gt::value::typed_nil(gt::type::string_list);
 }
 
+/// The URL at the repository's `bootloc` of a kernel or initrd that this server lacks; otherwise empty.
+std::string mirrored_url(const record& env, std::string_view file, std::string_view arch) {
+  auto& scope = env.scope;
+  if (!env.text_at("Name").ends_with("-install") || file.starts_with("../"))
+    return {};
+  const transaction_draft store(msg::view_ptr(msg::view_ptr(), &scope.asked().view));
+  for (const auto& image : images_of(env.data)) {
+    if (image.arch != canonical_arch(arch) || std::ranges::count(image.files, file) == 0 ||
+        status_of_iso(store, image).state != iso_state::unpacked || !lacks_boot_file(store, image, file) ||
+        !scope.has_param(repositories_param))
+      continue;
+    const auto repositories =
+        json::parse(scope.context().to_json(scope.param(repositories_param, false).value).as_string());
+    if (const auto url = repositories ? boot_location_in(*repositories, image) : ""; !url.empty())
+      return fmt::format("{}{}{}", url, url.ends_with('/') ? "" : "/", file.substr(file.rfind('/') + 1));
+  }
+  return {};
+}
+
 gt::value path_for(const record& env, std::string_view protocol, std::string_view file,
                    std::string_view arch) {
   if (protocol != "http" && protocol != "tftp")
     throw gt::error("the protocol must be http or tftp");
   env.scope.context().charge(200 + 8 * file.size());
+  if (const auto url = protocol == "http" ? mirrored_url(env, file, arch) : ""; !url.empty())
+    return env.scope.text(url);
   const auto path = image_path(env.data, arch, file);
   return env.scope.text(protocol == "http" ? provisioner_url(env.scope) + path : path.substr(1));
 }
