@@ -62,6 +62,9 @@ struct kind_rules {
   /// The files that the object needs. It is Available when all files of one of the sets are there, or when
   /// there is no set.
   std::vector<std::vector<needed_file>> (*files)(const json::value& object) = nullptr;
+  /// Whether the object can do without the one that it refers to, which exists but is not Available.
+  bool (*tolerates)(const json::value& object, std::string_view kind, std::string_view name,
+                    const transaction_draft& draft) = nullptr;
 
   // An object that is deleted, in this order.
   /// Throws api_error when the object must stay.

@@ -178,7 +178,8 @@ private:
               !desc_.strict);
       return;
     }
-    if (!is_available(*target))
+    const auto tolerates = desc_.rules->tolerates;
+    if (!is_available(*target) && !(tolerates && tolerates(object_, ref.target, name, draft_)))
       missing(std::string(ref.label) + " " + std::string(name) + " is not available", !desc_.strict);
     if (is_barred(ref, *target))
       missing(std::string(ref.label) + " " + std::string(name) + " does not allow " +
@@ -239,7 +240,7 @@ verdict validate_change(const kind& desc, std::string_view key, const value& obj
   }
   auto added = out.refused;
   subtract_texts(added, json::texts_at(stored, "Errors"));
-  if (!added.empty() && revalidation_pending(draft.base()))
+  if (!added.empty() && (desc.rules->tolerates || revalidation_pending(draft.base())))
     subtract_texts(added, validate(desc, key, stored, draft.without_changes()).refused);
   out.refusals_inherited = added.empty();
   return out;

@@ -43,6 +43,12 @@ std::vector<std::string> machine_warnings(const json::value& machine, const tran
   return out;
 }
 
+/// An agent runs no task while its machine is not Available, although only booting needs the contents of an ISO.
+bool keeps_running(const json::value& machine, std::string_view kind, std::string_view name,
+                   const transaction_draft& draft) {
+  return !json::array_at(machine, "Tasks").empty() && lacks_only_iso_contents(draft, kind, name);
+}
+
 std::optional<write_plan> check_deleted_reservation(transaction_draft& draft, const write_request& request,
                                                     std::string_view, const json::value& reservation) {
   refuse_foreign_reservation(draft.base(), request.asker, reservation);
@@ -68,6 +74,7 @@ rules_table special_rules() {
         .defects = machine_defects,
         .warnings = machine_warnings,
         .audit = hardware_address_defects,
+        .tolerates = keeps_running,
         .deleting = end_current_job,
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},

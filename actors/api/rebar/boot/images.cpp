@@ -265,4 +265,21 @@ std::vector<std::string> defects_of_isos(const json::value& env, const transacti
   return out;
 }
 
+bool lacks_only_iso_contents(const transaction_draft& store, std::string_view kind, std::string_view name) {
+  const auto object = json::parse_stored(store.get(kind, name));
+  if (!object || (kind != "bootenvs" && kind != "stages" && kind != "workflows"))
+    return false;
+  for (const auto& ref : find_kind(kind)->references)
+    for (const auto& target : referred(ref, *object)) {
+      const auto text = store.get(ref.target, target);
+      if (text ? !is_available(*text) && !lacks_only_iso_contents(store, ref.target, target)
+               : !ref.directives || target.find(':') == std::string::npos)
+        return false;
+    }
+  return kind != "bootenvs" || std::ranges::any_of(images_of(*object), [&store](const boot_image& image) {
+           const auto state = status_of_iso(store, image).state;
+           return state == iso_state::failed || state == iso_state::unpacked;
+         });
+}
+
 } // namespace holdfast::api

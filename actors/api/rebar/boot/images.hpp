@@ -68,4 +68,8 @@ struct iso_status {
 [[nodiscard]] std::vector<std::string> defects_of_isos(const json::value& env,
                                                        const transaction_draft& store);
 
+/// Whether a bootenv, stage or workflow that is not available lacks only what should have come out of an ISO.
+[[nodiscard]] bool lacks_only_iso_contents(const transaction_draft& store, std::string_view kind,
+                                           std::string_view name);
+
 } // namespace holdfast::api

@@ -1,6 +1,8 @@
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 
 #include "actors/api/access/ownership.hpp"
+#include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/network/machine_addresses.hpp"
@@ -20,6 +22,23 @@ task_sources sources_in(transaction_draft& draft) {
     return stage;
   };
   return sources;
+}
+
+/// A machine may go on in a bootenv whose ISO is unusable, but must not be erased for one that it cannot boot.
+std::vector<std::string> unbootable_assignments(const transaction_draft& draft, const task_list& was,
+                                                const task_list& is) {
+  constexpr std::string_view head = "bootenv:";
+  std::set<std::string> entered{is.boot_env};
+  if (is.workflow != was.workflow)
+    for (const auto& entry : is.tasks)
+      if (entry.starts_with(head))
+        entered.insert(entry.substr(head.size()));
+  std::vector<std::string> out;
+  if (entered.size() > 1 || is.boot_env != was.boot_env)
+    for (const auto& name : entered)
+      if (!is_available(draft.get("bootenvs", name).value_or("")) && lacks_only_iso_contents(draft, "bootenvs", name))
+        out.push_back("BootEnv " + name + " is not available");
+  return out;
 }
 
 } // namespace
@@ -69,6 +88,7 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
   const auto verdict = transition(before ? &was : nullptr, std::move(write), sources_in(draft));
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
+  refuse_invalid(*request.desc, json::text_at(after, "Uuid"), unbootable_assignments(draft, was, verdict.list));
   put_task_list(verdict.list, after, memory);
   follow_addresses(draft, request, before, after, memory);
   follow_assignments(draft, request, before, after, memory, chose_tasks);

@@ -1,5 +1,6 @@
 #include "actors/api/rebar/jobs/machine_state.hpp"
 
+#include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 
@@ -26,7 +27,7 @@ std::string obstacle_to(const transaction_draft& draft, std::string_view kind, c
   if (json::flag_at(*doc, "OnlyUnknown"))
     return fmt::format("{}/{} is only for unknown machines", kind, name);
   const auto errors = json::array_at(*doc, "Errors");
-  if (errors.empty())
+  if (errors.empty() || (kind == "stages" && lacks_only_iso_contents(draft, kind, name)))
     return {};
   return fmt::format("{}/{} is not available: {}", kind, name, json::text(errors.front()));
 }
