@@ -3,6 +3,7 @@
 #include "actors/transfer/tree/tree_copies.hpp"
 #include "crypto/digest.hpp"
 #include "store/comparable_view.hpp"
+#include "store/file_path.hpp"
 #include "util/base64.hpp"
 
 #include <algorithm>
@@ -61,6 +62,8 @@ void add_shown_names(const file_table& table, const msg::blob_id& id, std::vecto
     const auto shown = msg::public_name(name.prefix);
     if (out.size() < most_shown)
       out.push_back((shown.empty() ? "log of job" : std::string(shown)) + "/" + name.key);
+    else if (msg::is_unpacked_name(name.prefix, name.key)) // its ISO is unpacked again only if it is listed
+      out.back() = std::string(shown) + "/" + name.key;
   }
 }
 

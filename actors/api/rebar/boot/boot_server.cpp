@@ -280,7 +280,15 @@ runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record f
   std::optional<content_cache::download> download;
   std::optional<net::body_part> first;
   for (bool last = false; !first; last = true) {
-    const auto opened = co_await parts_.files->open(file.content, false);
+    auto opened = co_await parts_.files->open(file.content, false);
+    // A lost file of an ISO is unpacked again.
+    const auto& path = exchange->head().path;
+    const bool uploaded = path.starts_with("/files/") || path.starts_with("/isos/");
+    const auto end = runtime::clock::now() + iso_patience;
+    while (opened.why && !uploaded && runtime::clock::now() < end && !exchange->gone()) {
+      co_await runtime::sleep_for(5 * retry_pause);
+      opened = co_await parts_.files->open(file.content, false);
+    }
     if (opened.why)
       refuse_boot_request(http_status::service_unavailable, opened.why.text);
     download.emplace(cache_, file.content, opened.from, plan.from, plan.length, encrypted);

@@ -78,13 +78,13 @@ std::set<std::string> stored_digests(const msg::object_view& view) {
 
 } // namespace
 
-unpack_survey survey_isos(const msg::view_ptr& view) {
+unpack_survey survey_isos(const msg::view_ptr& view, const std::set<std::string>& damaged) {
   unpack_survey out{wanted_isos(view), stored_digests(*view)};
   std::erase_if(out.unneeded, [&out](const std::string& digest) { return out.incomplete.contains(digest); });
   // A member of an earlier release lets users delete the files, so the record alone is no proof.
-  std::erase_if(out.incomplete, [&view](const auto& row) {
+  std::erase_if(out.incomplete, [&](const auto& row) {
     const auto record = view->get(unpacked_prefix, row.first);
-    return record && record->json == complete_record(*view, row.first) &&
+    return !damaged.contains(row.first) && record && record->json == complete_record(*view, row.first) &&
            view->get(layouts_prefix, row.first);
   });
   return out;

@@ -19,7 +19,8 @@ struct unpack_survey {
   std::map<std::string, wanted_iso> incomplete; ///< by digest
   std::set<std::string> unneeded;               ///< digests
 };
-[[nodiscard]] unpack_survey survey_isos(const msg::view_ptr& view);
+/// `damaged`: the digests of ISOs of which an unpacked file is lost.
+[[nodiscard]] unpack_survey survey_isos(const msg::view_ptr& view, const std::set<std::string>& damaged = {});
 
 /// The next transaction that removes what was unpacked from that digest. It has no mutations once all is gone.
 [[nodiscard]] msg::transaction plan_unpacked_removal(const msg::view_ptr& view, const std::string& digest);

@@ -34,15 +34,17 @@ public:
 
   runtime::task step() {
     auto read = co_await shared_.store.read(msg::consistency::local);
+    if (read.view && read.view->count(unpacked_prefix) != 0 && runtime::clock::now() >= next_damage_check_)
+      co_await find_damaged();
     if (!read.view || !needs_survey(*read.view))
       co_return;
-    auto look = [view = std::move(read.view)] { return survey_isos(view); };
+    auto look = [view = std::move(read.view), damaged = damaged_] { return survey_isos(view, damaged); };
     const auto survey = co_await term_->auth.run_blocking(std::move(look));
     std::erase_if(attempts_, [&survey](const auto& row) { return !survey.incomplete.contains(row.first); });
     for (const auto& digest : survey.unneeded)
       co_await remove(digest);
     for (const auto& [digest, iso] : survey.incomplete)
-      if (serves_boot_files())
+      if (serves_boot_files() || damaged_.contains(digest))
         co_await attempt(digest, iso);
     const auto failing = [](const auto& row) { return row.second.next != runtime::clock::time_point::max(); };
     if (std::ranges::none_of(attempts_, failing))
@@ -59,6 +61,20 @@ private:
   };
 
   [[nodiscard]] bool serves_boot_files() const { return shared_.node->facts().boot_port != 0; }
+
+  runtime::task find_damaged() {
+    const auto folder = "isos/" + std::string(msg::unpacked_directory);
+    const auto status = co_await shared_.files->status();
+    next_damage_check_ = runtime::clock::now() + std::chrono::seconds(2);
+    damaged_.clear();
+    if (!status)
+      co_return;
+    for (const auto& name : status->lost)
+      if (name.starts_with(folder))
+        damaged_.insert(name.substr(folder.size(), name.find('/', folder.size()) - folder.size()));
+    if (!damaged_.empty())
+      forget_survey();
+  }
 
   bool needs_survey(const msg::object_view& view) {
     const auto place = shared_.place ? shared_.place() : nullptr;
@@ -106,6 +122,8 @@ private:
       co_return;
     try {
       co_await unpack(iso);
+      if (damaged_.erase(digest) != 0) // the list of lost files takes some seconds to follow
+        next_damage_check_ = runtime::clock::now() + std::chrono::seconds(10);
       // An ISO that was refused gets one attempt from each active member, which may have more memory or a newer release.
       state.next = runtime::clock::time_point::max();
     } catch (const std::exception& failure) {
@@ -183,6 +201,8 @@ private:
   std::shared_ptr<active_term> term_;
   services& shared_;
   std::array<msg::revision, 3> surveyed_{};
+  std::set<std::string> damaged_; ///< digests
+  runtime::clock::time_point next_damage_check_{};
   std::map<std::string, retry> attempts_; ///< by digest; `next` is the latest time once the outcome is stored
 };
 
