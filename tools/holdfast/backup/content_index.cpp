@@ -65,7 +65,7 @@ std::map<msg::blob, std::vector<std::string>> named_content(const msg::object_vi
   std::map<msg::blob, std::vector<std::string>> out;
   for (const auto prefix : msg::naming_prefixes)
     state.scan(prefix, {}, [&](std::string_view key, const msg::object_ref& object) {
-      if (msg::may_name_blobs(prefix, key))
+      if (names_needed_content(prefix, key))
         for (const auto& what : msg::blobs_named_by(prefix, object->json))
           out[what].push_back(content_name(prefix, key));
       return true;

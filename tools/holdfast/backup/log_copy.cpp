@@ -417,7 +417,7 @@ void log_copy::note(const msg::logged_entry& entry) {
       continue;
     const auto& naming = msg::naming_prefixes;
     if (std::find(naming.begin(), naming.end(), change.prefix) == naming.end() ||
-        !msg::may_name_blobs(change.prefix, change.key))
+        !names_needed_content(change.prefix, change.key))
       continue;
     for (const auto& content : msg::blobs_named_by(change.prefix, *change.json))
       options_.wants(content);

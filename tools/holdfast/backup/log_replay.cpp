@@ -93,7 +93,7 @@ private:
 
   void tell_content(std::string_view prefix, std::string_view key, std::string_view before,
                     std::string_view json) const {
-    if (!msg::may_name_blobs(prefix, key))
+    if (!names_needed_content(prefix, key))
       return;
     if (watch_.name)
       watch_.name(store_.state(), prefix, key, before, json);

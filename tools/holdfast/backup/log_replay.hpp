@@ -2,6 +2,7 @@
 // Changes nothing in the folder. Blocking. Requirements: B-11.
 #pragma once
 
+#include "store/file_path.hpp"
 #include "store/object_store.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
 
@@ -48,5 +49,10 @@ struct replay_watch {
 /// nearest moments that it has.
 [[nodiscard]] replayed_log replay_to(const std::string& folder, const backup_record& record,
                                      const restore_target& to);
+
+/// Whether a backup needs the content that this object names. The server makes unpacked files again from their ISO.
+[[nodiscard]] constexpr bool names_needed_content(std::string_view prefix, std::string_view key) {
+  return msg::may_name_blobs(prefix, key) && !msg::is_unpacked_name(prefix, key);
+}
 
 } // namespace holdfast::cli

@@ -54,6 +54,30 @@ void require(const wal::status& done) {
     throw failure{done.failure().what};
 }
 
+void forget_objects(replay::object_store& store, std::string_view prefix, const std::vector<std::string>& keys) {
+  for (std::size_t at = 0; at < keys.size(); at += deletes_at_once) {
+    msg::transaction forget;
+    forget.principal = "restore";
+    forget.time = store.state().time;
+    for (std::size_t i = at; i < std::min(keys.size(), at + deletes_at_once); ++i)
+      forget.mutations.push_back({std::string(prefix), keys[i], std::nullopt});
+    store.apply(store.applied_index() + 1, std::move(forget));
+  }
+}
+
+/// A backup lacks their content.
+void forget_unpacked_isos(replay::object_store& store) {
+  for (const auto prefix : {msg::isos_prefix, msg::unpacked_prefix, msg::layouts_prefix}) {
+    std::vector<std::string> keys;
+    store.snapshot()->scan(prefix, {}, [&](std::string_view key, const msg::object_ref&) {
+      if (prefix != msg::isos_prefix || msg::is_unpacked_name(prefix, key))
+        keys.emplace_back(key);
+      return true;
+    });
+    forget_objects(store, prefix, keys);
+  }
+}
+
 /// What would tie the node to its old cluster: members, tickets, roots, and the secrets that tokens are made with.
 void forget_cluster(replay::object_store& store) {
   for (const auto prefix : {msg::cluster_prefix, msg::cluster_secrets_prefix}) {
@@ -68,14 +92,7 @@ void forget_cluster(replay::object_store& store) {
         keys.emplace_back(key);
       return true;
     });
-    for (std::size_t at = 0; at < keys.size(); at += deletes_at_once) {
-      msg::transaction forget;
-      forget.principal = "restore";
-      forget.time = store.state().time;
-      for (std::size_t i = at; i < std::min(keys.size(), at + deletes_at_once); ++i)
-        forget.mutations.push_back({std::string(prefix), keys[i], std::nullopt});
-      store.apply(store.applied_index() + 1, std::move(forget));
-    }
+    forget_objects(store, prefix, keys);
   }
 }
 
@@ -105,6 +122,7 @@ replay::snapshot_ptr lone_state(const replayed_log& log, const std::string& para
   store.load(log.state->state());
   forget_cluster(store);
   forget_key_clients(store);
+  forget_unpacked_isos(store);
   if (!param_secret.empty()) {
     msg::transaction recover;
     recover.principal = "restore";
