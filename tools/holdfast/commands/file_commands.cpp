@@ -1,6 +1,7 @@
 // files, isos: the verbs of the existing client (contract §9), and how far the members are with their copies. Also
 // upload and download of plugin_providers.
 #include "net/http/http_status.hpp"
+#include "store/file_path.hpp"
 #include "tools/holdfast/client/file_download.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/client/folder_sync.hpp"
@@ -354,6 +355,30 @@ void send_file_order(context& c, const value& peer, const std::string& verb, con
     *c.out << text(peer, "ConsensusID") << ": " << answer.GetString() << "\n";
 }
 
+/// A line for each lost file at or below `path`. Missing content counts as lost only after all members were asked.
+std::string lost_files(context& c, const std::string& path) {
+  constexpr int most_looks = 30;
+  const auto unpacked = "isos/" + std::string(msg::unpacked_directory);
+  for (int look = 1;; ++look) {
+    const document status = c.server().get(files_status_path);
+    missing_files now;
+    count_missing(status, false, now);
+    if (now.names != 0 && now.lost.empty() && look < most_looks) {
+      c.server().pause(std::chrono::milliseconds(500));
+      continue;
+    }
+    std::string out;
+    for_each_in(status, "Lost", [&](const value& one) {
+      const std::string name = one.GetString();
+      const bool asked = path.empty() || name == path || name.starts_with(path.ends_with('/') ? path : path + '/');
+      if (asked && !name.starts_with(unpacked))
+        out += (out.empty() ? "the content of " : "\nthe content of ") + name +
+               " is lost: no copy is left. Upload it again, or delete it";
+    });
+    return out;
+  }
+}
+
 /// Each member looks at its own copy.
 void verify_files(context& c, const std::string& path) {
   std::string failed;
@@ -365,6 +390,8 @@ void verify_files(context& c, const std::string& path) {
       failed += (failed.empty() ? "" : "\n") + text(peer, "ConsensusID") + ": " + why.what();
     }
   }
+  if (failed.empty())
+    failed = lost_files(c, path);
   if (!failed.empty())
     throw failure{failed};
 }
