@@ -110,4 +110,8 @@ value context::to_string(value data) {
   return out.finish();
 }
 
+void context::on_missing_key(missing_key result) {
+  state_->settings.on_missing_key = result;
+}
+
 } // namespace holdfast::gotemplate

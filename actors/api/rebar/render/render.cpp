@@ -55,6 +55,14 @@ std::string render_source(session& scope, std::string_view name, std::string_vie
   return out;
 }
 
+/// A misspelled key of a map must not become the file name `<no value>`.
+std::string render_file_name(session& scope, std::string_view name, std::string_view source) {
+  scope.context().on_missing_key(gt::missing_key::error);
+  const std::shared_ptr<void> restore(
+      nullptr, [&scope](void*) { scope.context().on_missing_key(gt::missing_key::no_value); });
+  return render_source(scope, name, source);
+}
+
 /// An entry of Templates, with the contents of the template that it refers to.
 struct template_entry {
   const json::value& fields;
@@ -103,7 +111,7 @@ std::string entry_json(session& scope, const template_entry& entry, bool is_task
       .text("Path", scope.path)
       .text("Content", render_source(scope, id.empty() ? name : id, entry.source));
   if (const auto link = entry.text_at("Link"); !is_task && !link.empty())
-    out.text("Link", render_source(scope, name + " (Link)", link));
+    out.text("Link", render_file_name(scope, name + " (Link)", link));
   return out.raw("Meta", meta ? json::compact(*meta) : "{}").take();
 }
 
@@ -112,7 +120,7 @@ void render_path(session& scope, const json::value& entry) {
   const bool is_task = scope.owner().prefix == "tasks";
   const auto path = json::text_at(entry, "Path");
   scope.used_mac = scope.used_address = scope.used_missing_address = false;
-  scope.path = render_source(scope, json::string_at(entry, "Name") + " (Path)", path);
+  scope.path = render_file_name(scope, json::string_at(entry, "Name") + " (Path)", path);
   // Without a path, the agent would run the contents instead of writing them.
   if (scope.path.empty() && !path.empty())
     throw gt::error("its Path renders to an empty text");
@@ -288,7 +296,7 @@ boot_file render_boot_file(const request& asked, boot_entry which) {
     scope.mac_index = which.mac_index;
     render_path(scope, entry.fields);
     if (const auto link = entry.text_at("Link"); !link.empty()) {
-      const auto target = render_source(scope, name + " (Link)", link);
+      const auto target = render_file_name(scope, name + " (Link)", link);
       if (target.find("://") != std::string::npos)
         throw gt::error("its Link is a URL; upload that file, and link to files/NAME");
       return {scope.path, {}, clean_path("/" + target)};

@@ -25,6 +25,9 @@ public:
   /// Like the free function, but its work and memory count against the limits of this context.
   [[nodiscard]] template_ptr parse(std::string_view name, std::string_view source);
 
+  /// Replaces options::on_missing_key for later calls.
+  void on_missing_key(missing_key result);
+
   /// Successive calls share all limits, and see each other's changes to dictionaries.
   [[nodiscard]] std::string render(const template_ptr& parsed, value data);
 
