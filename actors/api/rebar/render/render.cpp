@@ -55,6 +55,14 @@ std::string render_source(session& scope, std::string_view name, std::string_vie
   return out;
 }
 
+/// The source is converted rather than the output, so that params keep their bytes, unless actions print the `#!` line.
+std::string render_content(session& scope, std::string_view name, std::string_view source) {
+  const scoped_value converts(scope.converts_includes, is_damaged_script(source));
+  const auto out =
+      render_source(scope, name, scope.converts_includes ? as_unix_text(source) : std::string(source));
+  return is_damaged_script(out) ? as_unix_text(out) : out;
+}
+
 /// A misspelled key of a map must not become the file name `<no value>`.
 std::string render_file_name(session& scope, std::string_view name, std::string_view source) {
   scope.context().on_missing_key(gt::missing_key::error);
@@ -109,7 +117,7 @@ std::string entry_json(session& scope, const template_entry& entry, bool is_task
   msg::json_object out;
   out.text("Name", name)
       .text("Path", scope.path)
-      .text("Content", render_source(scope, id.empty() ? name : id, entry.source));
+      .text("Content", render_content(scope, id.empty() ? name : id, entry.source));
   if (const auto link = entry.text_at("Link"); !is_task && !link.empty())
     out.text("Link", render_file_name(scope, name + " (Link)", link));
   return out.raw("Meta", meta ? json::compact(*meta) : "{}").take();
@@ -302,7 +310,7 @@ boot_file render_boot_file(const request& asked, boot_entry which) {
       return {scope.path, {}, clean_path("/" + target)};
     }
     const auto id = entry.text_at("ID");
-    return {scope.path, render_source(scope, id.empty() ? name : id, entry.source), {}};
+    return {scope.path, render_content(scope, id.empty() ? name : id, entry.source), {}};
   });
 }
 

@@ -3,6 +3,7 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/render/objects.hpp"
+#include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/text/stored_json.hpp"
 
 namespace holdfast::api::rendering {
@@ -92,7 +93,9 @@ gt::template_ptr session::find_template(std::string_view name) {
     return parse_entry(*entry);
   if (const auto stored = json::parse_stored(asked_.view.get("templates", name))) {
     require_get("templates", name);
-    return parse(name, json::text_at(*stored, "Contents"));
+    const auto source = json::text_at(*stored, "Contents");
+    const bool converts = converts_includes || is_damaged_script(source) || name.ends_with(".sh") || name.ends_with(".sh.tmpl");
+    return converts ? parse(name, as_unix_text(source)) : parse(name, source);
   }
   if (entry != entries.end())
     return parse_entry(*entry);

@@ -74,6 +74,8 @@ public:
   bool used_mac = false;
   bool used_address = false; ///< Address or HexAddress was read
   bool used_missing_address = false; ///< HexAddress or MacAddr had none to return
+  /// Whether included templates pass through as_unix_text().
+  bool converts_includes = false;
   /// Whether more of the machine was read than its identity_fields.
   bool read_machine_state = false;
 

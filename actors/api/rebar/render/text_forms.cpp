@@ -141,4 +141,23 @@ gt::value to_yaml(gt::context& context, gt::value data) {
   return context.memory().string(builder.emit());
 }
 
+constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+
+bool is_damaged_script(std::string_view text) {
+  const bool marked = text.starts_with(byte_order_mark);
+  const auto line = text.substr(0, text.find('\n')).substr(marked ? byte_order_mark.size() : 0);
+  return line.starts_with("#!") && (marked || (line.ends_with('\r') && !line.starts_with("#!ipxe"))) &&
+         line.find("pwsh") == std::string_view::npos && line.find("powershell") == std::string_view::npos;
+}
+
+std::string as_unix_text(std::string_view text) {
+  std::string out;
+  for (const char c : text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0)) {
+    if (c == '\n' && out.ends_with('\r'))
+      out.pop_back();
+    out += c;
+  }
+  return out;
+}
+
 } // namespace holdfast::api::rendering

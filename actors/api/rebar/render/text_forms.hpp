@@ -21,4 +21,10 @@ struct url_parts {
 /// A YAML document in block style with sorted keys.
 [[nodiscard]] gt::value to_yaml(gt::context& context, gt::value data);
 
+/// Whether the text is a script whose `#!` line cannot work, because a byte order mark precedes it or CRLF ends it. False for
+/// PowerShell, which needs the mark and whose signatures cover the line ends.
+[[nodiscard]] bool is_damaged_script(std::string_view text);
+/// Without a byte order mark, and with LF for CRLF.
+[[nodiscard]] std::string as_unix_text(std::string_view text);
+
 } // namespace holdfast::api::rendering
