@@ -355,6 +355,17 @@ void refuse_too_large(const request_context& ctx, const msg::transaction& tx) {
                      {"The change is larger than " + std::to_string(most_written) +
                       " bytes, the limit for one write; nothing was changed"},
                      http_status::content_too_large});
+  constexpr auto longest_key = msg::transaction_limits{}.key;
+  const auto check_key = [](const auto& one) {
+    if (one.key.size() > longest_key)
+      throw api_error({"", "", "ValidationError",
+                       {"A name is too long by " + std::to_string(one.key.size() - longest_key) +
+                        " bytes: an index entry, which also names its kind and what refers to it, holds " +
+                        std::to_string(longest_key) + " bytes. Nothing was changed"},
+                       http_status::unprocessable_content});
+  };
+  std::ranges::for_each(tx.mutations, check_key);
+  std::ranges::for_each(tx.preconditions, check_key);
   const auto most = ctx.most_changes;
   // A reference is one mutation, with preconditions on itself and on its target.
   if (tx.mutations.size() > most ||

@@ -7,6 +7,7 @@
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/objects/write_plans.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "net/http/http_status.hpp"
@@ -91,9 +92,8 @@ void put(transaction_draft& draft, const kind& desc, std::string_view key, json:
          {std::string(key) + ": nested more than " + std::to_string(json::limits{}.depth) + " deep"},
          http_status::unprocessable_content});
   const auto judged = validate_change(desc, key, object, draft);
-  if (!judged.refused.empty() && !judged.refusals_inherited)
-    throw api_error({std::string(desc.name), std::string(key), "ValidationError", judged.refused,
-                     http_status::unprocessable_content});
+  if (!judged.refusals_inherited)
+    refuse_invalid(desc, key, judged.refused);
   rely(draft, judged);
   replace_rows(draft, desc, key, &object, before);
   server_fields fields;

@@ -131,8 +131,13 @@ void settle_write(transaction_draft& draft, const write_request& request) {
 }
 
 void refuse_invalid(const kind& desc, std::string_view key, std::vector<std::string> reasons) {
+  constexpr std::size_t most_reasons = 100;
   if (reasons.empty())
     return;
+  if (const auto all = reasons.size(); all > most_reasons) {
+    reasons.resize(most_reasons);
+    reasons.push_back("and " + std::to_string(all - most_reasons) + " more");
+  }
   throw api_error({std::string(desc.name), std::string(key), "ValidationError", std::move(reasons),
                    http_status::unprocessable_content});
 }
