@@ -63,8 +63,8 @@ std::string to_json(const msg::change& change, bool blank) {
 }
 
 bool is_server_event(std::string_view type) {
-  constexpr std::array<std::string_view, 6> own = {"log",      "vip", "files", "isos", "plugin_providers",
-                                                   "websocket"};
+  constexpr std::array<std::string_view, 9> own = {"log",       "vip",     "files", "isos",   "plugin_providers",
+                                                   "websocket", "standby", "trust", "cluster"};
   const auto* desc = find_kind(type);
   return (desc != nullptr && !desc->open_events) || is_hidden_prefix(type) ||
          std::find(own.begin(), own.end(), type) != own.end();
