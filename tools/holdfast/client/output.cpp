@@ -4,6 +4,7 @@
 #include "tools/holdfast/client/yaml_writer.hpp"
 #include "util/unicode.hpp"
 
+#include <fmt/format.h>
 #include <rapidjson/prettywriter.h>
 #include <rapidjson/stringbuffer.h>
 
@@ -22,7 +23,16 @@ std::string render_json(const value& v) {
   rapidjson::PrettyWriter<rapidjson::StringBuffer> writer{buffer};
   writer.SetIndent(' ', 2);
   v.Accept(writer);
-  return std::string{buffer.GetString(), buffer.GetSize()} + "\n";
+  // RapidJSON escapes only the controls below the space, but terminals also act on later ones.
+  std::string out;
+  for (std::string_view rest{buffer.GetString(), buffer.GetSize()}; !rest.empty();) {
+    const auto before = rest;
+    if (const char32_t c = take_character(rest); c > ' ' && util::is_control(c))
+      out += fmt::format("\\u{:04X}", static_cast<std::uint32_t>(c));
+    else
+      out += before.substr(0, before.size() - rest.size());
+  }
+  return out + "\n";
 }
 
 /// The value a column name points at; dots go down into objects.

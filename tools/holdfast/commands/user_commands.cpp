@@ -2,11 +2,14 @@
 #include "crypto/random.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "util/hex.hpp"
+#include "util/unicode.hpp"
 
 #include <fmt/format.h>
 #include <openssl/evp.h>
+#include <unistd.h>
 
 #include <array>
+#include <iostream>
 #include <ostream>
 
 namespace holdfast::cli {
@@ -96,6 +99,23 @@ void add_grant_commands(CLI::App& machines, context& c) {
   approve->callback([id, &c] { c.print(c.server().send("POST", join("machines", join(*id, "approve")), "{}")); });
 }
 
+/// A machine writes the log, so a terminal gets its control characters as text.
+static void print_job_log(context& c, request what) {
+  const bool on_terminal = c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1;
+  std::string rest; // may be the start of a character
+  const auto print = [&](std::string_view bytes) {
+    rest += bytes;
+    auto whole = rest.size();
+    while (whole > 0 && static_cast<unsigned char>(rest[whole - 1]) >= 0x80 && !bytes.empty())
+      --whole;
+    const auto text = std::string_view(rest).substr(0, whole);
+    *c.out << (on_terminal ? util::escape_controls(text, "\t\r\n") : std::string(text));
+    rest.erase(0, whole);
+  };
+  c.server().download(std::move(what), {nullptr, print});
+  print({});
+}
+
 void add_job_commands(CLI::App& group, context& c) {
   struct job_words {
     std::string id;
@@ -115,10 +135,8 @@ void add_job_commands(CLI::App& group, context& c) {
   log->callback([l, &c] {
     request what;
     what.path = join("jobs", join(l->id, "log"));
-    if (l->log.empty()) {
-      c.server().download(std::move(what), {nullptr, [&c](std::string_view bytes) { *c.out << bytes; }});
-      return;
-    }
+    if (l->log.empty())
+      return print_job_log(c, std::move(what));
     what.method = "PUT";
     what.content_type = "application/octet-stream";
     constexpr std::size_t largest_append = std::size_t{1} << 20;
