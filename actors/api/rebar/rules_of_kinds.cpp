@@ -17,6 +17,7 @@
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
+#include "util/json_texts.hpp"
 
 #include <map>
 
@@ -55,6 +56,11 @@ std::optional<write_plan> check_deleted_reservation(transaction_draft& draft, co
   return std::nullopt;
 }
 
+void note_idle_plugin(std::string_view, json::value& plugin, json::allocator& memory) {
+  if (json::array_at(plugin, "PluginErrors").empty())
+    json::set_member(plugin, "PluginErrors", json::make_texts({"This server does not run plugins"}, memory), memory);
+}
+
 rules_table special_rules() {
   return {
       {"bootenvs",
@@ -78,7 +84,7 @@ rules_table special_rules() {
         .deleting = end_current_job,
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
-      {"plugins", {.defects = plugin_defects}},
+      {"plugins", {.complete = note_idle_plugin, .defects = plugin_defects}},
       {"reservations",
        {.written = check_reservation,
         .complete = complete_reservation,

@@ -1,10 +1,14 @@
 #include "actors/api/rebar/validation_routes.hpp"
 
 #include "actors/api/http/router.hpp"
+#include "actors/api/model/reference_rows.hpp"
 #include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/objects/object_defaults.hpp"
+#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/boot/boot_audit.hpp"
+#include "actors/api/rebar/grants/job_grants.hpp"
+#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
@@ -14,6 +18,8 @@
 
 #include <algorithm>
 #include <iterator>
+
+#include <fmt/format.h>
 
 namespace holdfast::api {
 
@@ -37,6 +43,40 @@ std::vector<std::string> audit_object(const kind& desc, std::string_view key, co
         found.push_back("the value of the param " + std::string(json::text(name)) +
                         " does not match its schema");
   return found;
+}
+
+std::vector<std::string> provisioning_findings(const msg::object_view& view) {
+  std::vector<std::string> out;
+  const auto add = [&out](std::string_view rule, const std::string& what, const std::string& remedy) {
+    out.push_back(msg::json_object().text("Rule", rule).text("What", what).text("Remedy", remedy).take());
+  };
+  for (const auto& [param, effect] :
+       {std::pair(trust_param, "every machine can give itself the permissions of any task or profile"),
+        std::pair(trust_discovery_param,
+                  "whoever can register a machine gets the claims of the default workflow")})
+    if (is_switched_on(view.get("profiles", "global"), param))
+      add("machines-trusted", fmt::format("{} is true, so {}", param, effect),
+          fmt::format("unless that is intended, run: holdfast profiles remove global param {}", param));
+  view.scan("contexts", "", [&](std::string_view context, const msg::object_ref&) {
+    for (const auto& key : referring_keys(view, "contexts", context, "machines")) {
+      const auto stored = view.get("machines", key);
+      if (!stored)
+        continue;
+      const auto machine = projection::all_fields().parse(*stored);
+      if (const auto job = current_job(view, machine); json::flag_at(machine, "WorkflowComplete") ||
+                                                       !json::flag_at(machine, "Runnable") ||
+                                                       (job && is_under_way(*job)))
+        continue;
+      add("machine-waiting",
+          fmt::format("the machine {} waits for an agent in the context {}, which Holdfast does not start",
+                      json::text_at(machine, "Name"), context),
+          fmt::format("assign another workflow, or run there: drpcli machines processjobs {} --context '{}'",
+                      key, context));
+      break;
+    }
+    return true;
+  });
+  return out;
 }
 
 /// `from` is "kind/key". A page ends after a share of the request's CPU time, so that a store of any size can be checked.
@@ -74,6 +114,7 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from, bool se
   return msg::json_object()
       .raw("Defects", msg::json_list(rows))
       .raw("Boot", msg::json_list(boot))
+      .raw("Findings", from.empty() ? msg::json_list(provisioning_findings(*view)) : "[]")
       .text("Next", next)
       .take();
 }

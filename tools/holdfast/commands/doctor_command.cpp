@@ -101,6 +101,11 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
              "it is kept, but may fail when it is used or created again: correct it or delete it"});
       for (const auto& row : json::array_at(page, "Boot"))
         defects.push_back({"boot-blocked", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+      for (const auto& row : json::array_at(page, "Findings"))
+        if (text(row, "Rule") == "machines-trusted")
+          defects.push_back({"machines-trusted", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+        else if (text(row, "Rule") == "machine-waiting")
+          defects.push_back({"machine-waiting", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
       from = text(page, "Next");
     } while (!from.empty() && defects.size() < most_listed);
     if (!from.empty())

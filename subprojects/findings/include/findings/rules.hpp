@@ -48,6 +48,8 @@ inline constexpr rule rule_table[] = {
     {"etcd-full"},
     {"object-invalid"},
     {"boot-blocked"},
+    {"machine-waiting"},
+    {"machines-trusted"},
     // A member.
     {"follower-behind", an_election, an_election},
     {"member-stalled", a_moment, an_election},
