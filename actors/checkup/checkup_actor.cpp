@@ -59,6 +59,8 @@ private:
     look_at_program(now);
     if (due || !vitals_.services.empty())
       vitals_.services = services_.read(now);
+    if (config_.on_services)
+      config_.on_services(vitals_.services);
     if (due || vitals_ != before)
       send(config_.consensus, msg::vitals_atom::value, vitals_);
     if (interface_.empty() && config_.program.empty())

@@ -26,6 +26,7 @@ struct checkup_config {
   std::vector<std::chrono::steady_clock::time_point> crashes_count_until;
   std::function<std::string()> current_api_ip{}; ///< replaces api_ip if it is set
   std::string services_root = "/";
+  std::function<void(const std::vector<msg::service_status>&)> on_services{}; ///< on the actor's thread; may be empty
 };
 
 /// Starts it on a thread of its own. Any thread.

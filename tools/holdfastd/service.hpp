@@ -164,6 +164,7 @@ private:
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port
+  std::shared_ptr<std::atomic<bool>> serves_dhcp_ = std::make_shared<std::atomic<bool>>(false);
   std::shared_ptr<api::etcd_listener> etcd_listener_; ///< null unless etcd is served
   std::shared_ptr<api::listener_probe> probe_;
   std::shared_ptr<api::actor_node_client> node_client_;

@@ -64,6 +64,9 @@ node::child_group service::checkup_child(std::vector<std::chrono::steady_clock::
   child.own_threads = {"checkup"};
   child.start = [this, crashes = std::move(crashes)] {
     checkup::checkup_config config;
+    config.on_services = [serves = serves_dhcp_](const std::vector<msg::service_status>& all) {
+      *serves = std::ranges::any_of(all, [](const auto& one) { return one.name == "dhcp" && one.state != "stopped"; });
+    };
     config.consensus = group_.consensus();
     config.syncs = group_.syncs();
     config.log_directory = with_.layout.wal;

@@ -39,6 +39,7 @@ struct node_facts {
   bool joins_unattended = false; ///< it is not active until it has joined
   msg::shared_settings settings{};
   std::uint16_t boot_port = 0; ///< 0: boot files are not served
+  std::function<bool()> serves_dhcp{}; ///< may be empty
 };
 
 class node_client {

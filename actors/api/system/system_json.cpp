@@ -327,7 +327,9 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
     out.number(port, 0);
   for (const char* service :
        {"tftp_enabled", "dhcp_enabled", "binl_enabled", "prov_enabled", "secure_prov_enabled", "dns_enabled"})
-    out.flag(service, facts.boot_port != 0 && std::string_view(service) == "prov_enabled");
+    out.flag(service, std::string_view(service) == "dhcp_enabled"
+                          ? facts.serves_dhcp && facts.serves_dhcp()
+                          : facts.boot_port != 0 && std::string_view(service) == "prov_enabled");
   out.text("address", facts.address);
   out.text("server_hostname", server_hostname(facts, state));
   out.flag("manager", false);
