@@ -1,0 +1,148 @@
+"""Images and scripts as vendors and editors make them, and the loss of an unpacked file.
+
+    vendor_files.py DAEMON CLI [TEST...]
+"""
+import os
+import pathlib
+import pty
+import subprocess
+import tempfile
+
+import _paths  # noqa: F401
+from boot_tools import MACHINE_FILE, Server, key_of, port_option, sha256, tar_image
+from cluster_tools import expect, url_of
+from input_tools import contains, equal, status_of
+from recovery_tools import content
+from site_tools import main
+
+BOM = "\ufeff"
+
+
+def image_of(files, *options):
+    """A string instead of bytes is the target of a symbolic link."""
+    with tempfile.TemporaryDirectory() as folder:
+        for name, data in files.items():
+            path = pathlib.Path(folder, name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            (path.symlink_to if isinstance(data, str) else path.write_bytes)(data)
+        return subprocess.run(["genisoimage", "-quiet", *options, folder], check=True, capture_output=True).stdout
+
+
+def installer(site, system, image, kernel="vmlinuz"):
+    site.upload(f"isos/{system}.iso", image)
+    return site.bootenv({MACHINE_FILE: '{{.Env.PathFor "http" .Env.Kernel}}'}, system + "-install", Kernel=kernel,
+                        OS={"Name": system, "IsoFile": system + ".iso"})
+
+
+def test_plain_iso(site):
+    env = installer(site, "esxi", image_of({"efi/boot/bootx64.efi": b"x", "kernel": b"x"}), "../../chain.c32")
+    for path in ("efi/boot/bootx64.efi", "EFI/BOOT/BOOTX64.EFI", "kernel"):
+        equal(site.fetch("esxi/install/" + path), b"x")
+    equal((site.errors("bootenvs/" + env), site.status("esxi/install"), site.status("esxi/install/")), ("", 200, 200))
+
+
+def test_udf(site):
+    files = {"vmlinuz": b"kernel", "README.TXT": b"needs UDF", "sources/install.wim": content("wim", 100_000)}
+    installer(site, "hybrid", image_of(files | {"link": "vmlinuz", "empty": b""}, "-udf", "-R", "-J"))
+    equal(site.fetch("hybrid/install/vmlinuz"), b"kernel")
+    site.refuses("hybrid/install/readme.txt", 404)
+    env = installer(site, "windows", image_of(files, "-udf", "-hide", "install.wim", "-hide", "vmlinuz"))
+    site.wait_unavailable("bootenvs/" + env, "with tar")
+
+
+def test_links_and_names(site):
+    files = {"vmlinuz": b"kernel", "ubuntu": ".", "dists/stable/up": "..", "dists/Release": b"release",
+             os.fsdecode(b"Lizenz\xe4.txt"): b"x", os.fsdecode(b"\xe4/file"): b"x"}
+    env = installer(site, "ubuntu", image_of(files, "-R", "-input-charset", "iso8859-1"), "ubuntu/vmlinuz")
+    equal(site.fetch("ubuntu/install/ubuntu/ubuntu/dists/stable/up/Release"), b"release")
+    equal(site.errors("bootenvs/" + env), "")
+
+
+def test_kernel_outside_the_iso(site):
+    ten, nine = (installer(site, name, tar_image({"README": b"x"}), "netboot/linux") for name in ("debian-10", "debian-9"))
+    site.wait_unavailable("bootenvs/" + ten, "files/debian-10/netboot/linux")
+    mirror = {"os": ["debian-10"], "arch": "amd64", "installSource": True, "bootloc": "http://mirror.invalid/images"}
+    site.call("POST", "profiles/global/params/package-repositories", [mirror])
+    script = key_of(site.machine(ten)) + "/file"
+    equal(site.text(script), "http://mirror.invalid/images/linux")
+    site.upload("files/debian-10/netboot/linux", b"ten")
+    equal(site.fetch(site.text(script).removeprefix(site.url + "/")), b"ten")
+    contains(site.errors("bootenvs/" + nine), "does not contain")
+    site.upload("files/debian-9/netboot/linux", b"nine")
+    equal((site.errors("bootenvs/" + nine), site.fetch("debian-9/install/netboot/linux")), ("", b"nine"))
+
+
+def test_line_ends(site):
+    site.call("POST", "templates", {"ID": "part", "Contents": BOM + "echo part\r\n"})
+    for source, wanted in (("#!/bin/sh\r\necho\r\n", "#!/bin/sh\necho\n"), (BOM + "#!/bin/sh\necho", "#!/bin/sh\necho"),
+                           ('#!/bin/sh\r\n{{template "part"}}{{.Param "text"}}', "#!/bin/sh\necho part\na\r\n"),
+                           ("{{/* note */ -}}\r\n#!/bin/sh\r\n", "#!/bin/sh\n"), ("#!/bin/sh\nprintf 'a\r\n'", None),
+                           (BOM + "Write-Host\r\n", None), (BOM + "#!/usr/bin/env pwsh\r\n", None)):
+        agent = site.agent(Tasks=[site.task(source)], Params={"text": "a\r\n"})
+        agent.start()
+        equal(agent.script(), wanted or source)
+    equal(site.text(site.machine_file(BOM + "#!ipxe\r\nexit\r\n")[1]), "#!ipxe\nexit\n")
+
+
+def test_missing_key_in_a_path(site):
+    for key, wanted in (("nmae", 422), ("name", "<no value>")):
+        entry = {"Name": "file", "Path": '/etc/{{(.Param "site").' + key + "}}", "Contents": '{{(.Param "site").nmae}}'}
+        agent = site.agent(Tasks=[site.make("tasks", Templates=[entry])], Params={"site": {"name": "north"}})
+        agent.start()
+        equal(agent.script(), wanted)
+
+
+def test_unusual_requests(site):
+    equal(site.api.request("GET", "//api/v3/subnets")[0], 200)
+    for fields in ({"Name": "n" * 9000}, {"Name": "many", "Profiles": ["global"] * 5000}):
+        status, _, data = site.api.request("POST", "/api/v3/machines", fields)
+        equal((status, len(data) < 20_000), (422, True))
+    for kind, status in (("standby", 422), ("trust", 422), ("cluster", 422), ("custom", 204)):
+        equal(status_of(site.agent().client, "POST", "events", {"Type": kind, "Action": "promoted"}), status)
+
+
+def test_control_characters(site):
+    text = "é\x1b]0;title\x07\x9b"
+    agent = site.agent(Tasks=[site.task()], Description=text)
+    contains(site.run("machines", "show", agent.uuid), r"\u0007\u009B")
+    agent.start()
+    agent.client.call("PUT", f"jobs/{agent.job['Uuid']}/log", text.encode(), {"Content-Type": "application/octet-stream"})
+    contains(site.run("jobs", "log", agent.job["Uuid"]), text)
+    terminal, device = pty.openpty()
+    subprocess.run([site.cli.binary, "jobs", "log", agent.job["Uuid"]], stdout=device, check=True,
+                   env={"HOME": str(site.cli.home), "RS_ENDPOINT": url_of(site.node)})
+    os.write(device, b"\n")
+    with open(terminal, encoding="utf-8") as screen:
+        equal([screen.readline() for _ in range(2)][1], r"é\x1b]0;title\x07\xc2\x9b" + "\n")
+
+
+def lose(site, data):
+    site.node.terminate()
+    blob = site.node.root / "tftpboot/.holdfast/blobs" / sha256(data)[:2] / sha256(data)
+    blob.chmod(0o644)
+    blob.write_bytes(bytes(len(data)))
+    site.node.start()
+    site.api.close()
+
+
+def test_lost_files(site):
+    kernel, upload = content("kernel", 300_000), content("upload", 300_000)
+    installer(site, "lost", tar_image({"vmlinuz": kernel}))
+    site.upload("files/lost", upload)
+    site.fetch("lost/install/vmlinuz")
+    lose(site, kernel)
+    backup, restored = site.place.path / "backup", site.place.node("restored", extra=port_option())
+    site.run("backup", "run", str(backup), "--once")
+    equal(list(backup.rglob(sha256(kernel))), [])
+    site.run("restore", str(backup), "--base-root", str(restored.root))
+    for server in (site, Server(restored.start())):
+        expect(server.fetch("lost/install/vmlinuz") == kernel, "another kernel is served")
+    site.run("files", "verify")
+    lose(site, upload)
+    for _ in range(2):
+        code, _, error = site.cli.run(site.node, "files", "verify")
+        equal((code, "files/lost" in error), (1, True))
+
+
+if __name__ == "__main__":
+    main(globals())
