@@ -16,6 +16,8 @@ test('clients: jobs of the real agent survive failovers', python, suite: ['integ
   args: [files('real_agent.py'), holdfastd_exe], is_parallel: false)
 test('clients: a workflow of community tasks survives a power loss', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_workflow.py'), holdfastd_exe], is_parallel: false)
+test('clients: the community pack wipes and installs once', python, suite: ['integration', 'soak'], timeout: 900,
+  args: [files('real_install.py'), holdfastd_exe], is_parallel: false)
 test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_client_faults.py'), holdfastd_exe, holdfast_exe, sync_delay], is_parallel: false)
 test('clients: drpcli and etcdctl write through an upgrade from 0.4.0', python, suite: ['integration', 'soak', 'upgrades'], timeout: 900,

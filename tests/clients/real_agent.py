@@ -103,9 +103,9 @@ class Agent(AgentProcess):
 
 
 class Site:
-    def __init__(self, rig, place, drpcli):
+    def __init__(self, rig, place, drpcli, options=()):
         self.rig, self.place, self.drpcli = rig, place, drpcli
-        self.cluster = VipCluster(rig, place, ["--election-timeout", "1s"]).prioritise().form()
+        self.cluster = VipCluster(rig, place, ["--election-timeout", "1s", *options]).prioritise().form()
         self.active = self.cluster.settle()
         # drpcli's default endpoint and catalog are outside the rig.
         self.environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "RS_ENDPOINT": f"https://{rig.vip}:8092", "RS_CATALOG": "/nonexistent"}
