@@ -220,6 +220,7 @@ struct files_status {
   std::string trouble;     ///< why content does not arrive; empty: nothing is in the way
   std::string root_trouble{}; ///< as in files_fitness
   std::uint64_t repaired = 0; ///< of `bad`: those that a good copy has replaced
+  std::vector<std::string> missing{}; ///< names whose content this node lacks, at most 16
 };
 using files_status_ptr = std::shared_ptr<const files_status>;
 

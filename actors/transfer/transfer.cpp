@@ -2,6 +2,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "actors/transfer/transfer_names.hpp"
 #include "actors/transfer/transfer_parts.hpp"
 
 #include <algorithm>
@@ -316,6 +317,8 @@ awaitable<msg::files_status_ptr> transfer::status() {
   auto out = std::make_shared<msg::files_status>(facts_.status);
   if (facts_.view)
     table_.count(out->own);
+  if (facts_.view && facts_.caught_up && !out->own.root_failed)
+    out->missing = names_without_content(table_, *facts_.view, nullptr);
   if (out->own.root_failed)
     out->trouble = out->root_trouble;
   if (parts_) {

@@ -42,6 +42,9 @@ std::string files_status_json(const msg::files_status& status, const std::string
   std::vector<std::string> lost;
   for (const auto& name : status.lost)
     lost.push_back(msg::json_string(name));
+  std::vector<std::string> missing;
+  for (const auto& name : status.missing)
+    missing.push_back(msg::json_string(name));
   return msg::json_object()
       .raw("Members", msg::json_list(members))
       .number("Uploads", status.uploads)
@@ -52,6 +55,7 @@ std::string files_status_json(const msg::files_status& status, const std::string
       .text("AsideDirectory", status.aside_directory)
       .raw("ScrubbedSeconds", std::to_string(status.scrubbed_s))
       .raw("Lost", msg::json_list(lost))
+      .raw("MissingNames", msg::json_list(missing))
       .text("SharesTreeWith", status.shares_tree_with)
       .text("NamesClash", status.names_clash)
       .text("Trouble", status.trouble)

@@ -9,8 +9,9 @@ import subprocess
 import tempfile
 
 import _paths  # noqa: F401
-from boot_tools import MACHINE_FILE, Server, key_of, port_option, sha256, tar_image
+from boot_tools import MACHINE_FILE, Server, boot_cluster, key_of, port_option, sha256, tar_image
 from cluster_tools import expect, url_of
+from harness import Workplace
 from input_tools import contains, equal, status_of
 from recovery_tools import content
 from site_tools import main
@@ -142,6 +143,29 @@ def test_lost_files(site):
     for _ in range(2):
         code, _, error = site.cli.run(site.node, "files", "verify")
         equal((code, "files/lost" in error), (1, True))
+
+
+def test_files_lost_on_all_members(site):
+    kernel, upload = content("kernel", 300_000), content("upload", 300_000)
+    with Workplace(site.place.daemon) as place:
+        cluster = boot_cluster(place)
+        server = Server(cluster.active())
+
+        def damage(data):
+            for node in cluster.nodes:
+                (node.root / "tftpboot/.holdfast/blobs" / sha256(data)[:2] / sha256(data)).unlink()
+                for copy in (node.root / "tftpboot").rglob("vmlinuz" if data is kernel else "lost"):
+                    copy.unlink()
+        installer(server, "os", tar_image({"vmlinuz": kernel}))
+        server.upload("files/lost", upload)
+        server.fetch("os/install/vmlinuz")
+        equal(site.cli.run(server.node, "files", "wait", "--all")[0], 0)
+        damage(upload)
+        code, _, error = site.cli.run(server.node, "files", "verify")
+        equal((code, "files/lost" in error), (1, True))
+        next(node for node in cluster.nodes if node is not server.node).kill()
+        damage(kernel)
+        expect(server.fetch("os/install/vmlinuz") == kernel, "another kernel is served")
 
 
 if __name__ == "__main__":

@@ -355,27 +355,28 @@ void send_file_order(context& c, const value& peer, const std::string& verb, con
     *c.out << text(peer, "ConsensusID") << ": " << answer.GetString() << "\n";
 }
 
-/// A line for each lost file at or below `path`. Missing content counts as lost only after all members were asked.
+/// A line for each file at or below `path` that is lost, or that no member supplies for some seconds.
 std::string lost_files(context& c, const std::string& path) {
-  constexpr int most_looks = 30;
+  constexpr int most_looks = 20;
   const auto unpacked = "isos/" + std::string(msg::unpacked_directory);
   for (int look = 1;; ++look) {
     const document status = c.server().get(files_status_path);
-    missing_files now;
-    count_missing(status, false, now);
-    if (now.names != 0 && now.lost.empty() && look < most_looks) {
-      c.server().pause(std::chrono::milliseconds(500));
-      continue;
-    }
-    std::string out;
-    for_each_in(status, "Lost", [&](const value& one) {
-      const std::string name = one.GetString();
-      const bool asked = path.empty() || name == path || name.starts_with(path.ends_with('/') ? path : path + '/');
-      if (asked && !name.starts_with(unpacked))
-        out += (out.empty() ? "the content of " : "\nthe content of ") + name +
-               " is lost: no copy is left. Upload it again, or delete it";
-    });
-    return out;
+    const auto lines = [&](const char* list, const char* state) {
+      std::string out;
+      for_each_in(status, list, [&](const value& one) {
+        const std::string name = one.IsString() ? one.GetString() : "";
+        if ((path.empty() || name == path || name.starts_with(path + '/')) && !name.starts_with(unpacked))
+          out += (out.empty() ? "the content of " : "\nthe content of ") + name + state;
+      });
+      return out;
+    };
+    if (auto lost = lines("Lost", " is lost: no copy is left. Upload it again, or delete it"); !lost.empty())
+      return lost;
+    auto missing = lines("MissingNames", " is missing, and no member has supplied a copy. Check holdfast files status, or "
+                                         "upload it again");
+    if (missing.empty() || look == most_looks)
+      return number(status, "PullRate") == 0 ? missing : "";
+    c.server().pause(std::chrono::milliseconds(500));
   }
 }
 

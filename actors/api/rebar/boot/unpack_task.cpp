@@ -66,12 +66,14 @@ private:
     const auto folder = "isos/" + std::string(msg::unpacked_directory);
     const auto status = co_await shared_.files->status();
     next_damage_check_ = runtime::clock::now() + std::chrono::seconds(2);
-    damaged_.clear();
-    if (!status)
-      co_return;
-    for (const auto& name : status->lost)
+    std::set<std::string> lacking;
+    for (const auto& name : status ? status->missing : std::vector<std::string>())
       if (name.starts_with(folder))
-        damaged_.insert(name.substr(folder.size(), name.find('/', folder.size()) - folder.size()));
+        lacking.insert(name.substr(folder.size(), name.find('/', folder.size()) - folder.size()));
+    // Another member may have a copy, but it may also be down.
+    damaged_.clear();
+    std::ranges::set_intersection(lacking, lacking_, std::inserter(damaged_, damaged_.end()));
+    lacking_ = std::move(lacking);
     if (!damaged_.empty())
       forget_survey();
   }
@@ -122,8 +124,8 @@ private:
       co_return;
     try {
       co_await unpack(iso);
-      if (damaged_.erase(digest) != 0) // the list of lost files takes some seconds to follow
-        next_damage_check_ = runtime::clock::now() + std::chrono::seconds(10);
+      damaged_.erase(digest);
+      lacking_.erase(digest);
       // An ISO that was refused gets one attempt from each active member, which may have more memory or a newer release.
       state.next = runtime::clock::time_point::max();
     } catch (const std::exception& failure) {
@@ -201,7 +203,8 @@ private:
   std::shared_ptr<active_term> term_;
   services& shared_;
   std::array<msg::revision, 3> surveyed_{};
-  std::set<std::string> damaged_; ///< digests
+  std::set<std::string> lacking_; ///< digests of which this member lacked a file at the last check
+  std::set<std::string> damaged_; ///< and at the one before
   runtime::clock::time_point next_damage_check_{};
   std::map<std::string, retry> attempts_; ///< by digest; `next` is the latest time once the outcome is stored
 };
