@@ -29,6 +29,8 @@ def test_wipe_then_install(site):
     equal(agent.show("Stage", "CurrentTask"), (stage, 4))
     equal((agent.boot(), agent.boot()), ([keys, service], []))
     equal(agent.show("BootEnv", "WorkflowComplete", "OS"), ("local", True, "debian-12"))
+    site.change(agent.path, CurrentTask=0)
+    equal((agent.show("BootEnv", "Runnable"), agent.boot()), (("live", False), [wipe]))
 
 
 def test_reset_without_a_workflow(site):

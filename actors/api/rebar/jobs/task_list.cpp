@@ -54,6 +54,7 @@ struct list_change {
   bool fresh; ///< of a new machine
   bool force;
   const task_sources& sources;
+  bool is_reset = false; ///< the client sent -1 as the position
 
   [[nodiscard]] bool sets_stage() const { return is.stage != was.stage; }
   [[nodiscard]] bool in_workflow() const { return !is.workflow.empty() && !force; }
@@ -150,10 +151,17 @@ list_refusal rewind_list(list_change& c) {
   const auto at = next_entry(c.is, false);
   if (last_set(c.was, context_directive, c.was.tasks.size()))
     reset_context(c, last_set(c.is, context_directive, at).value_or(c.is.base_context));
+  // A machine that has no agent must boot into the stage at that position too.
+  auto entered = at;
+  for (const auto& one : {stage_directive, boot_env_directive})
+    if (!c.is_reset && entered < c.is.tasks.size() && c.is.tasks[entered].starts_with(one.head))
+      ++entered;
   if (!c.sets_stage())
-    c.is.stage = last_set(c.is, stage_directive, at).value_or(c.is.stage);
+    c.is.stage = last_set(c.is, stage_directive, entered).value_or(c.is.stage);
+  const bool enters_boot_env = entered > at && c.is.tasks[entered - 1].starts_with(boot_env_directive.head);
+  const auto boot_env = enters_boot_env ? last_set(c.is, boot_env_directive, entered) : inherited_boot_env(c.is);
   if (c.is.boot_env == c.was.boot_env)
-    c.is.boot_env = inherited_boot_env(c.is).value_or(c.is.boot_env);
+    c.is.boot_env = boot_env.value_or(c.is.boot_env);
   return reopen_list(c);
 }
 
@@ -258,7 +266,8 @@ constexpr list_rule list_rules[] = {
 task_list_verdict apply_event(const task_list* before, machine_write write, const task_sources& sources) {
   const task_list none;
   auto& wanted = write.wanted;
-  list_change change{before ? *before : none, wanted, before == nullptr, write.force, sources};
+  list_change change{before ? *before : none, wanted, before == nullptr, write.force, sources,
+                     wanted.current == -1};
   if (wanted.current == -1 && (!wanted.workflow.empty() || write.by_machine))
     wanted.current = reset_position(change.was, wanted);
   wanted.complete = change.was.complete;
