@@ -185,6 +185,32 @@ def large_objects(place, old, holdfast):
     expect(logged_per_update(cluster.active(), "upgraded") < MACHINE_BYTES / 20, "no deltas after the upgrade")
 
 
+def grants(place, old, holdfast):
+    """What an administrator assigns or approves holds whichever release is active, and tokens stay valid."""
+    mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
+    older, newer = mixed.cluster.nodes
+    older.daemon = old
+    mixed.cluster.add_node()
+    form_for_switchovers(mixed.cluster)
+    api = newer.client()
+    api.call("POST", "tasks", {"Name": "all", "ExtraClaims": [{"scope": "*", "action": "*", "specific": "*"}]})
+    machines = []
+    for assigning, approving in ((older, newer), (newer, older)):
+        mixed.give_role(assigning)
+        for by in ("administrator", "machine", "approved"):
+            key = api.call("POST", "machines", {"Name": f"m{len(machines)}", "Secret": "chosen"})["Uuid"]
+            agent = newer.client(authorization="Bearer " + api.call("GET", f"machines/{key}/token")["Token"])
+            (api if by == "administrator" else agent).call("PATCH", "machines/" + key, [{"op": "add", "path": "/Tasks/-", "value": "all"}])
+            machines.append((key, agent, by))
+        mixed.give_role(approving)
+        expect(cli.run(approving, "machines", "meta", "remove", key, "key", "unapproved-assignments")[0] == 0, "the approval failed")
+    mixed.change_program(older, place.daemon)
+    finish_upgrade(cli, newer)
+    for key, agent, by in machines:
+        agent.close()
+        expect(("Token" in agent.call("POST", "jobs", {"Machine": key})) == (by != "machine"), f"{key}, assigned by: {by}")
+
+
 def mixed_pair(place, old, _):
     """Each version follows the other, and takes over from it both in a switchover and after a crash."""
     strict = ["--ha-sync", "strict"]  # so no acknowledged write may be lost, however slow the standby is
@@ -218,7 +244,7 @@ def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
     tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
-    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else []
+    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants]
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 

@@ -42,6 +42,14 @@ def test_a_grant_covers_one_run(site):
         equal(next_job_gets(agent), (True, "hush"))
 
 
+def test_a_superuser_rewinds_after_the_machine(site):
+    agent = site.agent(Tasks=[site.task(), site.task("x", EVERYTHING)])
+    agent.work()
+    agent.change(CurrentTask=0)
+    site.change(agent.path, CurrentTask=-1)
+    equal([next_job_gets(agent)[0] for _ in range(2)], [False, True])
+
+
 def test_no_more_than_the_approver_had(site):
     task, vault, agent = site.task(READ, "subnets list *"), site.vault("hush"), site.agent()
     user = site.user("machines get,update *", "subnets list *")

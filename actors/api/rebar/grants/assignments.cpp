@@ -10,6 +10,7 @@
 #include "util/json_texts.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -47,12 +48,13 @@ assignment_grant repeated_grant(assignment_grant old, assignment_grant own, gran
 }
 
 /// Stores the record, and lists in the machine's Meta what it leaves without a full grant.
-void store_grants(transaction_draft& draft, const grant_record& record, approver& client,
-                  json::value& machine, json::allocator& memory) {
-  std::string list;
+void store_grants(transaction_draft& draft, grant_record& record, approver& client, json::value& machine,
+                  json::allocator& memory) {
+  record.unapproved.clear();
   for (const auto& [entry, grant] : record.assignments)
     if (!client.suffices(entry, grant))
-      list.append(list.empty() ? "" : ",").append(entry);
+      record.unapproved.insert(entry);
+  const auto list = fmt::to_string(fmt::join(record.unapproved, ","));
   auto& meta = *json::member(machine, "Meta");
   if (list.empty())
     meta.EraseMember(json::make_text(unapproved_key, memory));
@@ -127,6 +129,7 @@ public:
     if (!repeated_.empty() && has_default_workflow(view_, after))
       defaults_ = default_grants(draft);
     const auto position = [](const json::value& machine) { return task_list_of(machine).current; };
+    rewound_ = !by_machine && position(after) < position(before);
     const auto job = current_job(view_, before);
     withdraws_job_ =
         job && !json::array_at(*job, "ExtraClaims").empty() && json::text_at(*job, "State") != "finished" &&
@@ -148,7 +151,7 @@ public:
     if (assigned || to_approve_.contains(entry))
       if (auto own = client.grant(entry); !old.approved || client.suffices(entry, own))
         return own;
-    if (!is_task || !repeated_.contains(name))
+    if (!is_task || !(repeated_.contains(name) || (rewound_ && old.limit >= grant_limit::restarted)))
       return old;
     auto own = client.grant(entry);
     // Any client that can register a machine gets as much of the default workflow.
@@ -168,6 +171,7 @@ private:
   grant_limit repeat_limit_ = grant_limit::repeated;
   bool chose_tasks_;
   bool new_list_;
+  bool rewound_ = false; ///< by a user, who thereby decides on earlier repetitions too
   bool withdraws_job_ = false;
 };
 
@@ -268,6 +272,7 @@ write_plan plan_approval(const msg::view_ptr& view, const write_request& request
 std::string shown_grants(grant_record record) {
   grant_record shown;
   shown.assignments = std::move(record.assignments);
+  shown.unapproved = std::move(record.unapproved);
   return to_json(shown);
 }
 

@@ -57,10 +57,10 @@ assignment_grant grant_record::grant_of(std::string_view entry) const {
   return found == assignments.end() ? assignment_grant() : found->second;
 }
 
-void grant_record::add_earlier(const assignment_set& entries, const assignment_set& unapproved) {
+void grant_record::add_earlier(const assignment_set& entries, const assignment_set& listed) {
   const auto unrecorded = std::make_shared<const approval>(approval{"", all_claims()});
   for (const auto& entry : entries)
-    assignments.try_emplace(entry, assignment_grant{unapproved.contains(entry) ? nullptr : unrecorded});
+    assignments.try_emplace(entry, assignment_grant{listed.contains(entry) ? nullptr : unrecorded});
 }
 
 std::string assignment(std::string_view kind, std::string_view name) {
@@ -115,7 +115,7 @@ grant_record read_grants(const msg::object_view& view, std::string_view key) {
       out.assignments.emplace(json::text(entry), grant);
   }
   for (const auto& entry : json::array_at(*doc, "Unapproved"))
-    out.assignments.emplace(json::text(entry), assignment_grant());
+    out.assignments.try_emplace(*out.unapproved.emplace(json::text(entry)).first);
   if (const auto* profiles = json::object_at(*doc, "Profiles"))
     for (const auto& [name, serial] : profiles->GetObject())
       out.profile_serials.emplace(json::text(name), serial.GetUint64());
@@ -130,15 +130,23 @@ grant_record machine_grants(const msg::object_view& view, const json::value& mac
   auto out = read_grants(view, assignment("machines", json::text_at(machine, "Uuid")));
   const auto entries = assignments_of(machine);
   std::erase_if(out.assignments, [&entries](const auto& one) { return !entries.contains(one.first); });
-  out.add_earlier(entries, unapproved_of(machine));
+  // Only an approval by an earlier release shortens the list without this record.
+  for (const auto& entry : std::exchange(out.unapproved, unapproved_of(machine)))
+    if (!out.unapproved.contains(entry))
+      out.assignments.erase(entry);
+  out.add_earlier(entries, out.unapproved);
   return out;
 }
 
 std::string to_json(const grant_record& record) {
   std::map<std::tuple<const approval*, grant_limit, std::string_view>, std::vector<std::string>> groups;
   std::vector<std::string> unapproved;
-  for (const auto& [entry, grant] : record.assignments)
-    (grant.approved ? groups[{grant.approved.get(), grant.limit, grant.edit}] : unapproved).push_back(entry);
+  for (const auto& [entry, grant] : record.assignments) {
+    if (grant.approved)
+      groups[{grant.approved.get(), grant.limit, grant.edit}].push_back(entry);
+    if (!grant.approved || record.unapproved.contains(entry))
+      unapproved.push_back(entry);
+  }
   std::vector<std::string> grants;
   grants.reserve(groups.size());
   for (const auto& group : groups)

@@ -46,6 +46,7 @@ struct assignment_grant {
 
 struct grant_record {
   std::map<std::string, assignment_grant, std::less<>> assignments;
+  assignment_set unapproved; ///< those without a full grant, as last listed in the machine's Meta
   /// A profile gets the next serial whenever it is assigned, and its tokens carry that. Earlier releases imply 0.
   std::map<std::string, std::uint64_t, std::less<>> profile_serials;
   std::uint64_t serial = 0;
@@ -53,8 +54,8 @@ struct grant_record {
   std::string defaults;
 
   [[nodiscard]] assignment_grant grant_of(std::string_view entry) const;
-  /// Adds those that it does not mention, as approved by an administrator unless they are `unapproved`.
-  void add_earlier(const assignment_set& entries, const assignment_set& unapproved);
+  /// Adds those that it does not mention, as approved by an administrator unless they are `listed`.
+  void add_earlier(const assignment_set& entries, const assignment_set& listed);
 };
 
 [[nodiscard]] std::string assignment(std::string_view kind, std::string_view name);
