@@ -78,6 +78,7 @@ def test_line_ends(site):
     for source, wanted in (("#!/bin/sh\r\necho\r\n", "#!/bin/sh\necho\n"), (BOM + "#!/bin/sh\necho", "#!/bin/sh\necho"),
                            ('#!/bin/sh\r\n{{template "part"}}{{.Param "text"}}', "#!/bin/sh\necho part\na\r\n"),
                            ("{{/* note */ -}}\r\n#!/bin/sh\r\n", "#!/bin/sh\n"), ("#!/bin/sh\nprintf 'a\r\n'", None),
+                           ('{{"#!/bin/sh\\n"}}\r\necho\r\n', "#!/bin/sh\n\necho\n"),
                            (BOM + "Write-Host\r\n", None), (BOM + "#!/usr/bin/env pwsh\r\n", None)):
         agent = site.agent(Tasks=[site.task(source)], Params={"text": "a\r\n"})
         agent.start()

@@ -60,7 +60,8 @@ std::string render_content(session& scope, std::string_view name, std::string_vi
   const scoped_value converts(scope.converts_includes, is_damaged_script(source));
   const auto out =
       render_source(scope, name, scope.converts_includes ? as_unix_text(source) : std::string(source));
-  return is_damaged_script(out) ? as_unix_text(out) : out;
+  const bool has_crlf = source.starts_with("{{") && source.substr(0, source.find('\n')).ends_with('\r');
+  return is_damaged_script(has_crlf ? out.substr(0, out.find('\n')) + '\r' : out) ? as_unix_text(out) : out;
 }
 
 /// A misspelled key of a map must not become the file name `<no value>`.
