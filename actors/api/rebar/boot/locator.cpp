@@ -162,7 +162,7 @@ boot_location boot_locator::when_unpacked(boot_template file) const {
 boot_location boot_locator::in_images(const std::string& path, std::string& defect) const {
   const transaction_draft store(view_);
   // Tasks request the root to learn whether the installation media are there.
-  for (auto [at, last] = images_.equal_range(path); at != last; ++at) {
+  for (auto [at, last] = images_.equal_range(path); at != last && path.ends_with("/install"); ++at) {
     const auto state = status_of_iso(store, at->second).state;
     if (state == iso_state::pending)
       return pending_iso{at->second.iso};
