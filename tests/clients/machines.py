@@ -45,8 +45,9 @@ def test_16_workflow(api):
     same(api.run_job(machine)["Task"], "t1")
     same(api.run_job(machine), None)  # the agent boots first
     same(progress(api.get(path)), ["install", "inst", tasks, 3, False])
+    api.change(path, Runnable=True)
     same([api.run_job(machine)["Task"] for _ in range(2)], ["t2", "t3"])
-    same([api.run_job(machine) for _ in range(2)], [None, None])
+    same((api.run_job(machine), api.get(path)["Runnable"]), (None, False))
     same(progress(api.get(path)), ["local", "local", tasks, 8, True])
     same(progress(api.change(path, Workflow="")), ["none", "local", [], 0, True])
     api.post("prefs", {"defaultWorkflow": "short"})

@@ -23,7 +23,7 @@ namespace holdfast::api {
 /// Lower case with colons, for a MAC address written with colons, dashes, dots or nothing. Other text is unchanged.
 [[nodiscard]] std::string normal_hardware_address(std::string_view text);
 
-/// The same, or nothing unless the text is an Ethernet, EUI-64 or InfiniBand address.
+/// The same, or nothing unless the text is an Ethernet, 64-bit or InfiniBand address.
 [[nodiscard]] std::optional<std::string> parse_hardware_address(std::string_view text);
 
 } // namespace holdfast::api

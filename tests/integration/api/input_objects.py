@@ -119,6 +119,8 @@ def test_provisioning(place, _):
     for _ in range(6):
         if job := client.call("POST", "jobs", {"Machine": machine["Uuid"]}):
             client.call("PATCH", "jobs/" + job["Uuid"], replace("/State", "finished"))
+        else:
+            client.call("PATCH", "machines/Name:m1", replace("/Runnable", True))
     equal(client.call("GET", "machines/Name:m1")["CurrentTask"], 7)
     equal([status_of(client, "PATCH", "machines/Name:m1", replace("/CurrentTask", to)) for to in (2, 5, 0)], [422, 200, 200])
 

@@ -22,7 +22,7 @@ SECRET = "correct-horse-battery"
 NO_PERMISSION = re.compile(r"/metrics|/swagger.json|/api/v3/(info|objects|indexes.*|ws|uploads/.*|system/(vip|console)|"
                            r"system/consensus/(id|leader|active|peers|state|failOverSafe))")
 # A rendering is limited to what its caller may get.
-ALLOWED = re.compile(r"GET (meta/)?machines(/[^/]+(/(params|actions).*)?)?|POST machines(/[^/]+/render)?")
+ALLOWED = re.compile(r"GET (meta/)?machines(/[^/]+(/(params|actions).*)?)?|POST machines(/[^/]+/render)?|POST whoami")
 
 
 def discovery(server):
@@ -101,7 +101,7 @@ def test_existing_machines_are_safe(server, cli):
     client = discovery(server)
     for path in ("machines?decode=true", key_of(machine) + "?decode=true", key_of(machine) + "/params/word?decode=true"):
         expect(SECRET.encode() not in client.request("GET", "/api/v3/" + path)[2], f"{path} has the secure value")
-    equal(status_of(client, "POST", "whoami", {"MacAddrs": machine["HardwareAddrs"]}), 403)  # its result has the machine's token
+    equal("Bearer " + client.call("POST", "whoami", {"MacAddrs": machine["HardwareAddrs"]})["Result"]["Token"], client.authorization)
     server.call("POST", "profiles/global/params/shared", json.dumps(SECRET))
     for text in (b"{{.GenerateToken}}", b'{{.Param "word"}}', b'{{.Param "shared"}}'):
         equal(status_of(client, "POST", key_of(machine) + "/render?decode=true", text), 403)

@@ -134,9 +134,9 @@ TEST_CASE("contract 5.1: no machine, an unavailable one, and a task this server 
   check_error(no_machine, "jobs", "99999999-2222-3333-4444-555555555555", "ValidationError",
               {"99999999-2222-3333-4444-555555555555: Machine  does not exist"}, 422);
   w.patch("machines/" + machine_id, R"([{"op":"replace","path":"/Tasks","value":["action:boot"]}])");
-  check_error(w.next(), "", "", "Conflict",
-              {"Machine " + machine_id + " has the task 'action:boot' next, which this server cannot run"},
-              409);
+  CHECK(w.next().status == 204);
+  CHECK(member_of(machine(w), "Runnable") == "false");
+  w.patch("machines/" + machine_id, R"([{"op":"replace","path":"/Runnable","value":true}])");
   w.patch("machines/" + machine_id, R"([{"op":"replace","path":"/Tasks","value":["one"]}])");
   CHECK(w.del("tasks/one").status == 200);
   check_error(w.next(), "", "", "Conflict", {"Machine " + machine_id + " is not available"}, 409);
