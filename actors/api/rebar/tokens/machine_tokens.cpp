@@ -130,8 +130,8 @@ std::vector<std::string> changed_machine_grants(const msg::change& change) {
     if (!before.empty() && (removed || before != effective_claims_text(change.object)))
       return {grant, std::string(condition_grant) + grant};
   }
-  if (change.prefix == "profiles" && removed)
-    return {std::string(profile_grant) + change.key};
+  if (change.prefix == msg::key_salts_prefix && change.key.starts_with(profile_grant))
+    return {change.key};
   std::vector<std::string> out;
   if (change.prefix != "machines" || removed)
     return out;
