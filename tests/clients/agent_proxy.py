@@ -76,7 +76,7 @@ def single_unstarted_job_is_returned(api):
 
     same(ask(machine), (202, job))
     same(ask(stranger), (403, None))
-    same(ask(machine, Context="other"), (409, None))
+    same(api.post("jobs", {"Machine": machine, "Context": "other"}), None)
     api.refused(409, "already has running or created job", "POST", "jobs", {"Machine": machine})
     api.change("machines/" + machine, Runnable=False)
     same(ask(machine), (409, None))

@@ -335,7 +335,8 @@ TEST_CASE("files adopt goes to the active member, files verify to all") {
             .code == 0);
   CHECK(cli({"isos", "verify"}, {{"GET /api/v3/system/consensus/peers", {200, {}, peers}},
                                  {post + R"({"Verb":"verify","Path":""})", {204, {}, ""}},
-                                 {post + R"({"Verb":"verify","Path":""})", {204, {}, ""}}})
+                                 {post + R"({"Verb":"verify","Path":""})", {204, {}, ""}},
+                                 {"GET /api/v3/system/consensus/files", {200, {}, "{}"}}})
             .code == 0);
 }
 
@@ -344,7 +345,8 @@ TEST_CASE("a member that goes on verifying has not failed") {
       cli({"files", "verify"},
           {{"GET /api/v3/system/consensus/peers", {200, {}, R"([{"ConsensusID":"a","ApiUrl":"https://a"}])"}},
            {R"(POST /api/v3/system/consensus/files {"Verb":"verify","Path":""})",
-            {202, {}, R"("The work goes on")"}}});
+            {202, {}, R"("The work goes on")"}},
+           {"GET /api/v3/system/consensus/files", {200, {}, "{}"}}});
   CHECK(got.code == 0);
   CHECK(got.out == "a: The work goes on\n");
 }
