@@ -94,7 +94,8 @@ gt::template_ptr session::find_template(std::string_view name) {
   if (const auto stored = json::parse_stored(asked_.view.get("templates", name))) {
     require_get("templates", name);
     const auto source = json::text_at(*stored, "Contents");
-    const bool converts = converts_includes || is_damaged_script(source) || name.ends_with(".sh") || name.ends_with(".sh.tmpl");
+    const bool converts =
+        converts_includes || is_damaged_script(source) || name.ends_with(".sh") || name.ends_with(".sh.tmpl");
     return converts ? parse(name, as_unix_text(source)) : parse(name, source);
   }
   if (entry != entries.end())

@@ -72,7 +72,7 @@ public:
   /// The index in HardwareAddrs that .Machine.MacAddr returns, and whether it was called.
   std::size_t mac_index = 0;
   bool used_mac = false;
-  bool used_address = false; ///< Address or HexAddress was read
+  bool used_address = false;         ///< Address or HexAddress was read
   bool used_missing_address = false; ///< HexAddress or MacAddr had none to return
   /// Whether included templates pass through as_unix_text().
   bool converts_includes = false;
