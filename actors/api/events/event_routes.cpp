@@ -51,11 +51,12 @@ awaitable<http_response> post_event(request_context& ctx, event_hub& hub) {
   auto posted = co_await ctx.made(std::move(parse));
   if (!posted)
     throw api_error(undecodable(ctx.head().method_name, posted.error()));
-  if (is_server_event(posted->type))
+  if (is_server_event(posted->type, posted->action))
     throw api_error({"events",
                      posted->key,
                      ctx.head().method_name,
-                     {"Events of type " + posted->type + " are reserved for the server: use a custom type"},
+                     {"Events of type " + posted->type + (posted->type == "cluster" ? " with this action" : "") +
+                      " are reserved for the server: use a custom type"},
                      http_status::unprocessable_content});
   posted->principal = ctx.who->name();
   hub.publish(*posted);

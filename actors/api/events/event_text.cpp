@@ -32,6 +32,21 @@ std::string_view text_of(const msg::object_ref& object) {
   return object ? std::string_view(object->json) : std::string_view("null");
 }
 
+/// The events of log_line::journal. A name that ends with `_` stands for all that begin with it.
+bool is_journal_event(std::string_view action) {
+  constexpr std::string_view names[] = {
+      "active_changed", "actor_", "address_changed", "admin_password_file_ignored", "api_certificate_renewed",
+      "backup_member_named", "certificate_names_changed", "change_asked", "cluster_dissolved", "cluster_left",
+      "cluster_token_changed", "drain", "fatal", "files_not_served", "files_served_again", "finding_",
+      "host_paused", "join_token_", "member_gone", "member_votes", "newcomer_down", "previous_",
+      "recovery_key_set", "renumbered", "renumbering_undone", "repair", "repair_ordered", "restart_asked", "role",
+      "role_moved", "standby_", "started", "stopped", "switchover_failed", "trust_root_", "upgrade_finished",
+      "vip_"};
+  return std::ranges::any_of(names, [action](std::string_view name) {
+    return name.ends_with('_') ? action.starts_with(name) : action == name;
+  });
+}
+
 } // namespace
 
 std::string to_json(const event& e) {
@@ -62,9 +77,11 @@ std::string to_json(const msg::change& change, bool blank) {
                   text_of(change.object), text_of(change.original));
 }
 
-bool is_server_event(std::string_view type) {
-  constexpr std::array<std::string_view, 9> own = {"log",       "vip",     "files", "isos",   "plugin_providers",
-                                                   "websocket", "standby", "trust", "cluster"};
+bool is_server_event(std::string_view type, std::string_view action) {
+  constexpr std::array<std::string_view, 8> own = {"log",       "vip",     "files", "isos", "plugin_providers",
+                                                   "websocket", "standby", "trust"};
+  if (type == "cluster")
+    return is_journal_event(action);
   const auto* desc = find_kind(type);
   return (desc != nullptr && !desc->open_events) || is_hidden_prefix(type) ||
          std::find(own.begin(), own.end(), type) != own.end();

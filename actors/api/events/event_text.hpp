@@ -29,8 +29,9 @@ struct event {
 /// The event of one applied change; `blank`: without the `Secret` of the object.
 [[nodiscard]] std::string to_json(const msg::change& change, bool blank = false);
 
-/// True for types that only the server sends: every kind of object, and the server's own events.
-[[nodiscard]] bool is_server_event(std::string_view type);
+/// True for types that only the server sends: every kind of object, and the server's own events. Clients had the type
+/// `cluster` before the journal did, so only the journal's actions are reserved there.
+[[nodiscard]] bool is_server_event(std::string_view type, std::string_view action);
 
 /// The event in the body of POST events, at the time `now`. The caller sets the principal.
 [[nodiscard]] msg::result<event> parse_event(std::string_view body, msg::log_time now);

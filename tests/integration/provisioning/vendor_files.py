@@ -5,6 +5,7 @@
 import os
 import pathlib
 import pty
+import re
 import subprocess
 import tempfile
 
@@ -99,8 +100,22 @@ def test_unusual_requests(site):
     for fields in ({"Name": "n" * 9000}, {"Name": "many", "Profiles": ["global"] * 5000}):
         status, _, data = site.api.request("POST", "/api/v3/machines", fields)
         equal((status, len(data) < 20_000), (422, True))
-    for kind, status in (("standby", 422), ("trust", 422), ("cluster", 422), ("custom", 204)):
-        equal(status_of(site.agent().client, "POST", "events", {"Type": kind, "Action": "promoted"}), status)
+
+
+def journal_events():
+    """The names that the daemon's sources pass to log_line before they call journal()."""
+    root = pathlib.Path(__file__).resolve().parents[3]
+    texts = (path.read_text() for folder in ("actors", "tools/holdfastd") for path in (root / folder).rglob("*.cpp"))
+    return {name for text in texts for name in re.findall(r'log_line\("(\w+)"[^;]*\.journal\(', text)}
+
+
+def test_events_of_the_server(site):
+    client, journaled = site.agent().client, journal_events()
+    expect(len(journaled) > 30, journaled)
+    refused = [("standby", "promoted"), ("trust", "signs"), *(("cluster", name) for name in (*journaled, "vip_taken", "finding_began"))]
+    for kind, action in (*refused, ("cluster", "ready"), ("custom", "started")):
+        status = status_of(client, "POST", "events", {"Type": kind, "Action": action})
+        equal((kind, action, status), (kind, action, 422 if (kind, action) in refused else 204))
 
 
 def test_control_characters(site):
