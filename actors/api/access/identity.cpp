@@ -213,6 +213,13 @@ const std::set<std::string, std::less<>>* user_identity::tenant_keys(std::string
   return found == tenant_.end() ? nullptr : &found->keys;
 }
 
+bool user_identity::has_same_permissions(const user_identity& other) const {
+  const auto same = [](const claim& left, const claim& right) {
+    return left.scopes == right.scopes && left.actions == right.actions && left.specifics == right.specifics;
+  };
+  return tenant_ == other.tenant_ && std::ranges::equal(claims_, other.claims_, same);
+}
+
 bool user_identity::is_account() const {
   return name_.starts_with(installed_model().agents.name_prefix) ? contains(claims_, "info", "get", "*")
                                                                  : std::ranges::count(grants_, etcd_login_grant) == 0;

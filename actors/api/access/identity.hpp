@@ -91,6 +91,9 @@ public:
                                                     const msg::transaction& tx,
                                                     std::string_view target) const override;
 
+  /// For two identities of one credential, which therefore have the same name and limits.
+  [[nodiscard]] bool has_same_permissions(const user_identity& other) const;
+
   [[nodiscard]] const restriction& limits() const { return limits_; }
   [[nodiscard]] const std::vector<claim>& claims() const { return claims_; }
   [[nodiscard]] const std::vector<std::string>& grants() const { return grants_; }
@@ -99,6 +102,7 @@ private:
   struct members {
     std::string prefix;
     std::set<std::string, std::less<>> keys;
+    bool operator==(const members&) const = default;
   };
   void narrow();
   void read_tenant(const msg::object_view& view);

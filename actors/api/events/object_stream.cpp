@@ -1,5 +1,6 @@
 #include "actors/api/events/object_stream.hpp"
 
+#include "actors/api/access/identity.hpp"
 #include "actors/api/access/ownership.hpp"
 #include "actors/api/model/model.hpp"
 #include "actors/api/objects/kinds.hpp"
@@ -348,11 +349,16 @@ awaitable<bool> object_stream::may_go_on() {
   bool same = true;
   try {
     co_await ctx_.still_admitted();
-    same = ctx_.who == asker_;
+    // Every change of any client's permissions, such as a machine's new address, renews all identities.
+    const auto* before = dynamic_cast<const user_identity*>(asker_.get());
+    const auto* after = dynamic_cast<const user_identity*>(ctx_.who.get());
+    same = ctx_.who == asker_ || (before && after && after->has_same_permissions(*before));
   } catch (const api_error&) {
     same = false;
   }
-  if (!same)
+  if (same)
+    asker_ = ctx_.who;
+  else
     socket_->close_with(begin_again, "permissions may have changed: reconnect, without from");
   co_return same && !feed_->gone;
 }

@@ -185,6 +185,21 @@ def slow_reader_loses_rights(node):
     assert "ballast-0" in seen and "secret" not in seen, seen
 
 
+def others_lose_rights(node):
+    """Leases and agents change the permissions of machines all the time, which must not make a reader copy everything again."""
+    client = node.client()
+    path = "machines/" + client.call("POST", "machines", {"Name": "moves", "Profiles": ["pea"]})["Uuid"]
+    node.client(authorization="Bearer " + client.call("GET", path + "/token")["Token"]).call("GET", path)
+    stream = WebSocket(node, STREAM + "?content=objects", authorization=BASIC)
+    while stream.receive()["Type"] != "live":
+        pass
+    for field, value in (("Address", "10.0.0.7"), ("Profiles", []), ("Secret", "other")):
+        client.call("PATCH", path, [{"op": "replace", "path": "/" + field, "value": value}])
+    client.call("POST", "profiles", {"Name": "afterwards"})
+    assert "afterwards" in (told.get("Key") for told in iter(stream.receive, None))
+    stream.close()
+
+
 def in_real_time(node):
     consumer = Consumer(node)
     welcome, _ = consumer.until(WELCOME)
@@ -255,7 +270,8 @@ def many_slow(node):
 def main(daemon):
     with Workplace(daemon) as workplace:
         node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
-        run_tests((rights, objects_again, in_real_time, *[many_slow] * SOAK, gone_for_long, slow_reader_loses_rights), node)
+        run_tests((rights, objects_again, in_real_time, *[many_slow] * SOAK, gone_for_long, slow_reader_loses_rights,
+                   others_lose_rights), node)
 
 
 if __name__ == "__main__":
