@@ -73,10 +73,14 @@ def test_checksums(server, _):
         contains(server.errors(env).lower(), part)
     server.refuses("sum/boot/vmlinuz", 404)
     server.wait_unavailable(key_of(machine), "sum")
-    for form in ("sha256:{}", "SHA256={}", "{}  sum.iso\r\n", "{} *a=b.iso", "SHA256 (a: (1).iso) = {}", "SHA2-256(sum.iso)= {}"):
+    for form in ("sha256:{}", "SHA256={}", "{}  sum.iso\r\n", "{} *a=b.iso", "SHA256 (a: (1).iso) = {}", "SHA2-256(sum.iso)= {}",
+                 "\ufeff{}  sum.iso"):
         for image in (other, right):
             server.change(env, **{"OS/IsoSha256": form.format(sha256(image))})
             equal((form, not server.errors(env)), (form, image is other))
+    for checksum, is_sha256 in ((sha256(right), True), ("0" * 32, False), ("sha512:" + "0" * 128, False), (sha256(other)[1:], False)):
+        server.change(env, **{"OS/IsoSha256": checksum})
+        equal((checksum, "is not a SHA-256" not in server.errors(env)), (checksum, is_sha256))
     server.change(env, **{"OS/IsoSha256": sha256(other)})
     equal(server.errors(env), "")
     server.wait_available(key_of(machine))

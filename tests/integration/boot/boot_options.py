@@ -151,6 +151,13 @@ def test_doctor(place, cli):
     server.call("DELETE", key_of(machine))
     expect_blocked()
 
+    server.bootenv(name="unused", OS={"Name": "unused", "IsoFile": "second.tar"}, Kernel="second")
+    machine = server.machine("unused")
+    server.change("bootenvs/unused", **{"OS/IsoSha256": "1" * 64})
+    expect_blocked("is not available: unused: isos/second.tar has the SHA-256")
+    server.call("DELETE", key_of(machine))
+    expect_blocked("bootenvs/unused: isos/second.tar has the SHA-256")
+
 
 if __name__ == "__main__":
     run_apart((test_off_by_default, test_port_is_reported, test_api_port, test_variable, test_unusable_ports,

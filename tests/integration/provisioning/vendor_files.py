@@ -72,6 +72,9 @@ def test_kernel_outside_the_iso(site):
     contains(site.errors("bootenvs/" + nine), "does not contain")
     site.upload("files/debian-9/netboot/linux", b"nine")
     equal((site.errors("bootenvs/" + nine), site.fetch("debian-9/install/netboot/linux")), ("", b"nine"))
+    eight = site.bootenv(OS={"Name": "debian-8", "IsoFile": "absent.iso"}, Kernel="netboot/linux")
+    equal([error.split()[1] for error in site.call("GET", "bootenvs/" + eight)["Errors"]],
+          ["isos/absent.iso", "files/debian-8/netboot/linux"])
 
 
 def test_line_ends(site):

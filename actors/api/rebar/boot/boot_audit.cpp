@@ -52,7 +52,8 @@ private:
     if (key == unknown_ && !json::flag_at(env, "OnlyUnknown"))
       found_.push_back({fmt::format("the unknownBootEnv {} is made for known machines", key),
                         "set the preference unknownBootEnv to a bootenv with OnlyUnknown"});
-    if (!errors.empty() && (machines > 0 || key == unknown_))
+    const bool blocks = !errors.empty() && (machines > 0 || key == unknown_);
+    if (blocks)
       found_.push_back(
           {fmt::format("the bootenv of {} is not available: {}",
                        machines > 0 ? fmt::format("{} machine(s)", machines) : "unknown machines",
@@ -60,8 +61,8 @@ private:
            "upload what it lacks, or choose another bootenv"});
     if (machines > 0)
       check_uploads(env);
-    // One usable architecture makes a bootenv available, and hides the defects of the others.
-    if (errors.empty())
+    // An ISO was uploaded to be used, even if no machine has its bootenv yet or another architecture works.
+    if (!blocks)
       for (const auto& defect : defects_of_isos(env, store_))
         found_.push_back({fmt::format("bootenvs/{}: {}", key, defect), "correct or delete that ISO"});
   }

@@ -52,7 +52,9 @@ boot_image image_for(const json::value& env, std::string_view arch, const json::
 }
 
 /// Accepts `HEX`, `sha256:HEX`, and a line of a checksum file: `HEX  name`, `HEX *name` or `SHA256 (name) = HEX`.
-bool states_digest(std::string_view checksum, std::string_view digest) {
+std::string stated_digest(std::string_view checksum) {
+  if (constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF"; checksum.starts_with(byte_order_mark))
+    checksum.remove_prefix(byte_order_mark.size());
   const auto lower = util::to_lower(util::trim(checksum));
   std::string_view text = lower;
   if (text.starts_with("sha256") || text.starts_with("sha-256") || text.starts_with("sha2-256")) {
@@ -60,7 +62,19 @@ bool states_digest(std::string_view checksum, std::string_view digest) {
     const bool has_name = label_end != std::string_view::npos && text[label_end] == '(';
     text = util::trim(text.substr((has_name ? text.rfind('=') : label_end) + 1));
   }
-  return text.substr(0, text.find_first_of(" \t")) == digest;
+  return std::string(text.substr(0, text.find_first_of(" \t")));
+}
+
+/// Empty if the checksum states this digest.
+std::string checksum_defect(std::string_view checksum, std::string_view digest) {
+  const auto stated = stated_digest(checksum);
+  if (stated == digest)
+    return {};
+  const bool is_sha256 =
+      stated.size() == digest.size() && stated.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return fmt::format("has the SHA-256 {}, not {}: {}", digest, checksum,
+                     is_sha256 ? "upload the right ISO, or correct the checksum"
+                               : "that checksum is not a SHA-256; use the vendor's one with 64 hex digits");
 }
 
 /// The name of the unpacked file that a mounted image has at `path`.
@@ -189,10 +203,8 @@ iso_status status_of_iso(const transaction_draft& store, const boot_image& image
   if (!file)
     return {};
   const auto digest = to_string(file->content.id);
-  if (!image.sha256.empty() && !states_digest(image.sha256, digest))
-    return {iso_state::wrong_checksum, file->content,
-            fmt::format("has the SHA-256 {}, not {}: upload the right ISO, or correct the checksum", digest,
-                        image.sha256)};
+  if (auto defect = image.sha256.empty() ? "" : checksum_defect(image.sha256, digest); !defect.empty())
+    return {iso_state::wrong_checksum, file->content, std::move(defect)};
   const auto record = json::parse(store.get(unpacked_prefix, digest).value_or(""));
   if (!record)
     return {iso_state::pending, file->content};
@@ -239,11 +251,16 @@ std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
       uploads.push_back({msg::isos_prefix, image.iso, std::move(checksum), true});
     }
     auto own = uploads;
-    for (auto& file : own)
-      if (!file.may_be_absent)
-        file = own_uploaded_file(image, file.path);
-      else
-        file.reported = false;
+    for (std::size_t at = 0; at < own.size(); ++at) {
+      if (own[at].may_be_absent) {
+        own[at].reported = false;
+        continue;
+      }
+      own[at] = own_uploaded_file(image, own[at].path);
+      // Paths inside ISOs repeat between systems, so the error names the upload that only this one uses.
+      if (!image.iso.empty() && !image.os.empty())
+        std::swap(own[at].reported, uploads[at].reported);
+    }
     sets.insert(std::prev(sets.end()), std::move(own));
     if (image.iso.empty() || image.files.empty())
       continue;
@@ -251,7 +268,7 @@ std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
     iso.defect = [image = std::move(image)](const transaction_draft& store, std::vector<reliance>& relied) {
       return iso_defect(store, image, relied);
     };
-    sets.insert(std::prev(sets.end()), {std::move(iso)}); // its error is the one that users expect first
+    sets.insert(std::prev(sets.end(), 2), {std::move(iso)}); // its error is the one that users expect first
   }
   return sets;
 }

@@ -144,7 +144,7 @@ std::optional<boot_template> boot_locator::machine_template(const std::string& p
   refuse_boot_request(
       http_status::conflict,
       fmt::format("{} is claimed by the machines {}{}. Give them different addresses, or correct the "
-                  "template's Path",
+                  "Path of the template",
                   path, fmt::join(names, " and "), found.size() == most_named ? " and perhaps others" : ""));
 }
 
