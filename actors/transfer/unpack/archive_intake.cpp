@@ -177,9 +177,16 @@ void archive_intake::finish() {
   const auto cut = image_bytes_ > 0 ? size_defect(image_bytes_, unpacked_) : std::string();
   if (!cut.empty())
     return refuse(msg::outcome::invalid, cut);
+  const auto has_lower_case = [](const msg::unpacked_file& file) {
+    return std::ranges::any_of(file.path, [](char c) { return c >= 'a' && c <= 'z'; });
+  };
   result_.why = names_.finish(result_.files, &result_.warnings, &result_.parent_links);
   if (result_.why)
     result_.files.clear();
+  else if (udf_ && std::ranges::none_of(result_.files, has_lower_case))
+    result_.warnings.emplace(result_.warnings.begin(),
+                             "The UDF names of the image were left out: its files have their short ISO 9660 names. For "
+                             "the full ones, mount it, pack its files with tar, and upload that archive");
   from_ = nullptr;
 }
 

@@ -13,7 +13,7 @@ import _paths  # noqa: F401
 from boot_tools import MACHINE_FILE, Server, boot_cluster, key_of, port_option, sha256, tar_image
 from cluster_tools import expect, url_of
 from harness import Workplace
-from input_tools import contains, equal, status_of
+from input_tools import RAW, contains, equal, status_of
 from recovery_tools import content
 from site_tools import main
 
@@ -48,6 +48,9 @@ def test_udf(site):
     installer(site, "hybrid", image_of(files | {"link": "vmlinuz", "empty": b""}, "-udf", "-R", "-J"))
     equal(site.fetch("hybrid/install/vmlinuz"), b"kernel")
     site.refuses("hybrid/install/readme.txt", 404)
+    for options, warns in ((["-udf"], True), (["-udf", "-J"], False), ([], False)):
+        reply = site.api.call("POST", "files/udf/a.iso?explode=true", image_of(files, *options), RAW)
+        equal((options, any("short ISO 9660 names" in text for text in reply.get("Warnings", []))), (options, warns))
     env = installer(site, "windows", image_of(files, "-udf", "-hide", "install.wim", "-hide", "vmlinuz"))
     site.wait_unavailable("bootenvs/" + env, "with tar")
 
