@@ -139,11 +139,15 @@ def test_control_characters(site):
         equal([screen.readline() for _ in range(2)][1], r"é\x1b]0;title\x07\xc2\x9b" + "\n")
 
 
-def lose(site, data):
-    site.node.terminate()
+def overwrite(site, data):
     blob = site.node.root / "tftpboot/.holdfast/blobs" / sha256(data)[:2] / sha256(data)
     blob.chmod(0o644)
     blob.write_bytes(bytes(len(data)))
+
+
+def lose(site, data):
+    site.node.terminate()
+    overwrite(site, data)
     site.node.start()
     site.api.close()
 
@@ -161,10 +165,13 @@ def test_lost_files(site):
     for server in (site, Server(restored.start())):
         expect(server.fetch("lost/install/vmlinuz") == kernel, "another kernel is served")
     site.run("files", "verify")
-    lose(site, upload)
-    for _ in range(2):
-        code, _, error = site.cli.run(site.node, "files", "verify")
-        equal((code, "files/lost" in error), (1, True))
+    site.upload("files/unnoticed", upload[1:])
+    # The daemon's start finds the one, and the command itself the other.
+    for damage, data, name in ((lose, upload, "files/lost"), (overwrite, upload[1:], "files/unnoticed")):
+        damage(site, data)
+        for _ in range(2):
+            code, _, error = site.cli.run(site.node, "files", "verify")
+            equal((code, name in error, error), (1, True, error))
 
 
 def test_files_lost_on_all_members(site):

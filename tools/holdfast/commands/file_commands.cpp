@@ -361,21 +361,24 @@ std::string lost_files(context& c, const std::string& path) {
   const auto unpacked = "isos/" + std::string(msg::unpacked_directory);
   for (int look = 1;; ++look) {
     const document status = c.server().get(files_status_path);
-    const auto lines = [&](const char* list, const char* state) {
+    const auto lines = [&](const char* list, const char* state, const std::string& reported) {
       std::string out;
       for_each_in(status, list, [&](const value& one) {
         const std::string name = one.IsString() ? one.GetString() : "";
-        if ((path.empty() || name == path || name.starts_with(path + '/')) && !name.starts_with(unpacked))
-          out += (out.empty() ? "the content of " : "\nthe content of ") + name + state;
+        const auto head = "\nthe content of " + name + " is ";
+        if ((path.empty() || name == path || name.starts_with(path + '/')) && !name.starts_with(unpacked) &&
+            reported.find(head) == std::string::npos)
+          out += head + state;
       });
       return out;
     };
-    if (auto lost = lines("Lost", " is lost: no copy is left. Upload it again, or delete it"); !lost.empty())
-      return lost;
-    auto missing = lines("MissingNames", " is missing, and no member has supplied a copy. Check holdfast files status, or "
-                                         "upload it again");
-    if (missing.empty() || look == most_looks)
-      return number(status, "PullRate") == 0 ? missing : "";
+    auto out = lines("Lost", "lost: no copy is left. Upload it again, or delete it", "");
+    const auto missing = lines(
+        "MissingNames", "missing, and no member has supplied a copy. Check holdfast files status, or upload it again", out);
+    if (missing.empty() || look == most_looks) {
+      out += number(status, "PullRate") == 0 ? missing : "";
+      return out.empty() ? out : out.substr(1);
+    }
     c.server().pause(std::chrono::milliseconds(500));
   }
 }
@@ -391,8 +394,13 @@ void verify_files(context& c, const std::string& path) {
       failed += (failed.empty() ? "" : "\n") + text(peer, "ConsensusID") + ": " + why.what();
     }
   }
-  if (failed.empty())
-    failed = lost_files(c, path);
+  try { // members report only how many copies were corrupt
+    if (const auto lost = lost_files(c, path); !lost.empty())
+      failed += (failed.empty() ? "" : "\n") + lost;
+  } catch (const failure&) {
+    if (failed.empty())
+      throw;
+  }
   if (!failed.empty())
     throw failure{failed};
 }
