@@ -1,6 +1,11 @@
 #include "net/tls/handshake_turns.hpp"
 
+#include "util/work_meter.hpp"
+
 #include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <memory>
 
 namespace holdfast::net {
 
@@ -21,23 +26,33 @@ void handshake_turns::shutdown() noexcept {
 
 // The loop looks at its sockets between two handlers that are posted by one another.
 void handshake_turns::schedule() {
-  if (!std::exchange(scheduled_, true))
-    asio::post(loop_, [this] { next(); });
+  if (std::exchange(scheduled_, true))
+    return;
+  scheduled_at_ = msg::thread_cpu_time();
+  asio::post(loop_, [this] { next(); });
 }
 
+// Handshakes get as much time as the loop has just spent on other work. With only one step per turn, each busy
+// connection would get as much as all new ones together, and these would reach their deadline in the queue.
 void handshake_turns::next() {
-  scheduled_ = false;
-  if (waiting_[turn_].empty())
+  constexpr std::chrono::nanoseconds longest_share = std::chrono::milliseconds(100);
+  const auto any_waits = [this] { return !waiting_[0].empty() || !waiting_[1].empty(); };
+  // Whatever becomes of one step, the others get their turns.
+  const std::shared_ptr<void> reschedule(nullptr, [&](void*) {
+    scheduled_ = false;
+    if (any_waits())
+      schedule();
+  });
+  const std::chrono::nanoseconds began = msg::thread_cpu_time();
+  const auto end = began + std::min(began - scheduled_at_, longest_share);
+  for (bool first = true; any_waits() && (first || msg::thread_cpu_time() < end); first = false) {
+    if (waiting_[turn_].empty())
+      turn_ = 1 - turn_;
+    io_handler one = std::move(waiting_[turn_].front());
+    waiting_[turn_].pop_front();
     turn_ = 1 - turn_;
-  auto& those = waiting_[turn_];
-  if (those.empty())
-    return;
-  io_handler one = std::move(those.front());
-  those.pop_front();
-  turn_ = 1 - turn_;
-  if (!waiting_[0].empty() || !waiting_[1].empty())
-    schedule(); // before: whatever becomes of this one, the others get their turns
-  one({});
+    one({});
+  }
 }
 
 } // namespace holdfast::net

@@ -9,6 +9,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <deque>
 
@@ -27,7 +28,8 @@ public:
 
   explicit handshake_turns(asio::execution_context& loop);
 
-  /// `next` is called when its turn has come: one at most between two looks at the sockets.
+  /// `next` is called when its turn has come. Between two looks at the sockets, steps take about half of the time, or
+  /// one runs if the loop has nothing else to do.
   void wait(lane which, io_handler next);
 
 private:
@@ -39,6 +41,7 @@ private:
   std::array<std::deque<io_handler>, 2> waiting_;
   std::size_t turn_ = 0; ///< the lane that is asked first
   bool scheduled_ = false;
+  std::chrono::nanoseconds scheduled_at_{}; ///< CPU time of the thread
 };
 
 } // namespace holdfast::net

@@ -92,4 +92,29 @@ TEST_CASE("many handshakes at once: the loop looks at its timers and other socke
   timing::figure("CPU time of the longest turn during 64 handshakes", longest * 1s, all / 8 * 1s);
 }
 
+TEST_CASE("handshakes get a share of a loop that other connections keep busy") {
+  server_fixture fixture([](std::shared_ptr<http_exchange>) -> asio::awaitable<void> { co_return; });
+  const std::string hello = client_hello();
+  std::vector<tcp::socket> clients;
+  for (int i = 0; i < 64; ++i)
+    clients.emplace_back(fixture.io).connect(to_endpoint(fixture.at));
+  until(fixture.io, [&] { return fixture.server->stats().handshaking == clients.size(); });
+  for (auto& client : clients)
+    asio::write(client, asio::buffer(hello));
+  int turns = 0;
+  bool over = false;
+  const std::function<void()> work = [&] {
+    error_code ec;
+    over = std::ranges::all_of(clients, [&](tcp::socket& one) { return one.available(ec) > 0; });
+    if (over || ++turns > 32)
+      return;
+    for (const double end = busy_seconds() + 0.04; busy_seconds() < end;)
+      ;
+    asio::post(fixture.io, work);
+  };
+  asio::post(fixture.io, work);
+  until(fixture.io, [&] { return over || turns > 32; });
+  CHECK(over);
+}
+
 } // namespace holdfast::net::test
