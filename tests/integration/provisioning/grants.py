@@ -65,6 +65,20 @@ def test_no_more_than_the_approver_had(site):
     equal(next_job_gets(agent), (False, "hush"))
 
 
+def test_only_tasks_that_lack_something_are_listed(site):
+    site.set_secret("profiles/global", "hush")
+    site.call("POST", "templates", {"ID": "reads", "Contents": READ})
+    named = [site.task(READ), site.make("tasks", Templates=[{"Name": "script", "ID": "reads"}]), site.task(READ, RequiredParams=["word"])]
+    harmless, included, agent = site.task('echo "words"'), site.task('{{template "reads" .}}'), site.agent()
+    site.user("machines get,update *").call("PATCH", agent.path, patch(Tasks=[harmless, *named, included, included]))
+    equal(agent.show("Meta")["unapproved-assignments"].split(","), sorted("tasks/" + task for task in named))
+    for script, warns in (('echo "words"', False), *[(403, True)] * len(named), (403, False)):
+        equal((next_job_gets(agent)[1], "holdfast machines approve" in agent.log()), (script, warns))
+    site.run("machines", "approve", agent.uuid)
+    equal(next_job_gets(agent)[1], "hush")
+    site.run("profiles", "remove", "global", "param", "word")
+
+
 def test_edits_of_an_approved_task(site):
     for name, contents in (("inner", "x"), ("outer", '{{template "inner" .}}')):
         site.call("POST", "templates", {"ID": name, "Contents": contents})

@@ -3,6 +3,7 @@
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "util/json_members.hpp"
 #include "util/json_texts.hpp"
 
 #include <algorithm>
@@ -37,6 +38,21 @@ bool writes_templates(const identity& who) {
 bool can_share_profile(const msg::object_view& view, const identity& asker, std::string_view profile) {
   return profile != "global" && holds_claims(view, asker, {make_claim("profiles", "get,update", "*")}) &&
          std::ranges::none_of(sources_through(view, "profiles", profile), has_secure_value);
+}
+
+/// The stored JSON of the task and of the templates that it lists by ID.
+std::string task_text(const msg::object_view& view, std::string_view task) {
+  const auto stored = view.get("tasks", task);
+  if (!stored)
+    return {};
+  std::string text(stored->json);
+  const auto doc = projection({"Templates"}).parse(*stored);
+  for (const auto& entry : json::array_at(doc, "Templates"))
+    if (const auto listed = view.get("templates", json::text_at(entry, "ID"))) {
+      msg::work_meter::spend(8 + listed->json.size() / 64);
+      text += listed->json;
+    }
+  return text;
 }
 
 } // namespace
@@ -153,6 +169,36 @@ bool approver::suffices(std::string_view entry, const assignment_grant& given) {
   };
   return kind == "tasks" ? std::ranges::all_of(all_sources(), is_granted)
                          : std::ranges::all_of(sources_through(view_, kind, name), is_granted);
+}
+
+bool approver::needs_attention(std::string_view entry, const assignment_grant& given) {
+  if (suffices(entry, given))
+    return false;
+  const auto [kind, name] = split_assignment(entry);
+  return kind != "tasks" || !given.approved || given.limit != grant_limit::none ||
+         !contains_all(granted_task_claims(view_, machine_, name, given), task_claims(view_, name)) ||
+         lacks_named_secret(name, given);
+}
+
+bool approver::lacks_named_secret(std::string_view task, const assignment_grant& given) {
+  std::optional<std::string> text;
+  for (const auto& source : all_sources()) {
+    if (!has_secure_value(source) || grants_secrets(given, {decryption_claim(source.name)}))
+      continue;
+    if (!text)
+      text = task_text(view_, task);
+    for (json::member_cursor params(msg::params_text(*source.object));
+         const auto name = params.next_name();) {
+      if (params.take_value().find("\"Nonce\"") == std::string_view::npos)
+        continue;
+      msg::work_meter::spend(8 + text->size() / 64);
+      // In a list of params, or in a template, where JSON escapes the closing quote.
+      if (const auto start = '"' + std::string(*name);
+          text->find(start + '"') != std::string::npos || text->find(start + '\\') != std::string::npos)
+        return true;
+    }
+  }
+  return false;
 }
 
 } // namespace holdfast::api

@@ -25,6 +25,12 @@ public:
   [[nodiscard]] assignment_grant grant(std::string_view entry);
   /// Whether a grant, of any client, gives all extra claims and secure values that the assignment can ask for now.
   [[nodiscard]] bool suffices(std::string_view entry, const assignment_grant& given);
+  /// Whether to list the assignment as unapproved. An operator's task is not listed merely because its machine inherits
+  /// a secure value, or every task would be at a site that keeps one in `global`.
+  [[nodiscard]] bool needs_attention(std::string_view entry, const assignment_grant& given);
+  /// Whether the task, or a template that it lists, names a secure param that the machine inherits and the grant lacks.
+  /// Only rendering finds a name that is computed or in an included template.
+  [[nodiscard]] bool lacks_named_secret(std::string_view task, const assignment_grant& given);
 
 private:
   [[nodiscard]] bool can_approve(std::string_view entry) const;

@@ -52,7 +52,7 @@ void store_grants(transaction_draft& draft, grant_record& record, approver& clie
                   json::allocator& memory) {
   record.unapproved.clear();
   for (const auto& [entry, grant] : record.assignments)
-    if (!client.suffices(entry, grant))
+    if (client.needs_attention(entry, grant))
       record.unapproved.insert(entry);
   const auto list = fmt::to_string(fmt::join(record.unapproved, ","));
   auto& meta = *json::member(machine, "Meta");

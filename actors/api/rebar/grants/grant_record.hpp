@@ -46,7 +46,7 @@ struct assignment_grant {
 
 struct grant_record {
   std::map<std::string, assignment_grant, std::less<>> assignments;
-  assignment_set unapproved; ///< those without a full grant, as last listed in the machine's Meta
+  assignment_set unapproved; ///< those that need attention, as last listed in the machine's Meta
   /// A profile gets the next serial whenever it is assigned, and its tokens carry that. Earlier releases imply 0.
   std::map<std::string, std::uint64_t, std::less<>> profile_serials;
   std::uint64_t serial = 0;

@@ -3,6 +3,7 @@
 #include "actors/api/access/identity.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/query/projection.hpp"
+#include "actors/api/rebar/grants/approver.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 
 #include <fmt/format.h>
@@ -122,6 +123,13 @@ std::string missing_claims_notes(const msg::object_view& view, const json::value
       !wanted.empty() && !contains_all(claims_for_job(view, machine, task), wanted))
     return "Warning: this job lacks its task's extra claims, because " +
            unapproved_text(view, machine, assignment("tasks", task)) + "\n";
+  // An agent that exits at a failure does not send the reason why its task could not be rendered.
+  if (const auto entry = assignment("tasks", task);
+      unapproved_of(machine).contains(entry) && !machines_are_trusted(view) &&
+      approver(view, nullptr, machine)
+          .lacks_named_secret(task, machine_grants(view, machine).grant_of(entry)))
+    return "Warning: this job lacks secure values that its task names, because " +
+           unapproved_text(view, machine, entry) + "\n";
   const auto doc = claim_fields_of(view, task);
   for (const auto& role : json::array_at(doc, "ExtraRoles"))
     if (json::text(role) != superuser_role && !view.get("roles", json::text(role)))

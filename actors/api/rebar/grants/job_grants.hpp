@@ -27,7 +27,7 @@ inline constexpr std::string_view trust_discovery_param = "security/trust-discov
 
 /// agent_model::inherited_claims: those of the job's task, if its machine has yet to finish it.
 [[nodiscard]] std::vector<claim> inherited_job_claims(const msg::object_view& view, const json::value& job);
-/// Lines for the job's log about the extra claims of its task that it does not get. Empty: it gets all.
+/// Lines for the job's log about the extra claims or secure values of its task that it does not get. Empty: it gets all.
 [[nodiscard]] std::string missing_claims_notes(const msg::object_view& view, const json::value& machine,
                                                std::string_view task);
 
