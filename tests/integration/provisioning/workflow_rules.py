@@ -30,7 +30,10 @@ def test_wipe_then_install(site):
     equal((agent.boot(), agent.boot()), ([keys, service], []))
     equal(agent.show("BootEnv", "WorkflowComplete", "OS"), ("local", True, "debian-12"))
     site.change(agent.path, CurrentTask=0)
-    equal((agent.show("BootEnv", "Runnable"), agent.boot()), (("live", False), [wipe]))
+    equal(agent.show("BootEnv", "Runnable"), ("live", False))
+    agent.change(CurrentTask=-1)
+    site.change(agent.path, CurrentTask=0)  # a script may repeat its command
+    equal(agent.boot(), [wipe])
 
 
 def test_reset_without_a_workflow(site):

@@ -270,6 +270,10 @@ task_list_verdict apply_event(const task_list* before, machine_write write, cons
                      wanted.current == -1};
   if (wanted.current == -1 && (!wanted.workflow.empty() || write.by_machine))
     wanted.current = reset_position(change.was, wanted);
+  // 0 asks for the whole workflow again, which is no advance if it has not begun.
+  if (wanted.current == 0 && change.was.current == -1 && !wanted.workflow.empty() && !wanted.tasks.empty() &&
+      is_in_effect(wanted, wanted.tasks.front()))
+    wanted.current = -1;
   wanted.complete = change.was.complete;
   std::string refusal;
   for (const auto& rule : list_rules) {
