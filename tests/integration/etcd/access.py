@@ -64,6 +64,8 @@ def test_login(cluster, admin):
     stranger.token = admin.token[:-2] + ("AA" if admin.token[-2] != "A" else "BA")
     equal(refusal(stranger.put, b"a").args, (16, INVALID_TOKEN))
     equal(status_of(node.client(authorization="Bearer " + admin.token), "POST", "profiles", {"Name": "by-etcd-token"}), 403)
+    for path in ("/metrics", "/api/v3/info", "/api/v3/system/consensus/peers", f"/api/v3/users/{USER}/token"):
+        equal((path, node.client(authorization="Bearer " + admin.token).request("GET", path)[0]), (path, 403))
     stranger.token = node.client().call("GET", f"users/{USER}/token")["Token"]
     stranger.put(b"by-api-token")
     stranger.token = node.client().call("GET", f"users/{USER}/token?scope=kv")["Token"]

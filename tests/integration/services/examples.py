@@ -67,9 +67,11 @@ def dhcp(site):
         one.ask("leases create -", json.dumps({"Addr": address, "Token": f"02:00:00:00:00:0{client}", "Strategy": "MAC",
                                                "ExpireTime": "2020-01-01T00:00:00Z"}))
     one.ask(f"files upload {one.put_file('boot', 'loader')} as boot")
+    expect(not one.ask("info get")["dhcp_enabled"], "info reports DHCP before it is enabled")
     for server in site.servers:
         server.enable_example("dhcp")
     first = lease(site, 1, "10.77.0.123")
+    wait_for(lambda: one.ask("info get")["dhcp_enabled"], 10, "info to report DHCP")
     wanted = {"ip": "10.77.0.123", "serverid": vip, "siaddr": "10.77.0.9", "boot_file": "files/boot", "dns": "10.0.0.1 10.0.0.2",
               "rootpath": text, "mtu": "1400", "timezone": str(2**32 - 3600), "opt43": "0102ff", "opt224": "07", "search": "a.test b.test",
               "staticroutes": "10.5.0.0/16 10.77.0.1", "subnet": "255.255.255.0", "lease": "3600", "router": None, "domain": None}
