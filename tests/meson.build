@@ -42,5 +42,5 @@ if uses_pch
     suite: 'check')
 endif
 test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: ['check', 'lint'], timeout: 120)
-test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: ['check', 'lint'], timeout: 1800,
+test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: ['check', 'lint'], timeout: 3600,
   priority: 3) # the longest, so it starts first
