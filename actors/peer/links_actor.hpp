@@ -41,6 +41,7 @@ struct link_event {
   net::dial_trouble trouble = net::dial_trouble::network;
   net::peer_link_ptr link; ///< up
   std::string reason;
+  std::optional<net::hello_verdict> refusal{}; ///< dial_failed
 };
 using link_event_ptr = std::shared_ptr<const link_event>;
 using event_atom = caf::atom_constant<caf::atom("event")>;

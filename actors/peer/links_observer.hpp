@@ -93,6 +93,18 @@ public:
           .reason = message});
   }
 
+  void on_hello_refused(const std::string& peer, net::link_purpose purpose, net::hello_verdict verdict,
+                        const std::string& message) override {
+    tell({.what = link_event::kind::dial_failed,
+          .peer = peer,
+          .purpose = purpose,
+          .dialled = true,
+          .trouble = net::dial_trouble::hello,
+          .link = nullptr,
+          .reason = message,
+          .refusal = verdict});
+  }
+
 private:
   void tell(link_event event) {
     caf::anon_send(owner_, event_atom::value, std::make_shared<const link_event>(std::move(event)));

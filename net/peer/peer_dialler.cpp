@@ -23,6 +23,7 @@ struct attempt_result {
   std::shared_ptr<peer_session> session; ///< when it came up
   dial_trouble trouble = dial_trouble::network;
   std::string message;
+  std::optional<hello_verdict> refusal;
 };
 
 /// Shared by the handle the user owns and the coroutine that dials.
@@ -122,6 +123,7 @@ asio::awaitable<attempt_result> dial_job::attempt() {
   std::erase_if(net->sessions, [&](const auto& weak) { return weak.expired() || weak.lock() == fresh; });
   result.trouble = greeted.trouble;
   result.message = greeted.why;
+  result.refusal = greeted.refusal;
   co_return result;
 }
 
@@ -153,7 +155,10 @@ asio::awaitable<void> dial_job::loop() {
                                                               .with("remote", where.text())
                                                               .with("trouble", to_string(result.trouble))
                                                               .with("reason", result.message));
-      net->observer->on_dial_failed(peer_id, purpose, result.trouble, result.message);
+      if (result.refusal)
+        net->observer->on_hello_refused(peer_id, purpose, *result.refusal, result.message);
+      else
+        net->observer->on_dial_failed(peer_id, purpose, result.trouble, result.message);
     }
     if (over())
       break;

@@ -133,6 +133,11 @@ public:
   /// hint of architecture §3 that the peer's process is gone.
   virtual void on_dial_failed(const std::string& peer_id, link_purpose purpose, dial_trouble trouble,
                               const std::string& message) = 0;
+  /// A dial that failed after both certificates were accepted. By default it counts as any other failed dial.
+  virtual void on_hello_refused(const std::string& peer_id, link_purpose purpose, hello_verdict,
+                                const std::string& message) {
+    on_dial_failed(peer_id, purpose, dial_trouble::hello, message);
+  }
 };
 
 struct peer_stats {

@@ -61,9 +61,9 @@ asio::awaitable<bool> peer_session::handshake(tls_stream::handshake_type role, v
   error_code ec;
   co_await stream_.handshake(role, ec, handshake_turns::lane::members);
   if (ec) {
-    count_rejection(stream_.native_handle(), ec.message());
+    count_rejection(stream_.native_handle(), ec);
     result.trouble = late_ ? dial_trouble::timeout : dial_trouble::tls;
-    result.why = late_ ? "no TLS handshake in time" : explain_handshake(ec.message(), note);
+    result.why = late_ ? "no TLS handshake in time" : explain_handshake(ec, note);
     co_return false;
   }
   auto proven = prove_peer(stream_.native_handle(), remote_.ip, result.why);
@@ -90,7 +90,7 @@ asio::awaitable<bool> peer_session::write_now(std::string bytes) {
 }
 
 /// Reads until one whole frame stands at begin_.
-asio::awaitable<bool> peer_session::read_frame(std::size_t max_body, std::string& why) {
+asio::awaitable<bool> peer_session::read_frame(std::size_t max_body, std::string& why, error_code& ec) {
   for (;;) {
     const auto found = decode_frame({in_.data() + begin_, end_ - begin_}, max_body);
     if (found.status == frame_status::whole)
@@ -99,7 +99,6 @@ asio::awaitable<bool> peer_session::read_frame(std::size_t max_body, std::string
       why = "the peer did not send a valid hello";
       co_return false;
     }
-    error_code ec;
     const auto n = co_await stream_.read_some(asio::buffer(in_.data() + end_, in_.size() - end_), ec);
     end_ += n;
     if (ec) {
@@ -137,13 +136,14 @@ asio::awaitable<peer_session::outcome> peer_session::greet(std::string peer, lin
   std::string out;
   append_frame(out, frame_hello, 0, encode(net_->own_hello(purpose, peer_id_)));
   const bool said = co_await write_now(std::move(out));
-  const bool heard = co_await read_frame(max_hello_bytes, result.why);
+  error_code ec;
+  const bool heard = co_await read_frame(max_hello_bytes, result.why, ec);
   if (!said || !heard) {
     // In TLS 1.3 the listener's verdict on our certificate arrives here, as an alert.
-    const bool alert = result.why.find("alert") != std::string::npos;
+    const bool alert = !late_ && is_tls_alert(ec);
     result.trouble = late_ ? dial_trouble::timeout : alert ? dial_trouble::tls : dial_trouble::hello;
     if (alert)
-      result.why = explain_handshake(result.why, note);
+      result.why = explain_handshake(ec, note);
     cut();
     co_return result;
   }
@@ -152,6 +152,8 @@ asio::awaitable<peer_session::outcome> peer_session::greet(std::string peer, lin
   const auto answer =
       found.frame.type == frame_hello_answer ? decode_hello_answer(found.frame.body) : std::nullopt;
   begin_ += found.consumed;
+  if (answer && answer->verdict != hello_verdict::welcome)
+    result.refusal = answer->verdict;
   if (!answer)
     result.why = "the peer's response to our hello is malformed";
   else if (answer->verdict != hello_verdict::welcome)
@@ -185,7 +187,8 @@ asio::awaitable<peer_session::outcome> peer_session::welcome() {
     co_return result;
   }
   result.trouble = dial_trouble::hello;
-  const bool heard = co_await read_frame(max_hello_bytes, result.why);
+  error_code ec;
+  const bool heard = co_await read_frame(max_hello_bytes, result.why, ec);
   if (!heard) {
     cut();
     co_return result;

@@ -26,6 +26,7 @@ public:
     bool up = false;
     dial_trouble trouble = dial_trouble::tls; ///< when not up: tls, timeout or hello
     std::string why;
+    std::optional<hello_verdict> refusal; ///< the peer's, of this node's hello
   };
   /// TLS and hello as the side that called. `peer`: node id of the member that is meant.
   asio::awaitable<outcome> greet(std::string peer, link_purpose purpose);
@@ -54,7 +55,7 @@ public:
 
 private:
   asio::awaitable<bool> handshake(tls_stream::handshake_type role, verify_note& note, outcome& result);
-  asio::awaitable<bool> read_frame(std::size_t max_body, std::string& why);
+  asio::awaitable<bool> read_frame(std::size_t max_body, std::string& why, error_code& ec);
   asio::awaitable<bool> write_now(std::string bytes);
   asio::awaitable<void> linger();
   asio::awaitable<void> read_loop();

@@ -4,8 +4,10 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/error.hpp>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
@@ -70,8 +72,13 @@ int date_error(X509_STORE_CTX* store) {
   return X509_V_OK;
 }
 
-/// OpenSSL's word for an alert of the other side.
-constexpr auto unknown_ca = "alert unknown ca";
+/// OpenSSL's SSL_R_ code, or 0 for an error from elsewhere.
+int tls_reason(const boost::system::error_code& error) {
+  const auto code = static_cast<unsigned long>(error.value());
+  const bool from_tls =
+      error.category() == boost::asio::error::get_ssl_category() && ERR_GET_LIB(code) == ERR_LIB_SSL;
+  return from_tls ? ERR_GET_REASON(code) : 0;
+}
 
 /// What a context knows besides its roots.
 struct context_trust {
@@ -229,32 +236,38 @@ std::optional<proven_peer> prove_peer(SSL* ssl, const std::string& remote_ip, st
   return peer;
 }
 
-void count_rejection(const SSL* ssl, std::string_view error_text) {
+bool is_tls_alert(const boost::system::error_code& error) {
+  const int alert = tls_reason(error) - SSL_AD_REASON_OFFSET;
+  return alert >= 0 && alert <= UINT8_MAX;
+}
+
+void count_rejection(const SSL* ssl, const boost::system::error_code& error) {
   const auto* trust = trust_of(ssl);
-  if (trust != nullptr && trust->refusals && error_text.find(unknown_ca) != std::string_view::npos)
+  if (trust != nullptr && trust->refusals && tls_reason(error) == SSL_R_TLSV1_ALERT_UNKNOWN_CA)
     trust->refusals->count(refusal::own_unknown);
 }
 
-std::string explain_handshake(const std::string& error_text, const verify_note& note) {
+std::string explain_handshake(const boost::system::error_code& error, const verify_note& note) {
   if (!note.why.empty())
     return note.why;
   struct translation {
-    const char* sign;
+    int reason;
     const char* meaning;
   };
   static constexpr std::array<translation, 6> known{{
-      {unknown_ca, "the peer does not trust the root that signed this node's certificate"},
-      {"alert certificate expired", "the peer considers this node's certificate expired: check both clocks"},
-      {"alert bad certificate",
+      {SSL_R_TLSV1_ALERT_UNKNOWN_CA, "the peer does not trust the root that signed this node's certificate"},
+      {SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED,
+       "the peer considers this node's certificate expired: check both clocks"},
+      {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE,
        "the peer refused this node's certificate (not yet valid there? check both clocks)"},
-      {"alert certificate required", "the peer asked for a certificate and got none"},
-      {"peer did not return a certificate", "the peer presented no certificate"},
-      {"unsupported protocol", "the peer does not speak TLS 1.3"},
+      {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, "the peer asked for a certificate and got none"},
+      {SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE, "the peer presented no certificate"},
+      {SSL_R_UNSUPPORTED_PROTOCOL, "the peer does not speak TLS 1.3"},
   }};
-  for (const auto& [sign, meaning] : known)
-    if (error_text.find(sign) != std::string::npos)
-      return std::string(meaning) + " (" + error_text + ")";
-  return "TLS handshake failed: " + error_text;
+  for (const auto& [reason, meaning] : known)
+    if (tls_reason(error) == reason)
+      return std::string(meaning) + " (" + error.message() + ")";
+  return "TLS handshake failed: " + error.message();
 }
 
 } // namespace holdfast::net

@@ -4,6 +4,8 @@
 #include "crypto/identity.hpp"
 #include "net/peer/peer_link.hpp"
 
+#include <boost/system/error_code.hpp>
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,8 +50,10 @@ struct proven_peer {
 
 /// An error of the handshake or of the first read after it, as one sentence. `note` wins when it holds
 /// something; an alert from the other side is translated (it judged our certificate).
-[[nodiscard]] std::string explain_handshake(const std::string& error_text, const verify_note& note);
+[[nodiscard]] std::string explain_handshake(const boost::system::error_code& error, const verify_note& note);
 /// Counts a handshake that failed because the other side does not know the root behind this node's certificate.
-void count_rejection(const SSL* ssl, std::string_view error_text);
+void count_rejection(const SSL* ssl, const boost::system::error_code& error);
+/// Whether the other side ended the connection with a TLS alert.
+[[nodiscard]] bool is_tls_alert(const boost::system::error_code& error);
 
 } // namespace holdfast::net

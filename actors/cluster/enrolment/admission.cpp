@@ -86,11 +86,10 @@ awaitable<std::string> admission::reach(std::string candidate_id, std::string ad
   settings.node_id = known_.own_raft_id();
   settings.own = *own;
   const auto shown = *known_.credentials; // they may be renewed meanwhile
-  const auto error = co_await try_reach(config_.executor, settings, shown, candidate_id, *where);
   // A member refuses the trial's cluster id, but only after both certificates were accepted.
   const bool member = known_.records().by_raft_id(candidate_id) != nullptr;
-  co_return member&& error.starts_with(net::to_string(net::hello_verdict::wrong_cluster)) ? std::string()
-                                                                                          : error;
+  const auto expected = member ? net::hello_verdict::wrong_cluster : net::hello_verdict::welcome;
+  co_return co_await try_reach(config_.executor, settings, shown, candidate_id, *where, expected);
 }
 
 /// Open to everybody: it says nothing but that this node holds the cluster's root key.

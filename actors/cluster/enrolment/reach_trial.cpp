@@ -19,17 +19,20 @@ constexpr auto reach_limit = 3s;
 /// Ends the wait at the first outcome of a dial.
 class trial final : public net::peer_observer {
 public:
-  explicit trial(const boost::asio::any_io_executor& executor) : done(executor) {}
+  trial(const boost::asio::any_io_executor& executor, net::hello_verdict expected)
+      : done(executor), expected_(expected) {}
 
   void on_link_up(const net::peer_link_ptr&) override { settle({}); }
   void on_frame(net::peer_link&, const net::peer_frame&) override {}
   void on_link_down(net::peer_link&, std::string_view) override {}
-  void on_dial_failed(const std::string&, net::link_purpose, net::dial_trouble trouble,
+  void on_dial_failed(const std::string&, net::link_purpose, net::dial_trouble,
                       const std::string& message) override {
+    settle(message);
+  }
+  void on_hello_refused(const std::string&, net::link_purpose, net::hello_verdict verdict,
+                        const std::string& message) override {
     // It judged this node's hello, so both handshakes are through; who is a member is not asked here.
-    const bool judged = trouble == net::dial_trouble::hello &&
-                        message.starts_with(net::to_string(net::hello_verdict::not_admitted));
-    settle(judged ? std::string() : message);
+    settle(verdict == net::hello_verdict::not_admitted || verdict == expected_ ? std::string() : message);
   }
 
   runtime::timer done;
@@ -41,6 +44,8 @@ private:
       outcome = std::move(what);
     done.cancel();
   }
+
+  net::hello_verdict expected_;
 };
 
 } // namespace
@@ -66,8 +71,9 @@ reach_door::~reach_door() = default;
 boost::asio::awaitable<std::string> try_reach(boost::asio::any_io_executor executor,
                                               const net::peer_settings& settings,
                                               const net::peer_credentials& credentials,
-                                              const std::string& peer, const net::net_address& where) {
-  trial watch(executor);
+                                              const std::string& peer, const net::net_address& where,
+                                              net::hello_verdict expected) {
+  trial watch(executor, expected);
   watch.done.expires_after(reach_limit);
   net::peer_network network(executor, settings, credentials, watch);
   const auto dialler = network.dial(peer, where, net::link_purpose::watch);

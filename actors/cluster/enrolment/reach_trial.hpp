@@ -36,11 +36,12 @@ private:
 };
 
 /// Calls node `peer` at `where` from settings.own. Empty when both sides believed each other, also when the
-/// other then said that it does not take this node as a member (yet); else why not, for people. The arguments
-/// must outlive the wait.
+/// other then said that it does not take this node as a member (yet), or gave the `expected` verdict; else
+/// why not, for people. The arguments must outlive the wait.
 [[nodiscard]] boost::asio::awaitable<std::string>
 try_reach(boost::asio::any_io_executor executor, const net::peer_settings& settings,
-          const net::peer_credentials& credentials, const std::string& peer, const net::net_address& where);
+          const net::peer_credentials& credentials, const std::string& peer, const net::net_address& where,
+          net::hello_verdict expected = net::hello_verdict::welcome);
 
 /// Why no API responds at `api_url`, with the remedy; empty if one does. Sends no credentials.
 [[nodiscard]] boost::asio::awaitable<std::string> try_api(boost::asio::any_io_executor executor,

@@ -18,6 +18,7 @@ struct failed_dial {
   link_purpose purpose;
   dial_trouble trouble;
   std::string message;
+  std::optional<hello_verdict> refusal{};
 };
 
 /// Writes down what it hears.
@@ -42,6 +43,11 @@ struct recorder final : peer_observer {
   void on_dial_failed(const std::string&, link_purpose purpose, dial_trouble trouble,
                       const std::string& message) override {
     failed.push_back({purpose, trouble, message});
+  }
+  void on_hello_refused(const std::string& peer, link_purpose purpose, hello_verdict verdict,
+                        const std::string& message) override {
+    peer_observer::on_hello_refused(peer, purpose, verdict, message);
+    failed.back().refusal = verdict;
   }
 };
 

@@ -149,6 +149,7 @@ TEST_CASE("a hello that does not fit is refused by name and counted, before any 
   const auto cluster =
       refused_with(credentials_of("b", "127.0.0.3"), "b", "127.0.0.3", "other", "a", 1, &stats);
   CHECK(cluster.trouble == dial_trouble::hello);
+  CHECK((cluster.refusal == hello_verdict::wrong_cluster));
   CHECK(has(cluster.message, "wrong cluster: this node belongs to cluster c1, not to other"));
   CHECK(stats.hellos_refused >= 1);
   CHECK(stats.handshakes_refused == 0);
