@@ -121,6 +121,7 @@ struct actor_row {
   std::string last_error;
   std::vector<std::string> watches;    ///< actors of other members that it watches, as ACTOR@MEMBER
   std::vector<std::string> watched_by; ///< actors of other members that watch it, likewise
+  bool killed = false;                 ///< `last_error` is a kill, not a failure of its own
 };
 
 } // namespace holdfast::msg

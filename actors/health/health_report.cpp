@@ -307,7 +307,7 @@ msg::member_health health_report(const health_inputs& from) {
   out.links = links_report(from);
   for (const auto& row : from.actors) {
     if (row.state != "running" || row.restarts > 0)
-      out.actors.push_back({row.name, row.state, row.restarts, row.last_error});
+      out.actors.push_back({row.name, row.state, row.restarts, row.last_error, row.killed});
   }
   for (const auto& error : from.errors)
     out.errors.push_back({error.event, error.reason, error.advice});

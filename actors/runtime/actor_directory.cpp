@@ -64,13 +64,13 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
   ++lives_.born;
 }
 
-void actor_card::died(std::string_view reason) {
+void actor_card::died(std::string_view reason, bool killed) {
   this_thread_actors.leave(this);
   mailbox_.store(0, std::memory_order_relaxed);
   if (state() != life_state::failed && state() != life_state::away)
     set_state(life_state::stopped);
   if (!reason.empty())
-    set_last_error(reason);
+    set_last_error(reason, killed);
   const std::lock_guard lock(error_mutex_);
   ++lives_.ended;
   lives_.last_end = reason;
@@ -131,9 +131,10 @@ void actor_card::handled(std::uint64_t busy_ns) {
   mailbox_.fetch_sub(1, std::memory_order_relaxed);
 }
 
-void actor_card::set_last_error(std::string_view text) {
+void actor_card::set_last_error(std::string_view text, bool killed) {
   const std::lock_guard lock(error_mutex_);
   last_error_ = text;
+  killed_ = killed;
 }
 
 msg::actor_row actor_card::row() const {
@@ -155,6 +156,7 @@ msg::actor_row actor_card::row() const {
   row.started_ms = started_ms_.load(std::memory_order_relaxed);
   const std::lock_guard lock(error_mutex_);
   row.last_error = last_error_;
+  row.killed = killed_;
   row.watches = watches_;
   row.watched_by = watched_by_;
   return row;

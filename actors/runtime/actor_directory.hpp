@@ -49,7 +49,7 @@ public:
   /// A new life begins: what was queued in the last one is gone.
   void born(std::uint64_t actor_id, std::int64_t wall_ms);
   /// The actor ended. An empty reason is an orderly end.
-  void died(std::string_view reason);
+  void died(std::string_view reason, bool killed = false);
 
   /// A message was put into the mailbox. `message` tells it from others and is never followed.
   void arrived(const void* message = nullptr);
@@ -95,7 +95,7 @@ public:
   [[nodiscard]] bool held() const { return caught_up_ != suspensions_; }
   [[nodiscard]] bool suspended() const { return suspended_.load(std::memory_order_relaxed); }
 
-  void set_last_error(std::string_view text);
+  void set_last_error(std::string_view text, bool killed = false);
   [[nodiscard]] life_count lives() const;
   /// For row(); see msg::actor_row.
   void set_watches(std::vector<std::string> watches, std::vector<std::string> watched_by);
@@ -126,6 +126,7 @@ private:
   std::atomic<std::uint64_t> caught_up_{0};
   mutable std::mutex error_mutex_;
   std::string last_error_; ///< this and what follows are guarded by error_mutex_
+  bool killed_ = false;
   life_count lives_;
   std::vector<std::string> watches_;
   std::vector<std::string> watched_by_;

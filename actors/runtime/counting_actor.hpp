@@ -92,7 +92,8 @@ public:
     if (!std::exchange(abandoned_, true)) {
       abandon();
       over_.store(true, std::memory_order_relaxed);
-      card_->died(text); // before the supervisor hears of it, who may give the card to the next life at once
+      // Before the supervisor hears of it, who may give the card to the next life at once.
+      card_->died(text, reason == caf::exit_reason::kill);
     }
     return Base::cleanup(std::move(reason), unit);
   }

@@ -90,7 +90,7 @@ void vip_impl::on_note(const to_daemon::note& note) {
     }
     break;
   case guard_note::lapsed:
-    if (note.detail != lapsed_in_pause || !config_.guard->just_resumed()) // else it counts as a pause
+    if (!note.in_pause || !config_.guard->just_resumed()) // else it counts as a pause
       ++counts_.lapsed;
     say(warn, "vip_lapsed", vip_change::lost);
     break;

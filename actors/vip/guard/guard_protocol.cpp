@@ -142,6 +142,7 @@ void fields(unpacker& u, to_guard::find_owner& m) {
 }
 void fields(unpacker& u, to_daemon::note& m) {
   u.read(m.what), u.read(m.epoch), u.read(m.detail, longest_text), u.read(m.order);
+  m.in_pause = m.detail == lapsed_in_pause;
 }
 void fields(unpacker& u, to_daemon::probe_result& m) {
   u.read(m.mac, longest_text);

@@ -89,6 +89,7 @@ struct note {
   std::uint64_t epoch = 0;
   std::string detail; ///< for people: errno text, MAC
   std::uint64_t order = 0;
+  bool in_pause = false; ///< set by the decoder: see lapsed_in_pause
 };
 /// Nobody answered: `mac` is empty.
 struct probe_result {

@@ -170,7 +170,7 @@ private:
             "it resumes automatically within a minute; to resume it now: " + control("resume", name));
       // An actor is killed together with others of its group, by a join, or by hand. The one that failed
       // first has another reason.
-      else if (row.restarts > 0 && why.find("kill") == std::string::npos && !name.starts_with("peer:"))
+      else if (row.restarts > 0 && !row.was_killed() && !name.starts_with("peer:"))
         add("actor-restarted", severity::note,
             fmt::format("actor {} was restarted ({} times: {})", name, row.restarts, why),
             "no action needed; report it if it recurs");

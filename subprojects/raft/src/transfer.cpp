@@ -115,6 +115,7 @@ void core::resign_for_disk(const char* reason) {
   if (p && p->match >= commit_)
     send(successor, timeout_now{leading()->handover_epoch, false});
   resign(reason);
+  out_->roles.back().disk_stalled = !disk_full_;
 }
 
 } // namespace holdfast::raft

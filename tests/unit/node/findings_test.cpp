@@ -85,6 +85,16 @@ TEST_CASE("doctor: without a majority nobody can be removed, and what is left ca
   CHECK(severity_of(members, "quorum unknown") == "error");
 }
 
+TEST_CASE("doctor: a restart is reported unless the actor was killed, whatever its error says") {
+  const auto after = [](const std::string& fields) {
+    return examine(
+        cluster("", R"({"Actors":[{"Name":"api","State":"running","Restarts":1,)" + fields + "}]}"), now_s);
+  };
+  CHECK(after(R"("LastError":"cannot read skills.yaml","Killed":false)").size() == 1);
+  CHECK(after(R"("LastError":"cannot read skills.yaml")").size() == 1);
+  CHECK(after(R"("LastError":"stopped","Killed":true)").empty());
+}
+
 TEST_CASE("doctor: one dead member is one finding") {
   const std::string seen_by_the_others =
       R"json({"Links":[{"ConsensusID":"c","Up":false,"Trouble":"refused"}],"Actors":[

@@ -48,6 +48,7 @@ struct role_change {
   term_t term;
   node_id leader; ///< nil: none known
   const char* reason = "";
+  bool disk_stalled = false; ///< the leader resigned because its disk stalled
 };
 
 /// The quorum lease as it stands: valid while now < until. No value of `until`: no lease.

@@ -249,8 +249,13 @@ struct troubled_actor {
   std::string state{};
   std::uint64_t restarts = 0;
   std::string last_error{};
+  std::optional<bool> killed{}; ///< releases up to 0.4.0 send only the text
+  [[nodiscard]] bool was_killed() const {
+    return killed.value_or(last_error.starts_with("exit_reason(kill"));
+  }
   static void fields(auto& self, auto&& map) {
     map("Name", self.name, "State", self.state, "Restarts", self.restarts, "LastError", self.last_error);
+    map("Killed", self.killed);
   }
 };
 
