@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/trust_watch.hpp"
 
+#include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "actors/runtime/clock.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -52,6 +53,7 @@ std::string cause_of_refusal(const known_facts& known, const std::string& member
 void trust_watch::look() {
   const auto now = runtime::clock::now();
   look_at_refusals(now);
+  forget_rejoined();
   look_at_certificate(now);
 }
 
@@ -87,11 +89,32 @@ void trust_watch::look_at_refusals(std::chrono::steady_clock::time_point now) {
     if (const auto found = keys_.find(member); found != keys_.end() && now < found->second.new_until)
       settled.insert(member);
     // What was noted since the last look may be from before it was settled.
-    if (!settled.contains(member) && (refused_.contains(cause) || refused_.size() < most_refused))
-      refused_[cause] = {member, why, now};
+    if (!settled.contains(member) && (refused_.contains(cause) || refused_.size() < most_refused)) {
+      auto ids = std::move(refused_[cause].raft_ids);
+      ids.insert(ids.size() < most_refused ? seen.node_id : std::string());
+      refused_[cause] = {member, why, now, std::move(ids)};
+    }
     if (told_.allow("refused " + key, now))
       tell({"refused", key, why});
   }
+}
+
+/// A removed node dials under its former raft id until it joins again. Any later use of that id is reported again.
+void trust_watch::forget_rejoined() {
+  const auto before = std::exchange(member_ids_, {});
+  for (const auto& [member, record] : known_.records().members) {
+    member_ids_.insert(record.raft_id);
+    if (before.contains(record.raft_id))
+      continue;
+    const auto is_former_id = [&consensus_id = member](const std::string& id) {
+      return id ==
+             raft_id_of(consensus_id, raft::id_number(raft::parse_node_id(id).value_or(raft::node_id{})));
+    };
+    for (auto& [cause, one] : refused_)
+      std::erase_if(one.raft_ids, is_former_id);
+  }
+  std::erase_if(refused_,
+                [](const auto& row) { return row.second.member.empty() && row.second.raft_ids.empty(); });
 }
 
 /// It is renewed at half of its life; what fails is tried again at each look.

@@ -10,6 +10,7 @@
 #include "util/json_text.hpp"
 
 #include <deque>
+#include <set>
 
 namespace holdfast::cluster {
 
@@ -38,6 +39,8 @@ private:
     std::string member; ///< ConsensusID whose name was used; empty: one that is not known here
     std::string why;
     std::chrono::steady_clock::time_point last;
+    std::set<std::string>
+        raft_ids; ///< that the certificates named; an empty one stands for those beyond the limit
   };
   struct member_key {
     std::string public_key;
@@ -45,6 +48,7 @@ private:
   };
   void note_new_keys(std::chrono::steady_clock::time_point now);
   void look_at_refusals(std::chrono::steady_clock::time_point now);
+  void forget_rejoined();
   void look_at_certificate(std::chrono::steady_clock::time_point now);
   void tell(event what);
   void tell_watchers(const event& what, const std::string& member) const;
@@ -55,6 +59,7 @@ private:
   net::log_limiter told_{std::chrono::minutes(10)};
   std::map<std::string, refused_one> refused_; ///< by its cause
   std::map<std::string, member_key> keys_;     ///< by ConsensusID
+  std::set<std::string> member_ids_;           ///< raft ids, at the last look
   std::uint64_t renewed_ = 0;
 };
 
