@@ -32,12 +32,16 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
     co_return refused(outcome::malformed, "The request cannot be read");
   const bool needs_active = !is_one_of<msg::get_membership, msg::get_state_digest, msg::get_copy_state,
                                        msg::check_reach, msg::check_address>(*call.request);
+  const auto* question = std::get_if<msg::get_membership>(&*call.request);
+  const bool was_adding = question != nullptr && admission_.is_adding(question->raft_id);
   auto status = needs_active ? node_.status_for_command() : node_.status();
   const auto raw = co_await std::move(status);
   const bool active = !raw.active_id.empty() && raw.active_id == raw.node_id;
   const auto is_member = [&raw](const std::string& id) { return std::ranges::count(raw.members, id) > 0; };
-  if (const auto* question = std::get_if<msg::get_membership>(&*call.request)) {
+  if (question != nullptr) {
     const auto& id = question->raft_id;
+    if (!is_member(id) && (was_adding || admission_.is_adding(id))) // a denial would make it undo its join
+      co_return refused(outcome::unavailable, "That node is being added: try again in a moment");
     const auto row = std::ranges::find(raw.progress, id, &msg::member_progress::id);
     co_return msg::cluster_answer::of(msg::membership_reply{active, is_member(id), known_.starts_of(id),
                                                             row != raw.progress.end() ? row->match : 0});

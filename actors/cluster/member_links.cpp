@@ -99,12 +99,16 @@ awaitable<std::string> member_links::set_up() {
   config_.cluster_tls->set(net::make_peer_context(of_api));
   stale_ = false;
   const msg::links_setup_ptr sent = setup;
+  may_listen_ = true;
+  const auto request = last_set_up_ = ++requests_;
   const auto answer = co_await config_.ask->ask(config_.links, 2s, msg::setup_atom::value, sent);
   if (!answer || !answer.value->empty()) {
     setup_.reset();
     stale_ = true;
     co_return answer ? *answer.value : answer.error;
   }
+  if (last_drop_ > request)
+    co_return std::string{};
   setup_ = sent;
   note_rank();
   tell_members();
@@ -118,14 +122,19 @@ void member_links::note_rank() {
     known_.trust_rank = to_string(net::rank_of(net::to_certificates(known_.state->roots)));
 }
 
-awaitable<void> member_links::drop() {
-  if (!setup_)
-    co_return;
-  setup_.reset();
+awaitable<bool> member_links::drop() {
+  if (!setup_ && !may_listen_)
+    co_return true;
+  const auto request = last_drop_ = ++requests_;
+  const bool was_set_up = std::exchange(setup_, nullptr) != nullptr;
+  if (known_.credentials || was_set_up) // otherwise the context may be that of a pair
+    config_.cluster_tls->set(nullptr);
   known_.credentials.reset();
-  config_.cluster_tls->set(nullptr);
   const auto none = msg::links_setup_ptr{};
-  co_await config_.ask->ask(config_.links, links_limit, msg::setup_atom::value, none);
+  const auto answer = co_await config_.ask->ask(config_.links, links_limit, msg::setup_atom::value, none);
+  if (answer && last_set_up_ < request)
+    may_listen_ = false;
+  co_return !may_listen_;
 }
 
 std::shared_ptr<const net::peer_credentials> member_links::shown() const {

@@ -16,13 +16,15 @@ namespace holdfast::cluster {
 
 class member_links : cluster_part {
 public:
-  explicit member_links(const cluster_tools& with) : cluster_part(with), setup_(with.config.loaded->links) {}
+  explicit member_links(const cluster_tools& with)
+      : cluster_part(with), setup_(with.config.loaded->links), may_listen_(with.config.loaded->restarted) {}
 
   [[nodiscard]] const msg::links_setup_ptr& setup() const { return setup_; }
 
   /// Brings the links in step with the state this node runs with. Empty, or what failed.
   boost::asio::awaitable<std::string> set_up();
-  boost::asio::awaitable<void> drop();
+  /// False if the actor `links` has not confirmed it, and so may still hold the consensus address.
+  boost::asio::awaitable<bool> drop();
   /// The actor `links` has begun a new life and knows nothing.
   void mark_stale() { stale_ = true; }
   [[nodiscard]] bool are_up() const { return setup_ != nullptr; }
@@ -37,6 +39,11 @@ private:
   void take_rows(const std::vector<msg::link_row>& rows);
 
   msg::links_setup_ptr setup_;
+  /// A request that timed out is still handled later, so only a confirmed drop clears this.
+  bool may_listen_;
+  std::uint64_t requests_ = 0; ///< numbers the set-ups and drops
+  std::uint64_t last_drop_ = 0;
+  std::uint64_t last_set_up_ = 0;
   bool stale_ = true;
   bool meets_standbys_ = false; ///< whom the API's context believes at any address
 };

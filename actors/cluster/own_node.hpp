@@ -34,6 +34,8 @@ public:
   boost::asio::awaitable<msg::admin_result> change_members_surely(raft::membership_change change);
   /// Ends the consensus group and waits until its next life has spoken. Empty, or what failed.
   boost::asio::awaitable<std::string> begin_life(group_plan plan);
+  /// A restart that begin_life() asked for is still to come, even if that call has timed out.
+  [[nodiscard]] bool is_restarting() const { return restarts_ > 0 && !known_.has_members(); }
   /// Counts the applied writes and membership changes.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 

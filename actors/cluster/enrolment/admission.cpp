@@ -49,6 +49,19 @@ std::optional<raft::node_id> stale_learner(const msg::members_info& members,
   return std::nullopt;
 }
 
+/// Without the learner that an undone join of this candidate has left behind. add() removes it.
+msg::members_info without_abandoned(msg::members_info members, const msg::member_record& newcomer,
+                                    const known_facts& known) {
+  std::erase_if(members.members, [&](const msg::member_info& member) {
+    const auto id = to_string(member.id);
+    const auto* record = known.records().by_raft_id(id);
+    return !member.votes && !known.is_linked(id) &&
+           net::same_address(member.address, newcomer.consensus_addr) &&
+           (record == nullptr || record->consensus_id == newcomer.consensus_id);
+  });
+  return members;
+}
+
 /// The member a change wants is there already.
 bool has_learner_or_voter(const msg::members_info& members, const raft::membership_change& wanted) {
   return std::ranges::any_of(members.members, [&](const msg::member_info& member) {
@@ -176,7 +189,8 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
     co_return refused(outcome::unavailable, "The cluster cannot be read now: try again in a moment");
   if (now.members.members.empty() || now.members.joint)
     co_return refused(outcome::conflict, "The membership is changing right now: try again in a moment");
-  auto cluster = members_only(now.records, now.members);
+  const auto members = without_abandoned(now.members, who.record, known_);
+  auto cluster = members_only(now.records, members);
   cluster.members.erase(who.replaces);
   const auto reasons =
       refuse_candidate(who, cluster, record_of(*known_.state, known_, config_), config_.limits.max_members,
@@ -195,7 +209,6 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
   if (!api_error.empty())
     co_return refused(outcome::invalid, api_error);
   std::vector<join_member> list;
-  const auto& members = now.members;
   for (const auto& member : members.members) {
     const auto id = to_string(member.id);
     if (known_.to_consensus_id(id) == who.replaces)
@@ -216,7 +229,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
                                               ": allow traffic in both directions, then repeat the command");
   }
   const bool keeps_log = co_await has_beginning(who.log);
-  const auto incarnation = next_incarnation(members);
+  const auto incarnation = next_incarnation(now.members);
   own.raft_id = raft_id_of(who.record.consensus_id, incarnation);
   co_return msg::cluster_answer::of(
       msg::admission_offer{to_string(members.cluster), own.raft_id, incarnation, keeps_log, list});
@@ -234,6 +247,8 @@ awaitable<bool> admission::has_beginning(log_end theirs) {
 /// it.
 awaitable<msg::cluster_answer> admission::add(const candidate& who, const reservation& own) {
   assert(known_.commands.runs(command_kind::admission));
+  adding_ = own.raft_id;
+  const std::shared_ptr<void> done(nullptr, [this](void*) { adding_.reset(); });
   if (who.record.format < known_.records().format()) // another leader finished an upgrade since its check
     co_return refused(outcome::conflict, "The cluster moved to a newer format meanwhile: start again");
   // The previous candidate may be getting its vote, and consensus takes one change at a time.

@@ -28,6 +28,8 @@ public:
   boost::asio::awaitable<std::string> reach(std::string candidate_id, std::string address);
   /// Takes the turn from a candidate that has not returned: after a minute, or after 5 s if a removal waits.
   void expire();
+  /// Whether that node is being added, so that it is too early to say that it is not a member.
+  [[nodiscard]] bool is_adding(const std::string& raft_id) const { return adding_ == raft_id; }
 
 private:
   /// A candidate keeps its turn between its two calls.
@@ -45,6 +47,7 @@ private:
   command_runner& runner_;
   entitlement_check& entitlement_;
   member_records& records_;
+  std::optional<std::string> adding_;   ///< a raft id
   std::optional<reservation> reserved_; ///< a running call owns its reservation instead
 };
 

@@ -157,15 +157,17 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
   if (!turn)
     co_return refused(outcome::conflict, known_.commands.describe_busy("This node"));
   auto out = co_await enrol_in_turn(std::move(call), "Force true");
+  const auto undone = joins_.undone();
   turn.reset(); // the saved intent keeps other enrolments out from here on
   if (out.status != outcome::pending)
     co_return out;
   const std::function<bool()> settled = [this] { return !known_.is_enrolling(); };
   co_await wait_until(settled, vote_limit);
-  if (!known_.join && !known_.state->consensus_enabled)
+  if (joins_.undone() != undone) // the settings do not show it, because a removed node keeps its former ones
     co_return refused(outcome::unavailable,
-                      "The cluster did not admit this node, which is standalone again with its old "
-                      "data: check the cluster, then repeat the command");
+                      std::string("The cluster did not admit this node, which is ") +
+                          (known_.state->consensus_enabled ? "a removed member" : "standalone") +
+                          " again with its old data: check the cluster, then repeat the command");
   out = finished(*known_.state, ticket);
   out.status = known_.join ? outcome::pending : outcome::done;
   co_return out;
@@ -195,6 +197,8 @@ awaitable<msg::cluster_answer> enrolment::enrol_in_turn(msg::enrol_node call, st
     co_return refused(outcome::conflict,
                       "This node is busy with another enrolment: wait for it to finish, then check ha state");
   }
+  if (node_.is_restarting()) // a new restart plan would replace the one that restores the old data
+    co_return refused(outcome::unavailable, "This node is still reopening its log: try again in a moment");
   const std::shared_ptr<void> restore_links(nullptr, [this](void*) { known_.links_off = false; });
   co_return co_await enrol_anew(std::move(call), std::move(force_option));
 }
@@ -231,10 +235,14 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call, std::
   if (member && !here.removed && repeats_enrolment(posted, here.current, false))
     co_return word == membership::member ? finished(*known_.state, ticket) : unconfirmed(*known_.state);
   const bool joins = posted.consensus_enabled;
-  if (joins && here.removed) { // the address is to answer for the node that asks to come back
-    known_.links_off = true;
-    co_await links_.drop();
-  }
+  // The address is to answer for the node that asks to come back, and an undone join may still hold it.
+  known_.links_off = joins && here.removed;
+  bool released = true;
+  if (known_.links_off || !known_.state->consensus_enabled)
+    released = co_await links_.drop();
+  if (!released)
+    co_return refused(outcome::unavailable,
+                      "This node's links actor does not respond: try again in a moment");
   here.script_defect = co_await script_defect(posted.virt_interface_script);
   const auto problem = try_listen(config_.executor, posted.local_addr());
   const auto reasons = joins ? refuse_join(posted, here) : refuse_bootstrap(posted, here);

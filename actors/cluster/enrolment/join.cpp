@@ -280,6 +280,8 @@ awaitable<std::string> join::go_back(join_intent intent) {
   plan.move = msg::data_move::undo_join;
   plan.intent = intent;
   known_.join.reset();
+  known_.incarnation = std::max<std::uint64_t>(1, raft::id_number(plan.self));
+  ++undone_;
   backups_.look_again();
   known_.told_out = false;
   if (const auto error = co_await files_.keep_state(intent.before); !error.empty())
@@ -342,9 +344,8 @@ awaitable<bool> join::finish() {
   co_return true;
 }
 
-/// After a crash: the active says whether it took this node in (ENR-11).
-awaitable<void> join::resume() {
-  const auto intent = *known_.join;
+/// Whether the active member says that it has not added this node. False without a response.
+awaitable<bool> join::is_denied(const join_intent& intent) {
   for (const auto& member : intent.members) {
     msg::member_record who;
     who.raft_id = member.raft_id;
@@ -352,12 +353,27 @@ awaitable<void> join::resume() {
     const msg::member_request request = msg::get_membership{intent.raft_id};
     const auto answer = co_await others_.ask(who, request, 5s);
     const auto* reply = answer.get<msg::membership_reply>();
-    if (!reply || !reply->active)
-      continue;
-    if (!reply->member && known_.join.has_value() && seems_out())
-      co_await undo(intent);
-    co_return;
+    if (reply && reply->active)
+      co_return !reply->member;
   }
+  co_return false;
+}
+
+/// After a crash or a timeout: the active says whether it took this node in (ENR-11).
+awaitable<void> join::resume() {
+  auto intent = *known_.join;
+  bool denied = co_await is_denied(intent);
+  if (!denied)
+    co_return;
+  // The request to add this node may still be on its way. It fails after a cancellation, which makes the second
+  // response final.
+  net::http_client client(config_.executor, {});
+  const auto unproven = co_await prove(client, intent);
+  if (unproven.empty())
+    co_await tell_active(client, intent, msg::admission_phase::cancel);
+  denied = co_await is_denied(intent);
+  if (denied && known_.join.has_value() && seems_out())
+    co_await undo(intent);
 }
 
 /// Its old data are in the backup and come back, while no enrolment begins.

@@ -24,6 +24,8 @@ public:
   answer_t renew(msg::ha_state posted);
   /// Completes a join that is under way, or takes it back. True: look at everything again at once.
   boost::asio::awaitable<bool> settle(const msg::consensus_status& status);
+  /// Counts the joins that were undone.
+  [[nodiscard]] std::uint64_t undone() const { return undone_; }
 
 private:
   boost::asio::awaitable<std::string> prove(net::http_client& client, join_intent& intent);
@@ -36,6 +38,7 @@ private:
   boost::asio::awaitable<std::string> enter(join_intent intent);
   boost::asio::awaitable<std::string> go_back(join_intent intent);
   boost::asio::awaitable<bool> finish();
+  boost::asio::awaitable<bool> is_denied(const join_intent& intent);
   boost::asio::awaitable<void> resume();
   boost::asio::awaitable<void> undo(join_intent intent);
   [[nodiscard]] msg::ha_state joined_state(const msg::ha_state& posted) const;
@@ -46,6 +49,7 @@ private:
   state_repair& repair_;
   backup_care& backups_;
   std::optional<std::string> replaces_; ///< of the current attempt
+  std::uint64_t undone_ = 0;
   static inline const msg::token_join without_token{};
 };
 
