@@ -298,3 +298,13 @@ TEST_CASE("every prefix of the contract has its generic verbs in the completion 
     CHECK(got.out.find(std::string{"'holdfast "} + prefix + " list'") != std::string::npos);
   }
 }
+
+TEST_CASE("the cause of an error comes from its header, and from its text only without one") {
+  using holdfast::cli::cause_of;
+  using holdfast::cli::error_cause;
+  const std::string older = R"({"Messages":["confirm with holdfast ha join --yes"]})";
+  CHECK(cause_of({422, {{"x-holdfast-cause", "unconfirmed"}}, "reworded"}) == error_cause::unconfirmed);
+  CHECK(cause_of({422, {{"x-holdfast-cause", "future"}}, older}) == error_cause::other);
+  CHECK(cause_of({422, {}, older}) == error_cause::unconfirmed);
+  CHECK(cause_of({404, {}, older}) == error_cause::other);
+}

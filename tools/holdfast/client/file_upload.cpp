@@ -40,8 +40,7 @@ struct no_file_root : failure {
 };
 
 [[noreturn]] void throw_refusal(const reply& answer) {
-  if (http_status::is_server_error(answer.status) &&
-      error_text(answer).find("cannot use its file root") != std::string::npos)
+  if (cause_of(answer) == error_cause::file_root)
     throw no_file_root{error_text(answer)};
   if (answer.status == http_status::insufficient_storage)
     throw no_room{error_text(answer)};

@@ -82,6 +82,8 @@ public:
   [[nodiscard]] bool password_refused() const { return password_refused_; }
   /// The last connection failed because of the server's certificate.
   [[nodiscard]] bool certificate_refused() const { return refused_; }
+  /// SHA-256 of the certificate that the named endpoint presented last.
+  [[nodiscard]] const std::string& endpoint_certificate() const { return home_certificate_; }
   /// From now on nothing is told or asked at the terminal.
   void leave_person_alone() { settings_.person = {}; }
 

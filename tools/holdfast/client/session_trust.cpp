@@ -223,8 +223,7 @@ reply session::reach_logged_in(request& what, const sender& send) {
   constexpr int most_renewals = 8;
   for (int renewals = 0;; ++renewals) {
     reply answer = reach(what, send);
-    if (answer.status != http_status::forbidden || answer.body.find("\"Invalid token: ") == std::string::npos ||
-        renewals == most_renewals || !renew_local_token())
+    if (cause_of(answer) != error_cause::invalid_token || renewals == most_renewals || !renew_local_token())
       return answer;
     for (auto& [name, content] : what.headers) { // the Idempotency-Key stays
       if (name == "Authorization")

@@ -1,6 +1,9 @@
 #include "tools/holdfast/client/transport.hpp"
 
+#include "net/http/http_status.hpp"
 #include "tools/holdfast/input/name_hint.hpp"
+
+#include <array>
 
 namespace holdfast::cli {
 
@@ -35,6 +38,32 @@ std::string error_text(const reply& answer) {
     text += std::string{"\n  "} +
             (message.IsString() ? with_name_hint(model, message.GetString()) : to_compact(message));
   return text;
+}
+
+error_cause cause_of(const reply& answer) {
+  struct spelling {
+    error_cause cause;
+    bool status_fits;
+    std::string_view name; ///< in X-Holdfast-Cause
+    std::string_view text; ///< from servers that do not send the header
+  };
+  const auto status = answer.status;
+  const std::array<spelling, 5> known{{
+      {error_cause::invalid_token, status == http_status::forbidden, "invalid-token", "\"Invalid token"},
+      {error_cause::standby, status == http_status::service_unavailable, "standby", "Not serving here"},
+      {error_cause::file_root, http_status::is_server_error(status), "file-root", "cannot use its file root"},
+      {error_cause::unconfirmed, status == http_status::unprocessable_content, "unconfirmed",
+       "ha join --yes"},
+      {error_cause::stale_etag, status == http_status::precondition_failed, "stale-etag",
+       "not the current ETag"},
+  }};
+  const auto named = answer.header("x-holdfast-cause");
+  for (const auto& one : known) {
+    if (one.status_fits &&
+        (named.empty() ? answer.body.find(one.text) != std::string::npos : named == one.name))
+      return one.cause;
+  }
+  return error_cause::other;
 }
 
 std::string digest_in(const reply& answer) {

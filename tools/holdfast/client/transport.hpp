@@ -51,6 +51,10 @@ struct reply {
 /// The text the existing client prints for an error body (contract §2), or the raw body when it is not one.
 [[nodiscard]] std::string error_text(const reply& answer);
 
+/// What the status of an error response does not distinguish.
+enum class error_cause : std::uint8_t { other, invalid_token, standby, file_root, unconfirmed, stale_etag };
+[[nodiscard]] error_cause cause_of(const reply& answer);
+
 /// The SHA-256 (64 lower-case digits) that a server says a file has. Empty: it says none.
 [[nodiscard]] std::string digest_in(const reply& answer);
 

@@ -1,4 +1,5 @@
 // holdfast kv.
+#include "net/http/http_status.hpp"
 #include "store/key_records.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
@@ -64,16 +65,18 @@ request key_request(const char* method, const key_arguments& given, query parame
 
 /// The server words a failed --if-rev for clients that send an ETag themselves.
 reply call_for_key(context& c, const key_arguments& given, const request& what) {
-  try {
-    return c.server().call(what);
-  } catch (const failure& error) {
-    const std::string_view said = error.what();
-    const auto advice = said.find("that is not the current ETag");
-    if (!given.revision || advice == std::string_view::npos)
-      throw;
-    throw failure{fmt::format("{}the key is not at revision {}. Nothing was changed", said.substr(0, advice),
-                              *given.revision)};
+  reply answer = c.server().call_any(what);
+  if (!http_status::is_error(answer.status))
+    return answer;
+  if (given.revision && cause_of(answer) == error_cause::stale_etag) {
+    auto body = parse_json(answer.body, "the response");
+    const auto advice =
+        fmt::format("If-Match failed: the key is not at revision {}. Nothing was changed", *given.revision);
+    if (auto* messages = json::member(body, "Messages"))
+      messages->SetArray().PushBack(string_value(advice, body.GetAllocator()), body.GetAllocator());
+    answer.body = to_compact(body);
   }
+  throw error_answer(answer);
 }
 
 std::string read_key_value(context& c, const std::string& file) {

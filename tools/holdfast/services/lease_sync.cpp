@@ -71,7 +71,7 @@ lease_sync::lease_sync(service_context& service)
   write_new_file(file_, stored_text_, service.account.uid, 0600);
   thread_ = periodic_thread([this] {
     store_changes();
-    return std::chrono::milliseconds(service_.status.get().error.starts_with(lease_error) ? 1000 : 100);
+    return std::chrono::milliseconds(failed_ ? 1000 : 100);
   });
 }
 
@@ -108,12 +108,15 @@ void lease_sync::store_changes() {
     if (!refusal.empty())
       throw failure{refusal};
     stored_text_ = std::move(content);
-    if (service_.status.get().error.starts_with(lease_error))
+    failed_ = false;
+    if (service_.status.get().error == service_.reported_lease_error)
       service_.report(&msg::service_status::error, "");
     service_.report(&msg::service_status::storage_error, "");
   } catch (const std::exception& error) {
+    failed_ = true;
     service_.report(&msg::service_status::error, std::string(lease_error) + error.what());
-    service_.status.update([](auto& status) { status.storage_error = status.error; });
+    service_.status.update(
+        [this](auto& status) { service_.reported_lease_error = status.storage_error = status.error; });
   }
 }
 

@@ -29,6 +29,7 @@ private:
   std::map<std::uint32_t, std::string> acknowledged_; ///< from the log, and not yet compared with the file
   std::string stored_text_;                           ///< the file, when all of it was last in the cluster
   lease_table stored_;
+  bool failed_ = false; ///< the last attempt to store
   std::jthread thread_;
 };
 

@@ -79,7 +79,7 @@ reply member_client::call_active(const request& what) {
   auto response = session_->call_any(what);
   const auto is_from_standby = [&] {
     return response.status == http_status::service_unavailable &&
-           (what.method == "HEAD" || response.body.find("Not serving here") != std::string::npos);
+           (what.method == "HEAD" || cause_of(response) == error_cause::standby);
   };
   if (!is_from_standby() || what.one_node.value_or(false))
     return response;
@@ -101,8 +101,7 @@ reply member_client::call(const request& what, std::initializer_list<unsigned> e
     if (std::exchange(failed_, true) || std::chrono::steady_clock::now() >= refresh_at_)
       connect();
     response = call_active(what);
-    if (response.status == http_status::forbidden &&
-        response.body.find("Invalid token") != std::string::npos) {
+    if (cause_of(response) == error_cause::invalid_token) {
       check_login_allowed();
       transport_->be_brief(login_limit);
       const bool renewed = session_->log_in_again();

@@ -14,6 +14,8 @@ struct service_context : loaded_service {
   std::string file_root;
   client_options client;
   synchronized_value<msg::service_status> status;
+  /// What lease_sync put into `status` last, so that it withdraws no other error, also in a later run.
+  std::string reported_lease_error{};
 
   /// The only directory of the runner that the program can write.
   [[nodiscard]] std::filesystem::path work_directory() const { return paths.runtime(name) / "work"; }

@@ -12,6 +12,7 @@ export class Refusal extends Error {
   constructor(status, text) {
     super(text);
     this.status = status;
+    this.wrongLogIn = this.notAllowed && text === 'Access Denied'; // Digital Rebar's API has no other code for it
   }
 
   // A change may have been made all the same.

@@ -67,7 +67,7 @@ async function submitLogIn(event) {
     await logIn(user.value, password.value);
     start();
   } catch (failure) {
-    refusal = failure.message === 'Access Denied' ? 'The user or the password is wrong.' : failure.message;
+    refusal = failure.wrongLogIn ? 'The user or the password is wrong.' : failure.message;
     password.select();
   }
   redraw();
