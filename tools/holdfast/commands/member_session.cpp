@@ -168,15 +168,17 @@ std::unique_ptr<session> session_with(context& c, const value& peer, std::chrono
 
 namespace {
 
-/// Empty while no server responds.
-std::string active_member_id(context& c) {
+/// Empty while no server responds; `error` then says why.
+std::string active_member_id(context& c, std::string& error) {
+  error.clear();
   request what;
   what.path = "system/consensus/active";
   what.limit = std::chrono::seconds(1);
   try {
     const auto id = parse_json(c.server().call(std::move(what)).body, "the response");
     return id.IsString() ? id.GetString() : "";
-  } catch (const failure&) {
+  } catch (const failure& lost) {
+    error = lost.what();
     return {};
   }
 }
@@ -192,8 +194,12 @@ document post_role_change(context& c, const std::string& path, const std::string
   // A pair names no successor: nobody holds its virtual IP until a standby is promoted.
   const bool pending = !response.header("x-holdfast-pending").empty() && result.IsString();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  for (bool moved = !pending; !moved; moved = active_member_id(c) == result.GetString()) {
-    if (std::chrono::steady_clock::now() > deadline)
+  std::string error;
+  for (bool moved = !pending; !moved; moved = active_member_id(c, error) == result.GetString()) {
+    const bool late = std::chrono::steady_clock::now() > deadline;
+    if (late && !error.empty())
+      throw failure{"the switchover was accepted, but its result is unknown: " + error};
+    if (late)
       throw failure{"the switchover was accepted, but " + std::string(result.GetString()) +
                     " has not become active: see holdfast status and holdfast journal"};
     c.server().pause(std::chrono::milliseconds(100));
@@ -208,7 +214,7 @@ void change_role(context& c, const std::string& path, const std::string& body) {
 }
 
 void prepare_to_leave(context& c, const value& peer) {
-  if (active_member_id(c) != text(peer, "ConsensusID"))
+  if (std::string error; active_member_id(c, error) != text(peer, "ConsensusID"))
     return;
   (void)session_with(c, peer, std::chrono::seconds(3))->get("system/consensus/id");
   if (*c.prefers_relay)

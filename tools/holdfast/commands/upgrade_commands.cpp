@@ -110,16 +110,18 @@ private:
     return out;
   }
 
-  /// Another member than the active one holds log and files.
-  bool may_fail_over() {
+  /// Empty if another member than the active one holds log and files.
+  std::vector<std::string> failover_obstacles() {
     if (std::ranges::count(members_, false, &upgrade_member::observer) < 2)
-      return true;
+      return {};
     try {
-      return session_with(context_, peers_[0], upgrade_look_limit)
-          ->send("POST", "system/consensus/failOverSafe", "", {{"waitFor", "1s"}})
-          .IsTrue();
-    } catch (const failure&) {
-      return false;
+      const auto safe = session_with(context_, peers_[0], upgrade_look_limit)
+                            ->send("POST", "system/consensus/failOverSafe", "", {{"waitFor", "1s"}});
+      if (safe.IsTrue())
+        return {};
+      return {"no passive member has caught up yet (failOverSafe)"};
+    } catch (const failure& error) {
+      return {std::string("failOverSafe could not be checked: ") + error.what()};
     }
   }
 
@@ -131,8 +133,8 @@ private:
       if (!plan_.defects.empty())
         throw failure{"the upgrade stopped:" + as_list(plan_.defects) + "\n" + advice};
       auto waits = plan_.waits;
-      if (waits.empty() && !may_fail_over())
-        waits.emplace_back("no passive member has caught up yet (failOverSafe)");
+      if (waits.empty())
+        waits = failover_obstacles();
       if (waits.empty())
         waits = more();
       if (waits.empty())
