@@ -37,6 +37,7 @@ struct call_result {
   outcome status = outcome::done;
   std::vector<std::string> messages{}; ///< of a failure: what is wrong and what to do
   std::variant<empty_reply, Bodies...> body{};
+  bool needs_confirmation = false; ///< the call failed only because the user has not confirmed it
 
   [[nodiscard]] bool ok() const { return status == outcome::done || status == outcome::pending; }
   /// Null after a failure.

@@ -51,6 +51,20 @@ awaitable<net::http_response> post_init(request_context& ctx, system_services& w
   co_return render(ctx, "init", answer);
 }
 
+awaitable<net::http_response> post_join(request_context& ctx, system_services& with) {
+  auto call = parse_strictly<msg::join_cluster>(ctx, co_await ctx.json_body(setup_body_bytes));
+  const auto answer = co_await with.node.cluster(std::move(call));
+  try {
+    co_return render(ctx, msg::join_cluster::name, answer);
+  } catch (const api_error& error) {
+    if (!answer.needs_confirmation)
+      throw;
+    auto response = to_response(error.body());
+    response.headers.emplace_back("X-Holdfast-Cause", "unconfirmed");
+    co_return response;
+  }
+}
+
 awaitable<net::http_response> post_join_token(request_context& ctx, system_services& with) {
   auto call = parse_strictly<msg::manage_join_tokens>(ctx, co_await ctx.json_body(setup_body_bytes));
   if (!call.revoke.empty())
@@ -91,7 +105,7 @@ void add_setup_routes(router& into, system_services& with) {
   using net::http_method;
   // Requests below enroll/ outlive the restart of the api actor that a join causes.
   add(http_method::post, "system/consensus/enroll/init", control, post_init);
-  add(http_method::post, "system/consensus/enroll/join", control, post_setup_call<msg::join_cluster>);
+  add(http_method::post, "system/consensus/enroll/join", control, post_join);
   add(http_method::post, "system/consensus/enroll/progress", admit::anybody(),
       post_setup_call<msg::get_join_progress>);
   add(http_method::post, "system/consensus/redeem", admit::anybody(), post_redeem);

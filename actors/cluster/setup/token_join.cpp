@@ -73,9 +73,13 @@ awaitable<msg::cluster_answer> node_setup::require_no_data() {
   }
   if (data.empty())
     co_return msg::cluster_answer();
-  co_return refused(outcome::invalid,
-                    config_.name + " holds data (" + data + "). Joining moves it to " + config_.base_root +
-                        "/backup and serves the cluster's data instead: confirm with holdfast ha join --yes");
+  // The CLI of releases up to 0.4.0 looks for "ha join --yes".
+  auto out =
+      refused(outcome::invalid,
+              config_.name + " holds data (" + data + "). Joining moves it to " + config_.base_root +
+                  "/backup and serves the cluster's data instead: confirm with holdfast ha join --yes");
+  out.needs_confirmation = true;
+  co_return out;
 }
 
 awaitable<msg::cluster_answer> node_setup::fetch_grant(const msg::join_cluster& call, const join_token& token,
@@ -185,6 +189,8 @@ awaitable<msg::cluster_answer> node_setup::report_join(const msg::node_options& 
         fmt::format("catching up: log entry {}, {} MiB on disk", status.applied_index, log_bytes >> 20U);
   else if (status.active_id.empty())
     progress = "waiting for an active member";
+  else if (!files)
+    progress = "waiting for the transfer actor, which copies the files";
   if (const auto old = find_named_member(known_.records(), replace);
       progress.empty() && !replace.empty() && old && old->consensus_id != known_.state->consensus_id)
     co_return refused(outcome::conflict,

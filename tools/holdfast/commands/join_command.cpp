@@ -1,5 +1,7 @@
 // ha join: with a join token, or with a saved introduction.
 #include "net/http/http_status.hpp"
+#include "net/tls/generated_certificate.hpp"
+#include "net/tls/signature.hpp"
 #include "nodefiles/join_token.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
@@ -8,6 +10,7 @@
 #include "util/values.hpp"
 
 #include <iostream>
+#include <tuple>
 
 namespace holdfast::cli {
 
@@ -15,57 +18,119 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The node's report, or null if it gives none. Needs no login, because a join replaces the node's users and certificate.
-document ask_join_progress(context& c, const msg::join_cluster& call) {
-  auto anonymous = c.config;
-  anonymous.token = "none";
-  anonymous.time_limit = 5s;
+/// Follows a join without a login, because the join replaces the node's users. It also replaces the cluster certificate,
+/// so the node is verified by its own.
+class join_monitor {
+public:
+  join_monitor(context& c, const msg::join_cluster& call) : context_(c), anonymous_(c.config) {
+    anonymous_.token = "none";
+    anonymous_.time_limit = 5s;
+    poll_.method = "POST";
+    poll_.path = "system/consensus/enroll/progress";
+    poll_.body = json::encode(msg::get_join_progress{call.node, call.token, call.replace});
+  }
+
+  /// Of the node's own certificate; empty until it is verified.
+  [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
+
+  /// The node's report, or null if it gives none.
+  document ask() {
+    reply answer;
+    try {
+      answer = send_poll();
+    } catch (const failure& error) {
+      error_ = error.what();
+      return {};
+    }
+    if (answer.status == http_status::conflict)
+      throw error_answer(answer);
+    const bool failed = http_status::is_error(answer.status);
+    error_ = failed ? error_text(answer) : "";
+    return failed ? document() : parse_json(answer.body, "the response");
+  }
+
+  /// Shows the progress until the stage is no longer "waiting".
+  document await(document report) {
+    using std::chrono::steady_clock;
+    std::string last;
+    auto changed_at = steady_clock::now();
+    for (steady_clock::time_point told_at; text(report, "Stage") == "waiting";) {
+      const auto now = steady_clock::now();
+      if (const auto progress = printable(text(report, "Progress"));
+          progress != last && now - told_at >= 1s) {
+        context_.config.person.tell(last = progress);
+        changed_at = told_at = now;
+      }
+      if (now - changed_at > 60s && !error_.empty())
+        throw failure{"it is unknown whether the node has joined: " + error_ +
+                      "\nRepeat the command when it responds"};
+      if (now - changed_at > 60s)
+        throw failure{
+            "no progress for 60 s (" + last +
+            "). The node keeps trying: see holdfast ha doctor on a member, then repeat the command"};
+      context_.server().pause(100ms);
+      if (auto next = ask(); next.IsObject())
+        report = std::move(next);
+    }
+    return report;
+  }
+
+private:
+  reply send_poll() {
+    auto pinned = anonymous_;
+    if (!fingerprint_.empty()) { // a login may replace the saved pin with the cluster's
+      pinned.fingerprints = {fingerprint_};
+      pinned.ca_file.clear();
+      pinned.memory.clear();
+    }
+    session node(pinned, context_.make_transport());
+    auto what = poll_;
+    what.own_certificate = true;
+    try {
+      auto answer = node.call_any(what);
+      fingerprint_ = node.endpoint_certificate();
+      return answer;
+    } catch (const failure&) {
+      if (!node.certificate_refused())
+        throw;
+    }
+    return poll_as_member();
+  }
+
+  /// A present or former member may be known only by its cluster's certificate. Under that one, it names its own.
+  reply poll_as_member() {
+    const auto connection = context_.make_transport();
+    session member(anonymous_, connection);
+    auto answer = member.call_any(poll_);
+    // This route refuses the placeholder token, so the request bypasses the session, which still verifies the server.
+    request certificates;
+    certificates.path = "/api/v3/system/cert/public";
+    const auto told =
+        json::decode<net::public_certificates>(connection->perform(member.endpoint(), certificates).body);
+    if (told && !told->node.empty())
+      fingerprint_ = net::pem_fingerprint(told->node);
+    return answer;
+  }
+
+  context& context_;
+  settings anonymous_;
+  request poll_;
+  std::string fingerprint_;
+  std::string error_; ///< of the latest poll
+};
+
+/// Sets `call.confirmed` if the user confirms.
+document request_join(context& c, msg::join_cluster& call) {
   request what;
   what.method = "POST";
-  what.path = "system/consensus/enroll/progress";
-  what.body = json::encode(msg::get_join_progress{call.node, call.token, call.replace});
-  what.own_certificate = true;
-  reply answer;
-  try {
-    answer = session(anonymous, c.make_transport()).call_any(what);
-  } catch (const failure&) {
-    return {};
-  }
-  if (answer.status == http_status::conflict)
+  what.path = "system/consensus/enroll/join";
+  what.body = json::encode(call);
+  const auto answer = c.server().call_any(what);
+  if (!http_status::is_error(answer.status))
+    return parse_json(answer.body, "the response");
+  if (call.confirmed || !c.config.person.ask || cause_of(answer) != error_cause::unconfirmed)
     throw error_answer(answer);
-  return http_status::is_error(answer.status) ? document() : parse_json(answer.body, "the response");
-}
-
-/// Shows the progress until the stage is no longer "waiting".
-document await_catch_up(context& c, const msg::join_cluster& call, document report) {
-  using std::chrono::steady_clock;
-  std::string last;
-  auto changed_at = steady_clock::now();
-  for (steady_clock::time_point told_at; text(report, "Stage") == "waiting";) {
-    const auto now = steady_clock::now();
-    if (const auto progress = printable(text(report, "Progress")); progress != last && now - told_at >= 1s) {
-      c.config.person.tell(last = progress);
-      changed_at = told_at = now;
-    }
-    if (now - changed_at > 60s)
-      throw failure{"no progress for 60 s (" + last +
-                    "). The node keeps trying: see holdfast ha doctor on a member, then repeat the command"};
-    c.server().pause(100ms);
-    if (auto next = ask_join_progress(c, call); next.IsObject())
-      report = std::move(next);
-  }
-  return report;
-}
-
-document request_join(context& c, msg::join_cluster call) {
-  try {
-    return c.server().send("POST", "system/consensus/enroll/join", json::encode(call));
-  } catch (const failure& error) {
-    if (call.confirmed || !c.config.person.ask ||
-        std::string_view(error.what()).find("ha join --yes") == std::string_view::npos)
-      throw;
-    c.config.person.tell(printable_lines(error.what()) + "\nJoin now? [y/N]");
-  }
+  c.config.person.tell(printable_lines(error_text(answer)) + "\nJoin now? [y/N]");
   std::string typed;
   std::getline(std::cin, typed);
   call.confirmed = util::parse_bool(typed).value_or(false);
@@ -74,13 +139,37 @@ document request_join(context& c, msg::join_cluster call) {
   return request_join(c, call);
 }
 
-void join_by_token(context& c, const msg::join_cluster& call) {
+/// Returns the node's final report.
+document attempt_join(context& c, msg::join_cluster& call, join_monitor& monitor) {
+  c.config.person.tell("checking ports, clock, version, disk space and path MTU");
+  document report;
+  try {
+    std::ignore = c.server().endpoint(); // logs in
+    if (!monitor.fingerprint().empty())  // for later commands, also if this one is interrupted
+      c.server().believe(monitor.fingerprint());
+    report = request_join(c, call);
+  } catch (const failure& error) { // the join may outlive its request, so the node has the last word
+    report = monitor.ask();
+    const bool began = text(report, "Stage") == "waiting";
+    report = monitor.await(std::move(report));
+    if (text(report, "Stage") == "member")
+      return report;
+    if (!began)
+      throw;
+    throw failure{std::string(error.what()) +
+                  "\nThe join has since been undone, and the node has its old data: repeat the command"};
+  }
+  return monitor.await(std::move(report));
+}
+
+void join_by_token(context& c, msg::join_cluster call) {
   if (c.config.endpoints.size() > 1)
     throw failure{"several endpoints are set: name the node that joins with --endpoint"};
-  auto report = await_catch_up(c, call, ask_join_progress(c, call)); // of an earlier attempt
-  if (text(report, "Stage") != "member") {
-    c.config.person.tell("checking ports, clock, version, disk space and path MTU");
-    report = await_catch_up(c, call, request_join(c, call));
+  join_monitor monitor(c, call);
+  auto report = monitor.await(monitor.ask()); // of an earlier attempt
+  // The first request starts nothing if the node has yet to undo an earlier join, or to learn of its removal.
+  for (int attempt = 0; attempt < 2 && text(report, "Stage") != "member"; ++attempt) {
+    report = attempt_join(c, call, monitor);
     c.server().expect_new_members();
   }
   if (text(report, "Stage") != "member")
