@@ -1,10 +1,10 @@
 #include "actors/api/actor_clients.hpp"
 
 #include "actors/api/api_listener.hpp"
-#include "net/http/http_status.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
 #include "store/transaction_codec.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::api {

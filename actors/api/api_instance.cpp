@@ -18,7 +18,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>

@@ -3,8 +3,8 @@
 #include "actors/rotation/token_plan.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "crypto/api_token.hpp"
 #include "crypto/random.hpp"
-#include "net/api_token.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 

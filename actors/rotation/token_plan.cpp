@@ -1,7 +1,7 @@
 #include "actors/rotation/token_plan.hpp"
 
+#include "crypto/api_token.hpp"
 #include "crypto/random.hpp"
-#include "net/api_token.hpp"
 
 namespace holdfast::rotation {
 

@@ -1,10 +1,10 @@
 #include "net/http/client_connection.hpp"
 
 #include "net/http/client_tls.hpp"
-#include "net/http/http_status.hpp"
 #include "net/http/http_wire.hpp"
 #include "net/peer/dial_map.hpp"
 #include "net/resolver.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/empty_body.hpp>

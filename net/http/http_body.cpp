@@ -1,7 +1,7 @@
 // Bodies in and answers out: the part of a connection that handlers drive.
 #include "net/http/http_connection.hpp"
-#include "net/http/http_status.hpp"
 #include "net/http/websocket_session.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/beast/core/string.hpp>

@@ -3,9 +3,9 @@
 #include "crypto/random.hpp"
 #include "net/http/client_connection.hpp"
 #include "net/http/client_tls.hpp"
-#include "net/http/http_status.hpp"
 #include "net/http/websocket_session.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 #include "util/ip_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>

@@ -2,11 +2,11 @@
 
 #include "net/http/connection_exchange.hpp"
 #include "net/http/fast_connection.hpp"
-#include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
 #include "net/http/websocket_session.hpp"
 #include "net/peer/peer_tls.hpp"
 #include "net/tls/client_authority.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/post.hpp>

@@ -2,7 +2,7 @@
 // the routes compile fast and do not depend on it.
 #pragma once
 
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

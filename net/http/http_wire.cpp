@@ -1,7 +1,7 @@
 #include "net/http/http_wire.hpp"
 
-#include "net/http/http_status.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/beast/core/buffers_range.hpp>
 #include <boost/beast/http/chunk_encode.hpp>

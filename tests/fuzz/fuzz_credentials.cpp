@@ -2,7 +2,7 @@
 // of time. Nothing crashes, nothing forged is taken, and what is taken can be said again.
 #include "actors/api/access/authorization.hpp"
 #include "actors/api/text/time_span.hpp"
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 #include "util/base64.hpp"
 
 #include "tests/fuzz/seeds.hpp"

@@ -1,6 +1,6 @@
 #include "actors/api/access/authorization.hpp"
 
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 #include "util/base64.hpp"
 
 #include <algorithm>

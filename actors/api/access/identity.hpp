@@ -8,7 +8,7 @@
 #include "actors/api/access/claims.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/model/model.hpp"
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 #include "store/object_view.hpp"
 #include "store/system_secrets.hpp"
 #include "util/json_value.hpp"

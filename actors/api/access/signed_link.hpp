@@ -1,4 +1,4 @@
-// Links that give one file to whoever has them (contract §4). `?signature=` holds a token (net/api_token.hpp) of
+// Links that give one file to whoever has them (contract §4). `?signature=` holds a token (subprojects/crypto/include/crypto/api_token.hpp) of
 // the user who made the link, signed with a key that depends on the link's path. So it opens no other path, is no
 // token for the header Authorization, and ends as that user's tokens and rights do. Pure; any thread.
 // Requirement: API-38.

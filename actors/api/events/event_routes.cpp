@@ -1,7 +1,7 @@
 #include "actors/api/events/event_routes.hpp"
 
 #include "actors/runtime/clock.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>

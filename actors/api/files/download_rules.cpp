@@ -1,7 +1,7 @@
 #include "actors/api/files/download_rules.hpp"
 
 #include "actors/api/http/etag.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

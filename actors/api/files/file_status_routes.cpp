@@ -3,7 +3,7 @@
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
 

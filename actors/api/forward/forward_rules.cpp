@@ -2,7 +2,7 @@
 
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/write_book.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,8 @@
 #include "actors/api/access/authorization.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "net/api_token.hpp"
-#include "net/http/http_status.hpp"
+#include "crypto/api_token.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::api {
 

@@ -3,7 +3,7 @@
 #include "actors/api/http/etag.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 #include <charconv>

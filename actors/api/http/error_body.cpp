@@ -1,6 +1,6 @@
 #include "actors/api/http/error_body.hpp"
 
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/utf8_repair.hpp"
 
 #include <rapidjson/stringbuffer.h>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "net/http/http_exchange.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <exception>
 #include <string>

@@ -6,8 +6,8 @@
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
-#include "net/http/http_status.hpp"
 #include "store/transaction_codec.hpp"
+#include "util/http_status.hpp"
 #include "util/unicode.hpp"
 #include "util/values.hpp"
 

@@ -11,11 +11,11 @@
 #include "messages/routing_view.hpp"
 #include "net/http/byte_budget.hpp"
 #include "net/http/http_exchange.hpp"
-#include "net/http/http_status.hpp"
 #include "store/file_records.hpp"
 #include "store/object_view.hpp"
 #include "store/standby_records.hpp"
 #include "store/transaction.hpp"
+#include "util/http_status.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 #include "store/key_records.hpp"
 
 namespace holdfast::api {

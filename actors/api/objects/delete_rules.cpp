@@ -4,7 +4,7 @@
 #include "actors/api/http/error_body.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <map>

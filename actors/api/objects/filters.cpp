@@ -4,7 +4,7 @@
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/text/ipv4_range.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/limits.hpp"
 #include "util/timestamp.hpp"
 #include "util/uuid.hpp"

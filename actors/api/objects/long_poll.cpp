@@ -5,7 +5,7 @@
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/write_plans.hpp"
 #include "actors/runtime/clock.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>

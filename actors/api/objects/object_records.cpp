@@ -10,8 +10,8 @@
 #include "actors/api/objects/write_plans.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "net/http/http_status.hpp"
 #include "store/file_records.hpp"
+#include "util/http_status.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -13,7 +13,7 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/objects/write_plans.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/values.hpp"

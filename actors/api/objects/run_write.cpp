@@ -4,7 +4,7 @@
 #include "actors/api/objects/proposed/proposed_writes.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 
 #include <boost/asio/redirect_error.hpp>

@@ -13,8 +13,8 @@
 #include "actors/api/objects/validation.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::api {
 namespace {

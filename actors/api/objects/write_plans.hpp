@@ -7,8 +7,8 @@
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/text/json_patch.hpp"
-#include "net/http/http_status.hpp"
 #include "store/object_view.hpp"
+#include "util/http_status.hpp"
 #include "util/json_value.hpp"
 
 #include <functional>

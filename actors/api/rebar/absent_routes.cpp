@@ -1,7 +1,7 @@
 #include "actors/api/rebar/absent_routes.hpp"
 
 #include "actors/api/http/router.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::api {
 namespace {

@@ -2,7 +2,7 @@
 #include "actors/api/rebar/grants/content_grants.hpp"
 #include "actors/api/rebar/prefs.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_value.hpp"
 
 namespace holdfast::api {

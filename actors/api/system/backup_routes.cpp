@@ -4,7 +4,7 @@
 #include "actors/api/model/model.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "store/backup_record.hpp"
 #include "store/key_records.hpp"

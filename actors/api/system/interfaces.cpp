@@ -1,7 +1,7 @@
 #include "actors/api/system/interfaces.hpp"
 
 #include "actors/api/http/router.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_value.hpp"
 
 #include <arpa/inet.h>

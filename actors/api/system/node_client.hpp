@@ -12,11 +12,11 @@
 #include "messages/standby.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_server.hpp"
-#include "net/http/http_status.hpp"
 #include "net/tls/tls_context.hpp"
 #include "store/ha_state.hpp"
 #include "store/object_view.hpp"
 #include "store/shared_settings.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

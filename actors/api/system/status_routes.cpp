@@ -4,8 +4,8 @@
 #include "actors/api/system/readiness.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "net/http/http_status.hpp"
 #include "store/enrolment_state.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::api {
 

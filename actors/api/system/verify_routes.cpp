@@ -2,8 +2,8 @@
 // (WAL-09).
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
-#include "net/http/http_status.hpp"
 #include "store/digested_view.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 #include <rapidjson/stringbuffer.h>

@@ -2,10 +2,10 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/standby/sink/contact_call.hpp"
+#include "crypto/api_token.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
-#include "net/api_token.hpp"
 #include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"
 #include "store/param_secret.hpp"

@@ -2,8 +2,8 @@
 #include "actors/transfer/links/puller.hpp"
 
 #include "actors/runtime/clock.hpp"
-#include "net/http/http_status.hpp"
 #include "net/peer/peer_link.hpp"
+#include "util/http_status.hpp"
 #include "util/wall_clock.hpp"
 
 #include <algorithm>

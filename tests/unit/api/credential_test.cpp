@@ -5,7 +5,7 @@
 #include "actors/api/access/login_line.hpp"
 #include "actors/api/access/password_hash.hpp"
 #include "actors/api/text/time_span.hpp"
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 #include "util/base64.hpp"
 
 #include <doctest/doctest.h>

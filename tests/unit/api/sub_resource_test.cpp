@@ -1,7 +1,7 @@
 // Params, meta, actions, contents.
 #include "tests/unit/api/api_world.hpp"
 
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 
 #include <raft/limits.hpp>
 

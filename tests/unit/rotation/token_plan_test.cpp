@@ -1,6 +1,6 @@
 // When the cluster's token is replaced, and how long the one before still opens the API.
 #include "actors/rotation/token_plan.hpp"
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 
 #include <doctest/doctest.h>
 

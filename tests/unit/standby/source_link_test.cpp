@@ -3,7 +3,7 @@
 #include "actors/runtime/spawn_function.hpp"
 #include "actors/standby/sink/contact_call.hpp"
 #include "actors/standby/sink/contact_host.hpp"
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 #include "net/http/http_server.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"

@@ -1,8 +1,8 @@
 #include "tools/chaos/checks/held_files.hpp"
 
 #include "crypto/digest.hpp"
-#include "net/http/http_status.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
+#include "util/http_status.hpp"
 
 #include <fstream>
 #include <iterator>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "net/http/http_client.hpp"
-#include "net/http/http_status.hpp"
 #include "tools/chaos/client/outcome.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

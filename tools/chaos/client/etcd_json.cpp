@@ -1,7 +1,7 @@
 #include "tools/chaos/client/etcd_json.hpp"
 
-#include "net/http/http_status.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "tools/chaos/client/outcome.hpp"
 
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::chaos {
 

@@ -1,6 +1,5 @@
 #include "tools/chaos/faults/nemesis.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/chaos/faults/disk_faults.hpp"
 #include "tools/chaos/faults/guard_faults.hpp"
 #include "tools/chaos/faults/health_faults.hpp"
@@ -9,6 +8,7 @@
 #include "tools/chaos/faults/trust_faults.hpp"
 #include "tools/chaos/faults/vip_faults.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -2,12 +2,12 @@
 
 #include "crypto/identity.hpp"
 #include "crypto/trust_roots.hpp"
-#include "net/http/http_status.hpp"
 #include "net/peer/peer_frame.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "net/tls/tls_context.hpp"
 #include "store/ha_state.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>

@@ -1,7 +1,7 @@
 #include "tools/chaos/workload/file_clients.hpp"
 
 #include "crypto/digest.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 

@@ -1,7 +1,7 @@
 #include "tools/chaos/workload/workload.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 

@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/content_copy.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/backup/backup_folder.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <chrono>

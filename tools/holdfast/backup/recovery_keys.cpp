@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/recovery_keys.hpp"
 
 #include "crypto/random.hpp"
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/cluster_records.hpp"
 #include "store/key_records.hpp"

@@ -1,7 +1,7 @@
 // The recovery key and keys/ of a backup folder. Blocking; throws failure.
 //
 // The key file is one line: "holdfast-recovery-key-1:" and 64 hex digits, the seed of an X25519 key pair. The server knows only
-// the public key and encrypts its secrets for it (net/sealed_value.hpp). Each change of them adds a file, which never expires:
+// the public key and encrypts its secrets for it (subprojects/crypto/include/crypto/sealed_value.hpp). Each change of them adds a file, which never expires:
 //
 //   keys/000001.json  {"Id","RecoveryKey","HasCertificate","Sealed","Sha256"}
 //

@@ -1,6 +1,6 @@
 #include "tools/holdfast/backup/source_position.hpp"
 
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
 

@@ -1,12 +1,12 @@
 #include "tools/holdfast/certificates/certificate_commands.hpp"
 
-#include "net/http/http_status.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
 #include "store/certificate_names.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #include "tools/holdfast/client/file_download.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
+#include "util/http_status.hpp"
 
 #include <charconv>
 #include <cstdio>

@@ -1,10 +1,10 @@
 #include "tools/holdfast/client/file_upload.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
 #include "tools/holdfast/input/source_file.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>

@@ -1,12 +1,12 @@
 #include "tools/holdfast/client/folder_sync.hpp"
 
-#include "net/http/http_status.hpp"
 #include "store/file_path.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
 #include "tools/holdfast/input/source_file.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
 

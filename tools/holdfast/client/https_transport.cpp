@@ -1,12 +1,12 @@
 #include "tools/holdfast/client/https_transport.hpp"
 
 #include "net/http/http_client.hpp"
-#include "net/http/http_status.hpp"
 #include "net/http/http_target.hpp"
 #include "net/http/stream_socket.hpp"
 #include "net/tls/tls_context.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/socket_set.hpp"
+#include "util/http_status.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -1,9 +1,9 @@
 #include "tools/holdfast/client/session.hpp"
 
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <filesystem>

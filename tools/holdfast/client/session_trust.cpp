@@ -1,11 +1,11 @@
 // Decides whose certificate a session believes. What the command line names comes first, then what is
 // remembered of the server and its members. A server that is seen for the first time is believed.
-#include "net/http/http_status.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/signature.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/session.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 

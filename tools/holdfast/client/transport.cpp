@@ -1,7 +1,7 @@
 #include "tools/holdfast/client/transport.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/input/name_hint.hpp"
+#include "util/http_status.hpp"
 
 #include <array>
 

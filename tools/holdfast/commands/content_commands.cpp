@@ -1,6 +1,6 @@
 // contents: content packs on the server.
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "util/http_status.hpp"
 
 #include <ostream>
 

@@ -1,12 +1,12 @@
 // system ha introduction | join | enroll | remove | transfer: membership as the existing client does it
 // (contract §8.3).
 // Requirements: ENR-01, ENR-15.
-#include "net/http/http_status.hpp"
 #include "store/entry_kinds.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"
+#include "util/http_status.hpp"
 #include "util/ip_text.hpp"
 
 #include <algorithm>

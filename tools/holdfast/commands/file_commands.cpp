@@ -1,6 +1,5 @@
 // files, isos: the verbs of the existing client (contract §9), and how far the members are with their copies. Also
 // upload and download of plugin_providers.
-#include "net/http/http_status.hpp"
 #include "store/file_path.hpp"
 #include "tools/holdfast/client/file_download.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
@@ -9,6 +8,7 @@
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "util/http_status.hpp"
 
 #include <chrono>
 #include <filesystem>

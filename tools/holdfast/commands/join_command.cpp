@@ -1,11 +1,11 @@
 // ha join: with a join token, or with a saved introduction.
-#include "net/http/http_status.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/signature.hpp"
 #include "nodefiles/join_token.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/values.hpp"
 

@@ -1,5 +1,4 @@
 // holdfast kv.
-#include "net/http/http_status.hpp"
 #include "store/key_records.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
@@ -9,6 +8,7 @@
 #include "tools/holdfast/services/member_client.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/utf8.hpp"

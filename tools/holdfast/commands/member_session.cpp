@@ -1,7 +1,7 @@
 #include "tools/holdfast/commands/member_session.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "util/http_status.hpp"
 
 #include <utility>
 

@@ -1,10 +1,10 @@
 // Generic verbs: list, count, indexes, show, exists, etag, create, patch, update, destroy, wait, meta,
 // actions.
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "util/http_status.hpp"
 
 #include <chrono>
 #include <ostream>

@@ -1,8 +1,8 @@
 // contents bundle, unbundle, document (no server needed), bundlize and convert.
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/packs/pack.hpp"
 #include "tools/holdfast/packs/pack_folder.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <array>

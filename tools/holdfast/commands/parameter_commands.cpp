@@ -1,8 +1,8 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
-#include "net/http/http_status.hpp"
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 #include <ostream>

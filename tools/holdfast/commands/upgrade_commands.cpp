@@ -1,10 +1,10 @@
 // ha upgrade, ha restart, ha drain: members go away one at a time while the cluster serves.
 // Requirements: VER-05, B-13.
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

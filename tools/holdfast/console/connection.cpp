@@ -1,8 +1,8 @@
 #include "tools/holdfast/console/connection.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/console/verdict.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 #include "tools/holdfast/console/feed.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/settings.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
 

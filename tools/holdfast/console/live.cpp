@@ -1,10 +1,10 @@
 #include "tools/holdfast/console/live.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/actor_control.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/console/display.hpp"
 #include "tools/holdfast/console/keys.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

@@ -4,10 +4,10 @@
 #include "etcd/limits.hpp"
 #include "etcd/timeline.hpp"
 #include "etcd_internal.pb.h"
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/services/signal_queue.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 #include <google/protobuf/util/json_util.h>

@@ -1,10 +1,10 @@
 #include "tools/holdfast/keys/key_transfer.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/services/member_client.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/limits.hpp"
 

@@ -1,7 +1,7 @@
 #include "tools/holdfast/services/lease_sync.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/text_input.hpp"
 

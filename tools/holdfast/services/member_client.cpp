@@ -1,7 +1,7 @@
 #include "tools/holdfast/services/member_client.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "util/http_status.hpp"
 
 #include <fmt/format.h>
 

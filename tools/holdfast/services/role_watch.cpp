@@ -1,8 +1,8 @@
 #include "tools/holdfast/services/role_watch.hpp"
 
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/services/locks/cluster_lock.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::cli {
 

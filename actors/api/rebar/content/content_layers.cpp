@@ -15,7 +15,7 @@
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -5,8 +5,8 @@
 #include "actors/api/rebar/content/backing_store.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/rebar/content/features.hpp"
-#include "net/http/http_status.hpp"
 #include "store/transaction_codec.hpp"
+#include "util/http_status.hpp"
 
 namespace holdfast::api {
 namespace {

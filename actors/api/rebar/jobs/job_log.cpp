@@ -3,8 +3,8 @@
 #include "actors/api/rebar/jobs/log_head.hpp"
 #include "actors/api/rebar/jobs/log_parts.hpp"
 #include "crypto/digest.hpp"
-#include "net/http/http_status.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 #include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 

@@ -14,7 +14,7 @@
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/json_texts.hpp"
 
 #include <boost/asio/use_awaitable.hpp>

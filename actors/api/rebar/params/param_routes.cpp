@@ -12,9 +12,9 @@
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
 #include "store/param_secret.hpp"
 #include "store/system_secrets.hpp"
+#include "util/http_status.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::api {

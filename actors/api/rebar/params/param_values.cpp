@@ -7,12 +7,12 @@
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/validation.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
-#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/text/json_patch.hpp"
 #include "actors/api/text/stored_json.hpp"
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -6,7 +6,7 @@
 #include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 #include "store/param_secret.hpp"
 #include "store/salts.hpp"
 #include "store/system_secrets.hpp"

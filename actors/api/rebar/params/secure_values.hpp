@@ -1,5 +1,5 @@
 // Values of params that are `Secure` (contract §3.8). A client seals such a value for the public key of the
-// object that is to hold it (net/sealed_value.hpp), and it is stored, logged, backed up and told in events as
+// object that is to hold it (subprojects/crypto/include/crypto/sealed_value.hpp), and it is stored, logged, backed up and told in events as
 // it came. The keys of all objects derive from one secret and the object's prefix, key and salt, so a value
 // that is copied to another object cannot be opened there:
 //

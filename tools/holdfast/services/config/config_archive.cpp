@@ -1,8 +1,8 @@
 #include "tools/holdfast/services/config/config_archive.hpp"
 
-#include "net/http/http_status.hpp"
 #include "store/key_records.hpp"
 #include "util/base64.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "tools/holdfast/services/dhcp/dhcp_state.hpp"
 
-#include "net/http/http_status.hpp"
+#include "util/http_status.hpp"
 
 #include <ctime>
 

@@ -1,11 +1,11 @@
 #include "tools/holdfast/services/locks/cluster_lock.hpp"
 
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
 #include "store/key_records.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/services/periodic_thread.hpp"
+#include "util/http_status.hpp"
 #include "util/values.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "tools/holdfast/services/locks/lock_queue.hpp"
 
 #include "crypto/random.hpp"
-#include "net/http/http_status.hpp"
 #include "tools/holdfast/client/json_access.hpp"
+#include "util/http_status.hpp"
 
 #include <algorithm>
 

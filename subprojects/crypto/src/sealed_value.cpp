@@ -1,4 +1,4 @@
-#include "net/sealed_value.hpp"
+#include "crypto/sealed_value.hpp"
 
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"

@@ -1,4 +1,4 @@
-#include "net/api_token.hpp"
+#include "crypto/api_token.hpp"
 
 #include "crypto/digest.hpp"
 #include "util/base64.hpp"
