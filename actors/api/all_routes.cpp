@@ -2,7 +2,6 @@
 
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
-#include "actors/api/model/model.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/system/interfaces.hpp"
 
@@ -15,7 +14,6 @@ void add_all_routes(router& routes, event_hub& hub, std::shared_ptr<log_ring> ri
   add_upload_routes(routes);
   add_provider_routes(routes);
   add_member_file_routes(routes);
-  installed_model().add_routes(routes);
   add_object_routes(routes);
 }
 

@@ -9,7 +9,7 @@
 
 namespace holdfast::api {
 
-/// Adds objects, indexes, interfaces, contents, events, websocket, logs, meta, params, actions and the
+/// Adds objects, indexes, interfaces, files, events, websocket, logs and the
 /// generic routes of every prefix. `hub` outlives the router; `ring` may be null.
 void add_all_routes(router& routes, event_hub& hub, std::shared_ptr<log_ring> ring);
 

@@ -72,7 +72,6 @@ api_instance::api_instance(instance_parts parts)
   add_user_routes(router_, system_);
   add_crash_routes(router_, parts_.crashes);
   add_certificate_routes(router_, system_, parts_.certificates);
-  installed_model().add_system_routes(router_, system_);
   add_status_routes(router_, system_);
   add_consensus_routes(router_, system_);
   add_verify_routes(router_, system_);
@@ -83,7 +82,7 @@ api_instance::api_instance(instance_parts parts)
   add_system_routes(router_, system_);
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
-  parts_.add_routes(router_);
+  parts_.add_routes(router_, system_);
   add_all_routes(router_, events_, parts_.ring);
   add_event_relay_route(router_, events_);
   refuse_unlisted(router_);
@@ -103,7 +102,7 @@ api_instance::api_instance(instance_parts parts)
           active_term{shared_from_this(), shared_, auth_, loop_, parts_.purge_look});
       term_ = term;
       key_expiry_ = key_expiry::start(term);
-      installed_model().activate(term);
+      parts_.activate(term);
     } else {
       events_.close_all(restarting, "this node is no longer active: reconnect");
     }

@@ -49,7 +49,9 @@ struct instance_parts {
   std::chrono::milliseconds purge_look{std::chrono::seconds(15)};
   crash_reports crashes{};
   certificate_source certificates = [] { return net::public_certificates{}; };
-  std::function<void(router&)> add_routes = [](router&) {}; ///< those of other actors
+  // The routes and background tasks of capabilities that the generic API does not name.
+  std::function<void(router&, system_services&)> add_routes;
+  std::function<void(const std::shared_ptr<active_term>&)> activate;
 };
 
 class api_instance : public std::enable_shared_from_this<api_instance> {

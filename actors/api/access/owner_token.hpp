@@ -9,9 +9,6 @@
 
 namespace holdfast::api {
 
-/// The principal of requests with this token. No user can have this name.
-inline constexpr std::string_view owner_name = "node/owner";
-
 /// Random for each process, so that a copy of the base root holds no valid token. Secret.
 [[nodiscard]] const std::string& owner_token();
 /// A superuser if `token` is the owner's and the request comes directly from this host; otherwise null.

@@ -1,7 +1,5 @@
 #include "actors/api/access/token_issuer.hpp"
 
-#include "actors/api/access/owner_token.hpp"
-
 namespace holdfast::api {
 
 bool can_obtain_tokens(const identity& issuer) {

@@ -42,21 +42,6 @@ std::string to_json(const error_body& error) {
   return {buffer.GetString(), buffer.GetSize()};
 }
 
-net::http_response to_response(const error_body& error) {
-  net::http_response out;
-  out.status = error.code;
-  out.body = to_json(error);
-  if (error.code == http_status::unauthorized)
-    out.headers.emplace_back("WWW-Authenticate", "Basic realm=\"api\", charset=\"UTF-8\"");
-  if (error.code == http_status::service_unavailable || error.code == http_status::too_many_requests)
-    out.headers.emplace_back("Retry-After", error.code == http_status::service_unavailable ? "1" : "2");
-  if (error.not_done)
-    out.headers.emplace_back("X-Holdfast-Not-Done", "1");
-  if (!error.location.empty())
-    out.headers.emplace_back("Location", error.location);
-  return out;
-}
-
 api_error::api_error(error_body body) : body_(std::move(body)) {
   text_ = body_.type + " " + body_.model + "/" + body_.key;
   for (const auto& message : body_.messages)

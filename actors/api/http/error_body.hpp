@@ -3,9 +3,9 @@
 // Pure: no CAF, no Asio, no clock. Any thread.
 #pragma once
 
-#include "net/http/http_exchange.hpp"
 #include "util/http_status.hpp"
 
+#include <cstdint>
 #include <exception>
 #include <string>
 #include <string_view>
@@ -26,9 +26,6 @@ struct error_body {
 
 /// Compact JSON, keys in the order Model, Key, Type, Messages, Code. Text that is not UTF-8 is replaced.
 [[nodiscard]] std::string to_json(const error_body& error);
-/// The whole answer: status, Content-Type application/json, body. 401 carries WWW-Authenticate, 503
-/// Retry-After; not_done says so in X-Holdfast-Not-Done, `location` in Location.
-[[nodiscard]] net::http_response to_response(const error_body& error);
 
 /// What a handler throws to refuse; the router turns it into the answer. Never crosses the actor's boundary.
 class api_error : public std::exception {

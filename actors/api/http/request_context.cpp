@@ -455,32 +455,4 @@ void request_context::take_result(msg::write_result& result) {
   }
 }
 
-net::http_response json_response(std::string body, unsigned status) {
-  net::http_response out;
-  out.status = status;
-  out.body = std::move(body);
-  return out;
-}
-
-net::http_response empty_response(unsigned status) {
-  net::http_response out;
-  out.status = status;
-  return out;
-}
-
-std::size_t written_bytes(const msg::transaction& tx) {
-  std::size_t bytes = 0;
-  for (const auto& mutation : tx.mutations)
-    bytes += mutation.prefix.size() + mutation.key.size() + (mutation.json ? mutation.json->size() : 0);
-  return bytes;
-}
-
-void add_warning(net::http_response& response, std::string_view text) {
-  constexpr std::size_t longest = 300;
-  auto safe = util::escape_controls(text.substr(0, longest));
-  std::ranges::replace(safe, '"', '\'');
-  std::ranges::replace(safe, '\\', '/');
-  response.headers.emplace_back("Warning", "299 - \"" + safe + '"');
-}
-
 } // namespace holdfast::api

@@ -4,7 +4,9 @@
 
 #include "actors/api/http/costly_kinds.hpp"
 #include "actors/api/http/deleted_files.hpp"
-#include "actors/api/http/error_body.hpp"
+#include "actors/api/http/responses.hpp"
+#include "actors/api/model/caller.hpp"
+#include "actors/api/model/write_size.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "messages/read.hpp"
@@ -111,37 +113,6 @@ private:
   bool ended_ = false;
 };
 
-/// Who asks, after authentication. Immutable and shared between requests of the same credential.
-class identity {
-public:
-  virtual ~identity() = default;
-  [[nodiscard]] virtual const std::string& name() const = 0; ///< user name; the Principal of events
-  [[nodiscard]] virtual bool superuser() const = 0;
-  /// Contract §1.4 containment; specific "" asks for "any object of that scope" (`*`).
-  [[nodiscard]] virtual bool may(std::string_view scope, std::string_view action,
-                                 std::string_view specific) const = 0;
-  /// True when may() holds for a part of the action: for `update`, when one field may be updated. specific ""
-  /// asks about any object. This is a first check, before the exact right is known; may() must follow.
-  [[nodiscard]] virtual bool may_in_part(std::string_view scope, std::string_view action,
-                                         std::string_view specific) const = 0;
-  /// Tenant filter of lists and gets: true when the object is hidden from this user (then 404).
-  [[nodiscard]] virtual bool hidden(std::string_view prefix, std::string_view key) const = 0;
-  /// False only when hidden() holds for no key of this prefix.
-  [[nodiscard]] virtual bool hides_some(std::string_view /*prefix*/) const { return true; }
-  /// The only keys of this prefix that are not hidden, for as long as the identity lives. Null: they are not listed.
-  [[nodiscard]] virtual const std::set<std::string, std::less<>>* tenant_keys(std::string_view /*prefix*/) const { return nullptr; }
-  /// False for a token with one purpose, which does not get the state of the cluster that every account may read.
-  [[nodiscard]] virtual bool is_account() const { return true; }
-  /// How many names its claims and its tenant hold: a measure of its memory.
-  [[nodiscard]] virtual std::size_t names_held() const { return 0; }
-  /// The refusal (403) of a transaction that would give a right which this identity does not have. Nothing
-  /// when it may be written. `before` is the view that `tx` was made from, `target` the path that was asked
-  /// for. Pure.
-  [[nodiscard]] virtual std::optional<error_body>
-  overreach(const msg::object_view& before, const msg::transaction& tx, std::string_view target) const = 0;
-};
-using identity_ptr = std::shared_ptr<const identity>;
-
 /// Ends a request on the fast path that has changed nothing and needs the first loop; it is then done again there.
 class needs_first_loop : public std::exception {};
 
@@ -200,10 +171,6 @@ struct services {
 /// request (SYN-19). On every other node, and when that one is not known, it is returned as it is.
 [[nodiscard]] error_body naming_active(const services& shared, const net::http_head& head,
                                        error_body refusal);
-
-/// Most bytes of objects in one write: with its keys it must fit into one entry of the log
-/// (raft::limits::max_entry_bytes).
-inline constexpr std::size_t most_written = (std::size_t{8} << 20) - (std::size_t{256} << 10);
 
 /// Path parameters of the matched pattern; views into the request's head.
 class path_params {
@@ -343,15 +310,5 @@ private:
   bool costly_ = false;              ///< some work of this request does not fit into a turn
   std::chrono::nanoseconds spent_{}; ///< CPU time on workers
 };
-
-/// 200 with a JSON body (or another status). The router sets what else the contract asks of every success.
-[[nodiscard]] net::http_response json_response(std::string body, unsigned status = http_status::ok);
-/// A success without a body that still says application/json.
-[[nodiscard]] net::http_response empty_response(unsigned status = http_status::no_content);
-
-/// What counts against most_written.
-[[nodiscard]] std::size_t written_bytes(const msg::transaction& tx);
-/// Adds a Warning header with the code 299, as Kubernetes does, for a part of a successful request that has no effect.
-void add_warning(net::http_response& response, std::string_view text);
 
 } // namespace holdfast::api

@@ -13,13 +13,10 @@
 
 namespace holdfast::api {
 
-class active_term;
 class identity;
-class router;
 class transaction_draft;
 struct claim;
 struct kind;
-struct system_services;
 struct write_request;
 
 /// Agents are objects that hold tokens. An agent is named KIND/KEY, which no user can be.
@@ -80,10 +77,6 @@ struct data_model {
   /// The next transaction that adds missing built-in objects, if any.
   std::optional<msg::transaction> (*plan_builtins)(const msg::view_ptr& view);
   bool (*has_builtins)(const msg::object_view& view);
-  void (*add_routes)(router& routes);
-  void (*add_system_routes)(router& routes, system_services& with);
-  /// Starts background work when this node becomes active.
-  void (*activate)(const std::shared_ptr<active_term>& term);
   std::vector<replay::term_indexer> indexers{}; ///< of other kinds than the agents
   /// Sees all objects that a request writes, once they are in the draft. Adds what follows from them, or throws api_error.
   void (*finish_write)(transaction_draft& draft, const write_request& request) = nullptr;

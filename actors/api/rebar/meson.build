@@ -11,7 +11,7 @@ rebar_sources = files('absent_routes.cpp', 'content/backing_store.cpp', 'content
   'network/network_rules.cpp',
   'newer_kinds.cpp', 'own_checks.cpp', 'params/param_checks.cpp', 'params/param_routes.cpp', 'params/param_schema.cpp',
   'params/param_values.cpp', 'params/schema_match.cpp', 'params/secure_values.cpp', 'params/string_formats.cpp',
-  'pref_routes.cpp', 'prefs.cpp', 'rebar.cpp', 'revalidation_task.cpp', 'rules_of_kinds.cpp', 'validation_routes.cpp',
+  'pref_routes.cpp', 'prefs.cpp', 'provisioning.cpp', 'rebar.cpp', 'revalidation_task.cpp', 'rules_of_kinds.cpp', 'validation_routes.cpp',
   'params/param_sources.cpp', 'tokens/machine_tokens.cpp', 'tokens/revocation.cpp')
 render_sources = files('render/render.cpp', 'render/render_routes.cpp', 'render/repositories.cpp', 'render/root_object.cpp',
   'render/session.cpp', 'render/session_params.cpp', 'render/session_secrets.cpp', 'render/stored_objects.cpp',

@@ -26,8 +26,4 @@ struct pref_plan {
 /// Checks a partial map and makes the transaction for what differs from the view.
 [[nodiscard]] pref_plan plan_prefs(const msg::object_view& view, const pref_map& wanted);
 
-class router;
-struct system_services;
-void add_pref_routes(router& into, system_services& with);
-
 } // namespace holdfast::api

@@ -1,29 +1,20 @@
 #include "actors/api/rebar/rebar.hpp"
 
-#include "actors/api/rebar/absent_routes.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
-#include "actors/api/rebar/content/content_routes.hpp"
 #include "actors/api/rebar/content/features.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/grants/content_grants.hpp"
 #include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/rebar/jobs/job_routes.hpp"
 #include "actors/api/rebar/kind_table.hpp"
-#include "actors/api/rebar/machines/machine_routes.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
-#include "actors/api/rebar/maintenance.hpp"
 #include "actors/api/rebar/network/address_owners.hpp"
 #include "actors/api/rebar/network/network_rules.hpp"
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/param_checks.hpp"
-#include "actors/api/rebar/params/param_routes.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
-#include "actors/api/rebar/prefs.hpp"
-#include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/rebar/tokens/revocation.hpp"
-#include "actors/api/rebar/validation_routes.hpp"
 
 namespace holdfast::api {
 
@@ -70,24 +61,6 @@ void finish_rebar_write(transaction_draft& draft, const write_request& request) 
   follow_repositories(draft);
 }
 
-void add_rebar_routes(router& routes) {
-  add_content_routes(routes);
-  add_absent_routes(routes);
-  add_validation_routes(routes);
-  add_job_routes(routes);
-  add_machine_routes(routes);
-  add_render_routes(routes);
-  add_param_routes(routes);
-}
-
-void start_maintenance(const std::shared_ptr<active_term>& term) {
-  runtime::spawn(term->executor, "add_missing_flags", add_missing_flags(term));
-  runtime::spawn(term->executor, "purge_jobs", purge_jobs(term));
-  runtime::spawn(term->executor, "move_job_logs", move_job_logs(term));
-  runtime::spawn(term->executor, "revalidate_dependants", revalidate_dependants(term));
-  runtime::spawn(term->executor, "unpack_isos", unpack_isos(term));
-}
-
 } // namespace
 
 const data_model& rebar_model() {
@@ -108,9 +81,6 @@ const data_model& rebar_model() {
       .defects = template_defects,
       .plan_builtins = plan_builtins,
       .has_builtins = has_builtins,
-      .add_routes = add_rebar_routes,
-      .add_system_routes = add_pref_routes,
-      .activate = start_maintenance,
       .indexers = {{"reservations", reservation_terms}, {"leases", lease_terms}},
       .finish_write = finish_rebar_write,
   };

@@ -1,4 +1,4 @@
-// Digital Rebar's provisioning rules. This is the only header of the folder that is included from outside.
+// Digital Rebar's provisioning rules.
 #pragma once
 
 #include "actors/api/model/model.hpp"

@@ -8,6 +8,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
+#include "actors/api/rebar/provisioning.hpp"
 #include "parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
@@ -183,6 +184,7 @@ struct world {
 
   world() {
     storage.shared = &shared;
+    add_rebar_routes(routes);
     add_all_routes(routes, events, nullptr);
     while (auto tx = plan_builtins(storage.store.view()))
       storage.apply(*tx);

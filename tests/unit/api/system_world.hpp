@@ -4,6 +4,7 @@
 
 #include "actors/api/api_instance.hpp"
 #include "actors/api/etcd/admin_routes.hpp"
+#include "actors/api/rebar/provisioning.hpp"
 #include "parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
@@ -228,7 +229,12 @@ struct system_world {
     parts.files = std::move(files);
     parts.forwarding.routing = std::move(routing);
     parts.store = store;
-    parts.add_routes = [](router& routes) { add_etcd_routes(routes, nullptr); };
+    parts.add_routes = [](router& routes, system_services& with) {
+      add_etcd_routes(routes, nullptr);
+      add_pref_routes(routes, with);
+      add_rebar_routes(routes);
+    };
+    parts.activate = start_maintenance;
     parts.node = node;
     parts.now = [this] { return msg::log_time{now_ms}; };
     parts.purge_look = std::chrono::milliseconds(5);
