@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/api/access/claims.hpp"
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "store/object_view.hpp"
 #include "store/transaction.hpp"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/api/access/claims.hpp"
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/model/model.hpp"
 #include "crypto/api_token.hpp"
 #include "store/object_view.hpp"

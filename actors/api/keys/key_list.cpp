@@ -3,6 +3,7 @@
 #include "actors/api/keys/key_cursor.hpp"
 #include "util/base64.hpp"
 #include "util/json_fields.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 

@@ -3,6 +3,8 @@
 #include "actors/api/access/identity.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 

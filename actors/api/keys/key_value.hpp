@@ -1,7 +1,7 @@
 // The record of one key, and who may use it. Pure.
 #pragma once
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "crypto/sealed_value.hpp"
 #include "store/key_records.hpp"
 

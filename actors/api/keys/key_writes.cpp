@@ -3,7 +3,9 @@
 #include "actors/api/access/identity.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
+#include "util/limits.hpp"
 #include "util/values.hpp"
+#include "util/work_meter.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,9 @@
 #include "actors/api/objects/indirect_filters.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
+#include "util/work_meter.hpp"
 
 namespace holdfast::api {
 namespace {

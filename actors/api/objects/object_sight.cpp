@@ -1,6 +1,6 @@
 #include "actors/api/objects/object_sight.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "util/json_value.hpp"
 
 namespace holdfast::api {

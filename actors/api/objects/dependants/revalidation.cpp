@@ -1,6 +1,6 @@
 #include "actors/api/objects/dependants/revalidation.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/write_size.hpp"
 #include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/query/index_range.hpp"

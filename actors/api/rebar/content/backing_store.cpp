@@ -1,6 +1,6 @@
 #include "actors/api/rebar/content/backing_store.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/content/content_meta.hpp"
 #include "util/json_value.hpp"

@@ -16,6 +16,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "util/http_status.hpp"
+#include "util/limits.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -5,6 +5,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_members.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 

@@ -8,6 +8,7 @@
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -8,6 +8,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "actors/api/rebar/machines/machine_match.hpp"
 
 #include "actors/api/http/error_body.hpp"
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"

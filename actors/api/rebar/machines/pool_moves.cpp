@@ -1,6 +1,7 @@
 #include "actors/api/rebar/machines/pool_moves.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
+#include "actors/api/model/write_size.hpp"
 #include "actors/api/objects/dependants/availability.hpp"
 #include "actors/api/objects/indirect_filters.hpp"
 #include "actors/api/objects/object_records.hpp"
@@ -9,6 +10,8 @@
 #include "actors/api/text/stored_json.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
+#include "util/limits.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 #include <limits>

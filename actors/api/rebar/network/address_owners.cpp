@@ -5,6 +5,7 @@
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/text/go_time.hpp"
 #include "actors/api/text/stored_json.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 

@@ -6,6 +6,7 @@
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/api/text/ipv4_range.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <fmt/format.h>
 

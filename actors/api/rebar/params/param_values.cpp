@@ -1,7 +1,7 @@
 #include "actors/api/rebar/params/param_values.hpp"
 
 #include "actors/api/access/ownership.hpp"
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_shape.hpp"
 #include "actors/api/objects/object_sight.hpp"

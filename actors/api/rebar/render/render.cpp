@@ -1,6 +1,6 @@
 #include "actors/api/rebar/render/render.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/http/error_body.hpp"
 #include "actors/api/objects/kinds.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/boot/images.hpp"
@@ -9,6 +9,7 @@
 #include "actors/api/text/stored_json.hpp"
 #include "actors/api/text/text_trim.hpp"
 #include "util/json_text.hpp"
+#include "util/limits.hpp"
 #include "util/utf8.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // The entries of the param `package-repositories` and the repository of an unpacked ISO, with their lines for installers and package managers.
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/render/session.hpp"
 
-#include "actors/api/http/request_context.hpp"
+#include "actors/api/model/caller.hpp"
 #include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"

@@ -3,6 +3,7 @@
 #include "actors/api/rebar/params/param_values.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/session.hpp"
+#include "util/limits.hpp"
 
 namespace holdfast::api::rendering {
 
