@@ -15,7 +15,6 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/keys/key_routes.hpp"
-#include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/active_term.hpp"
 #include "actors/api/system/certificate_routes.hpp"
 #include "actors/api/system/crash_routes.hpp"
@@ -23,6 +22,7 @@
 #include "actors/api/system/system_services.hpp"
 #include "actors/runtime/clock.hpp"
 #include "messages/notice.hpp"
+#include "objects/bootstrap.hpp"
 
 #include <functional>
 #include <memory>

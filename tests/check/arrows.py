@@ -11,13 +11,14 @@ import tempfile
 
 # Each library, and those that it may include.
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
-               "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util"}
+               "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util",
+               "objects": "crypto store pmap util"}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
-API_FOLDERS = [["text", "model"], ["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
+API_FOLDERS = [["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
                ["console", "etcd", "fast", "keys", "rebar"]]
-GENERIC_API = r"actors/api/(?!rebar/)"
+GENERIC_API = r"actors/api/(?!rebar/)|subprojects/objects/(?!tests/)"
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [
     (r"messages/.*\.cpp", r"\S", "messages/ holds only headers"),
@@ -143,7 +144,7 @@ def self_test():
     }
     sound = {
         "actors/api/b.cpp": '#include "actors/api/system/x.hpp"',
-        "actors/api/events/b.cpp": '#include "actors/api/events/x.hpp"\n#include "actors/api/text/x.hpp"',
+        "actors/api/events/b.cpp": '#include "actors/api/events/x.hpp"\n#include "actors/api/http/x.hpp"',
     }
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder)

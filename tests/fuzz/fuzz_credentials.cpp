@@ -1,8 +1,8 @@
 // What clients send to say who they are: the Authorization header, tokens, password hashes of content, spans
 // of time. Nothing crashes, nothing forged is taken, and what is taken can be said again.
-#include "actors/api/access/authorization.hpp"
-#include "actors/api/text/time_span.hpp"
 #include "crypto/api_token.hpp"
+#include "objects/access/authorization.hpp"
+#include "objects/text/time_span.hpp"
 #include "util/base64.hpp"
 
 #include "tests/fuzz/seeds.hpp"

@@ -1,6 +1,6 @@
 // The first line is a JSON patch, the rest the document it is applied to: nothing may crash or grow without
 // bound, and what comes out must be JSON that reads back as the same value.
-#include "actors/api/text/json_patch.hpp"
+#include "objects/text/json_patch.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <cstdlib>

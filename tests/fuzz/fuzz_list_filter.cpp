@@ -1,5 +1,5 @@
 // A query string of a list: decoding and testing must not crash whatever it holds.
-#include "actors/api/objects/filters.hpp"
+#include "objects/filters.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // A body of POST for every prefix: bounded in depth and size, and once shaped, shaping it again changes
 // nothing.
-#include "actors/api/objects/object_shape.hpp"
+#include "objects/object_shape.hpp"
 #include "tests/fuzz/seeds.hpp"
 #include "util/json_value.hpp"
 

@@ -1,7 +1,7 @@
 // What clients send about waiting and about what they know: Prefer, If-None-Match, times. Nothing crashes;
 // what is taken is within its bounds, and a time said again is the same time.
-#include "actors/api/http/etag.hpp"
-#include "actors/api/text/go_time.hpp"
+#include "objects/etag.hpp"
+#include "objects/text/go_time.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <string>

@@ -2,7 +2,7 @@
 // behind the end of a file.
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/resumable.hpp"
-#include "actors/api/http/error_body.hpp"
+#include "objects/error_body.hpp"
 #include "tests/fuzz/seeds.hpp"
 
 #include <string>

@@ -1,9 +1,9 @@
 // Costs of the API's pure parts on an ordinary object: JSON, a planned write, a patch, a filtered list, the
 // codec of transactions.
-#include "actors/api/objects/filters.hpp"
-#include "actors/api/objects/object_list.hpp"
-#include "actors/api/objects/write_plans.hpp"
-#include "actors/api/text/json_patch.hpp"
+#include "objects/filters.hpp"
+#include "objects/object_list.hpp"
+#include "objects/text/json_patch.hpp"
+#include "objects/write_plans.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
 

@@ -3,14 +3,14 @@
 // thread of its own.
 #pragma once
 
-#include "actors/api/access/authorization.hpp"
-#include "actors/api/access/identity.hpp"
 #include "actors/api/access/login_gate.hpp"
 #include "actors/api/access/recent_table.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/digest.hpp"
+#include "objects/access/authorization.hpp"
+#include "objects/access/identity.hpp"
 
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,6 +1,6 @@
 #include "actors/api/access/foreign_page.hpp"
 
-#include "actors/api/access/authorization.hpp"
+#include "objects/access/authorization.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,9 +1,9 @@
 #include "actors/api/access/login_gate.hpp"
 
-#include "actors/api/access/identity.hpp"
-#include "actors/api/http/error_body.hpp"
 #include "actors/runtime/clock.hpp"
 #include "net/address.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/error_body.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 

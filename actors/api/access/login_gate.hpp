@@ -2,9 +2,9 @@
 // others wait for their turn, and limits the log lines about refusals. Event loop only.
 #pragma once
 
-#include "actors/api/access/auth_throttle.hpp"
-#include "actors/api/access/login_line.hpp"
 #include "net/log_limiter.hpp"
+#include "objects/access/auth_throttle.hpp"
+#include "objects/access/login_line.hpp"
 #include "util/limits.hpp"
 
 #include <boost/asio/awaitable.hpp>

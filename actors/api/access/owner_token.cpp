@@ -1,8 +1,8 @@
 #include "actors/api/access/owner_token.hpp"
 
-#include "actors/api/access/identity.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
+#include "objects/access/identity.hpp"
 #include "util/ip_text.hpp"
 
 namespace holdfast::api {

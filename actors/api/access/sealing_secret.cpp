@@ -1,7 +1,7 @@
 #include "actors/api/access/sealing_secret.hpp"
 
-#include "actors/api/access/identity.hpp"
 #include "crypto/random.hpp"
+#include "objects/access/identity.hpp"
 #include "store/cluster_records.hpp"
 #include "store/param_secret.hpp"
 #include "store/system_secrets.hpp"

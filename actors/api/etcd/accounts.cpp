@@ -1,7 +1,7 @@
 #include "actors/api/etcd/accounts.hpp"
 
-#include "actors/api/access/token_issuer.hpp"
 #include "etcd/status.hpp"
+#include "objects/access/token_issuer.hpp"
 #include "util/base64.hpp"
 #include "util/wall_clock.hpp"
 

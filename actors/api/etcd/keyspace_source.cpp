@@ -1,8 +1,8 @@
 #include "actors/api/etcd/keyspace_source.hpp"
 
-#include "actors/api/access/identity.hpp"
 #include "actors/api/etcd/context.hpp"
 #include "etcd/status.hpp"
+#include "objects/access/identity.hpp"
 
 namespace holdfast::etcd {
 

@@ -1,10 +1,10 @@
 #include "actors/api/events/event_hub.hpp"
 
-#include "actors/api/access/ownership.hpp"
-#include "actors/api/files/file_lists.hpp"
-#include "actors/api/model/model.hpp"
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/object_sight.hpp"
+#include "objects/access/ownership.hpp"
+#include "objects/file_lists.hpp"
+#include "objects/kinds.hpp"
+#include "objects/model/model.hpp"
+#include "objects/object_sight.hpp"
 #include "store/file_path.hpp"
 #include "util/json_value.hpp"
 

@@ -1,5 +1,5 @@
 #include "actors/api/events/event_pattern.hpp"
-#include "actors/api/text/text_trim.hpp"
+#include "objects/text/text_trim.hpp"
 
 #include <algorithm>
 

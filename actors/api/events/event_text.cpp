@@ -1,8 +1,8 @@
 #include "actors/api/events/event_text.hpp"
 
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/object_sight.hpp"
-#include "actors/api/text/go_time.hpp"
+#include "objects/kinds.hpp"
+#include "objects/object_sight.hpp"
+#include "objects/text/go_time.hpp"
 #include "util/json_value.hpp"
 
 #include <algorithm>

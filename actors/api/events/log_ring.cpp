@@ -1,6 +1,6 @@
 #include "actors/api/events/log_ring.hpp"
 
-#include "actors/api/text/go_time.hpp"
+#include "objects/text/go_time.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/api/events/missed_keys.hpp"
 
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
 #include "store/entry_kinds.hpp"
 
 #include <span>

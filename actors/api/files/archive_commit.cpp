@@ -2,9 +2,9 @@
 
 #include "actors/api/files/commit_batch.hpp"
 #include "actors/api/files/file_client.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "crypto/digest.hpp"
+#include "objects/file_lists.hpp"
 #include "store/file_path.hpp"
 #include "util/json_texts.hpp"
 #include "util/values.hpp"

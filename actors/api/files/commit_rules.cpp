@@ -1,9 +1,9 @@
 #include "actors/api/files/commit_rules.hpp"
 
 #include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_lists.hpp"
-#include "actors/api/http/etag.hpp"
-#include "actors/api/objects/object_records.hpp"
+#include "objects/etag.hpp"
+#include "objects/file_lists.hpp"
+#include "objects/object_records.hpp"
 #include "store/file_path.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"

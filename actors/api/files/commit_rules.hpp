@@ -12,8 +12,8 @@
 #pragma once
 
 #include "actors/api/http/deleted_files.hpp"
-#include "actors/api/objects/write_plans.hpp"
 #include "messages/routing_view.hpp"
+#include "objects/write_plans.hpp"
 #include "store/file_records.hpp"
 
 #include <optional>

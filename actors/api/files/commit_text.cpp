@@ -1,7 +1,7 @@
 #include "actors/api/files/commit_rules.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "crypto/digest.hpp"
+#include "objects/file_lists.hpp"
 #include "store/file_path.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"

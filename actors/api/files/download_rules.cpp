@@ -1,6 +1,6 @@
 #include "actors/api/files/download_rules.hpp"
 
-#include "actors/api/http/etag.hpp"
+#include "objects/etag.hpp"
 #include "util/http_status.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 // Pure; any thread; fuzzed.
 #pragma once
 
-#include "actors/api/http/etag.hpp"
 #include "net/http/http_exchange.hpp"
+#include "objects/etag.hpp"
 #include "store/file_records.hpp"
 
 #include <cstddef>

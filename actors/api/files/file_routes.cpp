@@ -1,12 +1,12 @@
 #include "actors/api/files/file_routes.hpp"
 
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/files/upload_conditions.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "crypto/random.hpp"
+#include "objects/file_lists.hpp"
 #include "store/file_path.hpp"
 
 namespace holdfast::api {

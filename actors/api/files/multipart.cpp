@@ -1,7 +1,7 @@
 #include "actors/api/files/multipart.hpp"
 
-#include "actors/api/http/error_body.hpp"
-#include "actors/api/text/text_trim.hpp"
+#include "objects/error_body.hpp"
+#include "objects/text/text_trim.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

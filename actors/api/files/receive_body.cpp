@@ -1,13 +1,13 @@
 #include "actors/api/files/receive_body.hpp"
 
 #include "actors/api/files/archive_commit.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
 #include "actors/api/files/upload_relay.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
+#include "objects/file_lists.hpp"
 #include "store/file_path.hpp"
 
 #include <algorithm>

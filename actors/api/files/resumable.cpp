@@ -1,6 +1,6 @@
 #include "actors/api/files/resumable.hpp"
 
-#include "actors/api/http/error_body.hpp"
+#include "objects/error_body.hpp"
 #include "util/base64.hpp"
 #include "util/hex.hpp"
 

@@ -3,9 +3,9 @@
 #include "actors/api/access/signed_link.hpp"
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_client.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "net/http/http_target.hpp"
+#include "objects/file_lists.hpp"
 #include "util/base64.hpp"
 #include "util/json_value.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/api/files/upload_body.hpp"
 
-#include "actors/api/http/error_body.hpp"
-#include "actors/api/text/text_trim.hpp"
+#include "objects/error_body.hpp"
+#include "objects/text/text_trim.hpp"
 #include "util/base64.hpp"
 #include "util/values.hpp"
 

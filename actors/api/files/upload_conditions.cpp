@@ -2,8 +2,8 @@
 
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
-#include "actors/api/http/etag.hpp"
 #include "crypto/random.hpp"
+#include "objects/etag.hpp"
 #include "util/base64.hpp"
 #include "util/hex.hpp"
 

@@ -1,5 +1,4 @@
 #include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
@@ -8,6 +7,7 @@
 #include "actors/api/objects/run_write.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "crypto/digest.hpp"
+#include "objects/file_lists.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>

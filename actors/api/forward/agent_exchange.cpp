@@ -2,7 +2,7 @@
 
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/http/amended_exchange.hpp"
-#include "actors/api/model/model.hpp"
+#include "objects/model/model.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,9 +1,9 @@
 // Passes a websocket on to the active member: two sockets, and each gets what the other one sends. Also notes
 // to which user a connection through this node belongs.
-#include "actors/api/access/authorization.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/api_token.hpp"
+#include "objects/access/authorization.hpp"
 #include "util/http_status.hpp"
 
 namespace holdfast::api {

@@ -1,8 +1,8 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
-#include "actors/api/http/etag.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "objects/etag.hpp"
 #include "util/http_status.hpp"
 #include "util/log_line.hpp"
 

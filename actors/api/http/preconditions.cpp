@@ -1,7 +1,7 @@
 #include "actors/api/http/preconditions.hpp"
 
-#include "actors/api/http/error_body.hpp"
-#include "actors/api/http/etag.hpp"
+#include "objects/error_body.hpp"
+#include "objects/etag.hpp"
 
 #include <ctime>
 

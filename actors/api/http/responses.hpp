@@ -1,8 +1,8 @@
 // Builds the responses of the API. Pure; any thread.
 #pragma once
 
-#include "actors/api/http/error_body.hpp"
 #include "net/http/http_exchange.hpp"
+#include "objects/error_body.hpp"
 
 namespace holdfast::api {
 

@@ -1,8 +1,8 @@
 #include "actors/api/http/work_pool.hpp"
 
-#include "actors/api/http/error_body.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "objects/error_body.hpp"
 #include "util/json_memory.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/keys/key_expiry.hpp"
 
-#include "actors/api/keys/key_list.hpp"
-#include "actors/api/keys/key_writes.hpp"
+#include "objects/keys/key_list.hpp"
+#include "objects/keys/key_writes.hpp"
 
 namespace holdfast::api {
 

@@ -5,8 +5,8 @@
 // no earlier owner can delete a renewed key, and every later owner starts counting after the renewal.
 #pragma once
 
-#include "actors/api/keys/key_deadlines.hpp"
 #include "actors/api/system/active_term.hpp"
+#include "objects/keys/key_deadlines.hpp"
 
 namespace holdfast::api {
 

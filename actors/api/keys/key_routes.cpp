@@ -1,14 +1,14 @@
 #include "actors/api/keys/key_routes.hpp"
 
-#include "actors/api/access/identity.hpp"
 #include "actors/api/access/sealing_secret.hpp"
-#include "actors/api/http/etag.hpp"
 #include "actors/api/http/preconditions.hpp"
 #include "actors/api/keys/key_expiry.hpp"
-#include "actors/api/keys/key_list.hpp"
-#include "actors/api/keys/key_writes.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "crypto/digest.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/etag.hpp"
+#include "objects/keys/key_list.hpp"
+#include "objects/keys/key_writes.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
 

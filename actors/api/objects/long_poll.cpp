@@ -1,10 +1,10 @@
 #include "actors/api/objects/long_poll.hpp"
 
-#include "actors/api/http/etag.hpp"
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/object_records.hpp"
-#include "actors/api/objects/write_plans.hpp"
 #include "actors/runtime/clock.hpp"
+#include "objects/etag.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/object_records.hpp"
+#include "objects/write_plans.hpp"
 #include "util/http_status.hpp"
 
 #include <boost/asio/redirect_error.hpp>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
 
 namespace holdfast::api {
 

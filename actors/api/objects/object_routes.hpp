@@ -4,8 +4,8 @@
 
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/router.hpp"
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/kinds.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 

@@ -1,9 +1,9 @@
 #include "actors/api/objects/run_write.hpp"
 
 #include "actors/api/objects/conditions/conditional_write.hpp"
-#include "actors/api/objects/proposed/proposed_writes.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
+#include "objects/proposed/proposed_writes.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 

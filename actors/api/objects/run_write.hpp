@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 #include <functional>
 

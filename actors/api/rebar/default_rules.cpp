@@ -1,7 +1,7 @@
 #include "actors/api/rebar/default_rules.hpp"
 
 #include "actors/api/rebar/network/network_rules.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 
 namespace holdfast::api {
 

@@ -1,8 +1,8 @@
 // The default values of new objects, and the preferences that supply them (contract §3.3). Pure.
 #pragma once
 
-#include "actors/api/objects/delete_rules.hpp"
-#include "actors/api/objects/object_defaults.hpp"
+#include "objects/delete_rules.hpp"
+#include "objects/object_defaults.hpp"
 
 namespace holdfast::api {
 

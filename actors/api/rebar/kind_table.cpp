@@ -1,7 +1,7 @@
 #include "actors/api/rebar/kind_table.hpp"
 
-#include "actors/api/objects/kind_rules.hpp"
 #include "actors/api/rebar/newer_kinds.hpp"
+#include "objects/kind_rules.hpp"
 #include "store/kind_fields.hpp"
 
 #include <algorithm>

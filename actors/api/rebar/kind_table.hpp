@@ -1,7 +1,7 @@
 // Digital Rebar's kinds of objects. Static data; any thread.
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
 
 namespace holdfast::api {
 

@@ -2,7 +2,7 @@
 // rules for them (contract §3.1). Static data: any thread. Requirement: API-35.
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
 
 #include <vector>
 

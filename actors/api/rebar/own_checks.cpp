@@ -1,9 +1,9 @@
 #include "actors/api/rebar/own_checks.hpp"
 
-#include "actors/api/objects/kinds.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
-#include "actors/api/text/stored_json.hpp"
-#include "actors/api/text/text_trim.hpp"
+#include "objects/kinds.hpp"
+#include "objects/text/stored_json.hpp"
+#include "objects/text/text_trim.hpp"
 #include "util/work_meter.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 // kinds that have such rules. Each gives the texts of the refusal, without the key. Pure: any thread.
 #pragma once
 
-#include "actors/api/objects/kind_rules.hpp"
-#include "actors/api/objects/transaction_draft.hpp"
+#include "objects/kind_rules.hpp"
+#include "objects/transaction_draft.hpp"
 #include "util/json_value.hpp"
 
 #include <string>

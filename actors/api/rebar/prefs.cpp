@@ -1,8 +1,8 @@
 #include "actors/api/rebar/prefs.hpp"
 
-#include "actors/api/access/identity.hpp"
-#include "actors/api/text/stored_json.hpp"
-#include "actors/api/text/time_span.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/text/stored_json.hpp"
+#include "objects/text/time_span.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>

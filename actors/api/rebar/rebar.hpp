@@ -1,7 +1,7 @@
 // Digital Rebar's provisioning rules.
 #pragma once
 
-#include "actors/api/model/model.hpp"
+#include "objects/model/model.hpp"
 
 namespace holdfast::api {
 

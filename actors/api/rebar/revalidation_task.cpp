@@ -1,9 +1,9 @@
 // The active member rewrites the dependants that did not fit into the write that changed their availability.
 #include "actors/api/events/backpressure.hpp"
-#include "actors/api/objects/dependants/availability.hpp"
-#include "actors/api/objects/dependants/revalidation.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "objects/dependants/availability.hpp"
+#include "objects/dependants/revalidation.hpp"
 #include "util/error_table.hpp"
 #include "util/log_line.hpp"
 

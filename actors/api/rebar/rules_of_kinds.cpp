@@ -1,13 +1,11 @@
 // The kinds of objects that have rules of their own (objects/kind_rules.hpp). A new kind needs a row in
 // kind_table.cpp, its fields in store/kind_fields.hpp, and a row here only if it has such
 // rules.
-#include "actors/api/objects/delete_rules.hpp"
-#include "actors/api/objects/kind_rules.hpp"
-#include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
 #include "actors/api/rebar/content/feature_flags.hpp"
 #include "actors/api/rebar/default_rules.hpp"
+#include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 #include "actors/api/rebar/kind_table.hpp"
@@ -16,7 +14,9 @@
 #include "actors/api/rebar/own_checks.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
-#include "actors/api/rebar/grants/assignments.hpp"
+#include "objects/delete_rules.hpp"
+#include "objects/kind_rules.hpp"
+#include "objects/object_defaults.hpp"
 #include "util/json_texts.hpp"
 
 #include <map>

@@ -1,11 +1,6 @@
 #include "actors/api/rebar/validation_routes.hpp"
 
 #include "actors/api/http/router.hpp"
-#include "actors/api/model/reference_rows.hpp"
-#include "actors/api/objects/kind_rules.hpp"
-#include "actors/api/objects/object_defaults.hpp"
-#include "actors/api/objects/query/projection.hpp"
-#include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/boot/boot_audit.hpp"
 #include "actors/api/rebar/grants/job_grants.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
@@ -13,6 +8,11 @@
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/template_checks.hpp"
 #include "actors/api/system/node_client.hpp"
+#include "objects/kind_rules.hpp"
+#include "objects/model/reference_rows.hpp"
+#include "objects/object_defaults.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/validation.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
 

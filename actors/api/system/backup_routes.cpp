@@ -1,11 +1,11 @@
 // system/backup: the position that a current backup must reach, and the recovery key. In a cluster the active member responds.
 #include "actors/api/system/system_services.hpp"
 
-#include "actors/api/model/model.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "objects/model/model.hpp"
 #include "store/backup_record.hpp"
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/system/cluster_requests.hpp"
 
-#include "actors/api/objects/bootstrap.hpp"
 #include "actors/api/system/given_reason.hpp"
+#include "objects/bootstrap.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::api {

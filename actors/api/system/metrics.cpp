@@ -1,7 +1,7 @@
 #include "actors/api/system/metrics.hpp"
 
-#include "actors/api/model/model.hpp"
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
+#include "objects/model/model.hpp"
 #include "store/backup_record.hpp"
 #include "store/key_records.hpp"
 #include "util/wall_clock.hpp"

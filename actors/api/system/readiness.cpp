@@ -1,9 +1,9 @@
 #include "actors/api/system/readiness.hpp"
 
-#include "actors/api/access/identity.hpp"
 #include "actors/api/forward/forward_rules.hpp"
-#include "actors/api/model/model.hpp"
 #include "actors/runtime/clock.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/model/model.hpp"
 #include "store/system_secrets.hpp"
 
 #include <boost/asio/use_awaitable.hpp>

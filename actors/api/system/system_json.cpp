@@ -1,8 +1,8 @@
 #include "actors/api/system/system_json.hpp"
 
-#include "actors/api/model/model.hpp"
-#include "actors/api/objects/scopes.hpp"
 #include "net/tls/signature.hpp"
+#include "objects/model/model.hpp"
+#include "objects/scopes.hpp"
 #include "store/fault_tolerance.hpp"
 #include "util/json_text.hpp"
 #include "util/limits.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/web/page.hpp"
 
-#include "actors/api/http/etag.hpp"
 #include "actors/api/web/page_files.hpp"
+#include "objects/etag.hpp"
 
 #include <algorithm>
 

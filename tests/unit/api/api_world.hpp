@@ -2,14 +2,14 @@
 // come out, time stands still unless a test moves it.
 #pragma once
 
-#include "actors/api/access/grants.hpp"
 #include "actors/api/all_routes.hpp"
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/rebar/provisioning.hpp"
-#include "parsed_json.hpp"
+#include "objects/access/grants.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
 #include "util/json_value.hpp"

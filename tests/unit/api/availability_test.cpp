@@ -1,9 +1,9 @@
 // Stored availability must follow from the stored objects, whatever the order in which they were written.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/objects/dependants/availability.hpp"
-#include "actors/api/objects/dependants/revalidation.hpp"
-#include "actors/api/objects/object_records.hpp"
+#include "objects/dependants/availability.hpp"
+#include "objects/dependants/revalidation.hpp"
+#include "objects/object_records.hpp"
 #include "store/file_records.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 #include "actors/api/files/commit_rules.hpp"
 
 #include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_lists.hpp"
 #include "crypto/digest.hpp"
+#include "objects/file_lists.hpp"
 #include "store/object_store.hpp"
 
 #include <doctest/doctest.h>

@@ -2,8 +2,8 @@
 // intermediate state can be examined.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/objects/dependants/availability.hpp"
-#include "actors/api/objects/dependants/revalidation.hpp"
+#include "objects/dependants/availability.hpp"
+#include "objects/dependants/revalidation.hpp"
 #include "util/work_meter.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 // docs/openapi.yaml names every route of the server and no other.
 #include "tests/unit/api/system_world.hpp"
 
-#include "actors/api/objects/kinds.hpp"
 #include "actors/api/system/openapi_text.hpp"
+#include "objects/kinds.hpp"
 
 #include <algorithm>
 #include <set>

@@ -5,7 +5,7 @@
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
 
-#include "parsed_json.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
 
 #include <doctest/doctest.h>
 

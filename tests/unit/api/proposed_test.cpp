@@ -1,6 +1,6 @@
 // Writes are planned over those that are under way, and no answer rests on one that is not committed (architecture §5).
-#include "actors/api/objects/proposed/proposed_writes.hpp"
 #include "actors/consensus/proposal_indexes.hpp"
+#include "objects/proposed/proposed_writes.hpp"
 #include "tests/unit/api/api_world.hpp"
 
 #include <boost/asio/redirect_error.hpp>

@@ -1,14 +1,14 @@
 // Names, times, tags, JSON values and their limits.
 #include "actors/api/access/foreign_page.hpp"
-#include "actors/api/http/etag.hpp"
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/object_shape.hpp"
 #include "actors/api/rebar/content/pack_versions.hpp"
 #include "actors/api/rebar/params/param_schema.hpp"
-#include "actors/api/text/go_time.hpp"
+#include "objects/etag.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/object_shape.hpp"
+#include "objects/text/go_time.hpp"
 #include "util/json_value.hpp"
 
-#include "parsed_json.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
 
 #include <doctest/doctest.h>
 

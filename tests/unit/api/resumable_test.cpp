@@ -1,7 +1,7 @@
 // Headers of resumable uploads.
 #include "actors/api/files/resumable.hpp"
 
-#include "actors/api/http/error_body.hpp"
+#include "objects/error_body.hpp"
 
 #include <doctest/doctest.h>
 

@@ -5,7 +5,7 @@
 #include "actors/api/api_instance.hpp"
 #include "actors/api/etcd/admin_routes.hpp"
 #include "actors/api/rebar/provisioning.hpp"
-#include "parsed_json.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
 #include "tests/unit/timing.hpp"

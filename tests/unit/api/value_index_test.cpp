@@ -1,7 +1,7 @@
 // Equality filters give the same lists with a value index as with a scan, and read only what changed.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/objects/object_list.hpp"
+#include "objects/object_list.hpp"
 
 #include <random>
 

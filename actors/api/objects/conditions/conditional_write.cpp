@@ -1,9 +1,9 @@
 #include "actors/api/objects/conditions/conditional_write.hpp"
 
-#include "actors/api/http/etag.hpp"
 #include "actors/api/http/preconditions.hpp"
-#include "actors/api/model/model.hpp"
-#include "actors/api/objects/object_records.hpp"
+#include "objects/etag.hpp"
+#include "objects/model/model.hpp"
+#include "objects/object_records.hpp"
 #include "store/file_records.hpp"
 #include "store/key_records.hpp"
 

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/boot/boot_audit.hpp"
 
-#include "actors/api/objects/object_defaults.hpp"
-#include "actors/api/objects/object_records.hpp"
-#include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
+#include "objects/object_defaults.hpp"
+#include "objects/object_records.hpp"
+#include "objects/query/index_range.hpp"
 #include "util/json_texts.hpp"
 
 #include <fmt/format.h>

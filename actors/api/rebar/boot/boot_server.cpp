@@ -2,7 +2,6 @@
 
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/forward/forward_rules.hpp"
-#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
@@ -11,6 +10,7 @@
 #include "crypto/digest.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
+#include "objects/name_rules.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
 

@@ -8,8 +8,8 @@
 // All can be made again from the ISO. Releases before 0.4.0 replicate them, and take the first for ordinary files.
 #pragma once
 
-#include "actors/api/objects/kind_rules.hpp"
-#include "actors/api/objects/transaction_draft.hpp"
+#include "objects/kind_rules.hpp"
+#include "objects/transaction_draft.hpp"
 #include "store/file_path.hpp"
 #include "store/file_records.hpp"
 

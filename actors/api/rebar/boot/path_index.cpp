@@ -1,8 +1,8 @@
 #include "actors/api/rebar/boot/path_index.hpp"
 
-#include "actors/api/objects/object_defaults.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
+#include "objects/object_defaults.hpp"
+#include "objects/query/projection.hpp"
 #include "store/comparable_view.hpp"
 
 #include <algorithm>

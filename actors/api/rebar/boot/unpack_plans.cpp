@@ -1,10 +1,10 @@
 #include "actors/api/rebar/boot/unpack_plans.hpp"
 
 #include "actors/api/files/commit_batch.hpp"
-#include "actors/api/objects/dependants/revalidation.hpp"
-#include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/rebar/boot/images.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/dependants/revalidation.hpp"
+#include "objects/query/index_range.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/json_text.hpp"
 
 namespace holdfast::api {

@@ -1,8 +1,8 @@
 #include "actors/api/rebar/content/backing_store.hpp"
 
-#include "actors/api/model/caller.hpp"
-#include "actors/api/objects/object_sight.hpp"
 #include "actors/api/rebar/content/content_meta.hpp"
+#include "objects/model/caller.hpp"
+#include "objects/object_sight.hpp"
 #include "util/json_value.hpp"
 #include "util/work_meter.hpp"
 

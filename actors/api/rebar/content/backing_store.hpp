@@ -2,7 +2,7 @@
 // owner.
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
+#include "objects/kinds.hpp"
 #include "store/object_view.hpp"
 
 #include <cstddef>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/content/builtin_objects.hpp"
 
-#include "actors/api/objects/object_records.hpp"
-#include "actors/api/objects/object_shape.hpp"
-#include "actors/api/objects/write_plans.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/object_records.hpp"
+#include "objects/object_shape.hpp"
+#include "objects/text/stored_json.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 namespace {

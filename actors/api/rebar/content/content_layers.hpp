@@ -5,9 +5,9 @@
 // transaction. Pure: any thread, no clock. Refusals are thrown as api_error.
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/transaction_draft.hpp"
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/kinds.hpp"
+#include "objects/transaction_draft.hpp"
+#include "objects/write_plans.hpp"
 #include "util/json_value.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/content/feature_flags.hpp"
 
-#include "actors/api/text/text_trim.hpp"
+#include "objects/text/text_trim.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/content/pack_versions.hpp"
 
-#include "actors/api/text/text_trim.hpp"
+#include "objects/text/text_trim.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/content/user_data.hpp"
 
-#include "actors/api/access/identity.hpp"
-#include "actors/api/objects/kinds.hpp"
 #include "actors/api/rebar/content/content_layers.hpp"
-#include "actors/api/text/stored_json.hpp"
 #include "etcd/keyspace.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/kinds.hpp"
+#include "objects/text/stored_json.hpp"
 #include "store/file_records.hpp"
 #include "store/key_records.hpp"
 

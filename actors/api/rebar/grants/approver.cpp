@@ -1,8 +1,8 @@
 #include "actors/api/rebar/grants/approver.hpp"
 
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/json_members.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"

@@ -1,12 +1,12 @@
 #include "actors/api/rebar/grants/assignments.hpp"
 
-#include "actors/api/access/ownership.hpp"
-#include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/rebar/grants/approver.hpp"
 #include "actors/api/rebar/grants/content_grants.hpp"
 #include "actors/api/rebar/jobs/job_machine.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
+#include "objects/access/ownership.hpp"
+#include "objects/object_defaults.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 

@@ -2,8 +2,8 @@
 // like a new assignment. No assignment is refused: without a grant it only gives nothing. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
 #include "actors/api/rebar/grants/job_grants.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 

@@ -1,12 +1,12 @@
 #include "actors/api/rebar/grants/content_grants.hpp"
 
-#include "actors/api/model/reference_rows.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/grants/approver.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
-#include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
+#include "objects/model/reference_rows.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 

@@ -1,8 +1,8 @@
 // Keeps changes of content and preferences from widening what has been approved. Any thread.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
 #include "actors/api/rebar/grants/grant_record.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 

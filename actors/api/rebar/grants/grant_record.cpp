@@ -1,6 +1,6 @@
 #include "actors/api/rebar/grants/grant_record.hpp"
 
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"

@@ -10,8 +10,8 @@
 // Earlier releases ignore these rows. An assignment that a record does not mention was made by one of them.
 #pragma once
 
-#include "actors/api/access/claims.hpp"
-#include "actors/api/objects/transaction_draft.hpp"
+#include "objects/access/claims.hpp"
+#include "objects/transaction_draft.hpp"
 #include "util/json_value.hpp"
 
 #include <memory>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/grants/job_grants.hpp"
 
-#include "actors/api/access/identity.hpp"
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/grants/approver.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/query/projection.hpp"
 
 #include <fmt/format.h>
 

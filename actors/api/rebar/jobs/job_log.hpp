@@ -13,7 +13,7 @@
 // "Movable":true marks a log that release 0.1.0 did not write.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 #include "util/limits.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 // A machine as the steps of a job see it. They neither read nor change its params, which are copied as text. Pure.
 #pragma once
 
-#include "actors/api/objects/object_records.hpp"
-#include "actors/api/objects/query/projection.hpp"
+#include "objects/object_records.hpp"
+#include "objects/query/projection.hpp"
 
 namespace holdfast::api {
 

@@ -1,6 +1,5 @@
 #include "actors/api/rebar/jobs/job_routes.hpp"
 
-#include "actors/api/access/ownership.hpp"
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/router.hpp"
@@ -14,6 +13,7 @@
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "objects/access/ownership.hpp"
 #include "util/http_status.hpp"
 #include "util/json_texts.hpp"
 

@@ -2,7 +2,7 @@
 // does to the machine, and which old ones go. Pure: any thread; the time comes with the request.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 #include "util/json_value.hpp"
 
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "actors/api/rebar/jobs/log_head.hpp"
 
 #include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/base64.hpp"
 
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 // logs alone. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/transaction_draft.hpp"
+#include "objects/transaction_draft.hpp"
 #include "store/object_view.hpp"
 
 #include <cstddef>

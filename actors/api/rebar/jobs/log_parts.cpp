@@ -2,7 +2,7 @@
 
 #include "actors/api/rebar/jobs/job_log.hpp"
 #include "actors/api/rebar/jobs/log_head.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
 

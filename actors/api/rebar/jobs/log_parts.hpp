@@ -5,7 +5,7 @@
 // an object of their own, because the head is written anew with every line.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 #include "store/file_records.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "actors/api/rebar/jobs/log_reader.hpp"
 
-#include "actors/api/http/error_body.hpp"
 #include "actors/protocol/outcome_status.hpp"
+#include "objects/error_body.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>

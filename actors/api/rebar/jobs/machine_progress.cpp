@@ -1,12 +1,12 @@
 #include "actors/api/rebar/jobs/machine_progress.hpp"
 
-#include "actors/api/access/ownership.hpp"
-#include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/boot/images.hpp"
-#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
+#include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/network/machine_addresses.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/access/ownership.hpp"
+#include "objects/text/stored_json.hpp"
+#include "objects/validation.hpp"
 #include "util/json_texts.hpp"
 
 namespace holdfast::api {

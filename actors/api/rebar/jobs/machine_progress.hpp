@@ -2,7 +2,7 @@
 // Pure: any thread.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 #include <array>
 #include <string>

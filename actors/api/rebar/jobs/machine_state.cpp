@@ -1,7 +1,7 @@
 #include "actors/api/rebar/jobs/machine_state.hpp"
 
 #include "actors/api/rebar/boot/images.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/json_texts.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 // Connects the state machine of task_list.hpp to stored machines and jobs. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/transaction_draft.hpp"
 #include "actors/api/rebar/jobs/task_list.hpp"
+#include "objects/transaction_draft.hpp"
 #include "util/json_value.hpp"
 
 namespace holdfast::api {

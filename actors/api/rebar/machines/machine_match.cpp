@@ -1,11 +1,11 @@
 #include "actors/api/rebar/machines/machine_match.hpp"
 
-#include "actors/api/http/error_body.hpp"
-#include "actors/api/model/caller.hpp"
-#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/rebar/network/address_owners.hpp"
+#include "objects/error_body.hpp"
+#include "objects/model/caller.hpp"
+#include "objects/name_rules.hpp"
 #include "util/json_texts.hpp"
 #include "util/values.hpp"
 

@@ -1,16 +1,16 @@
 #include "actors/api/rebar/machines/machine_routes.hpp"
 
-#include "actors/api/objects/object_records.hpp"
 #include "actors/api/objects/object_routes.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/rebar/grants/assignments.hpp"
 #include "actors/api/rebar/machines/machine_match.hpp"
 #include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/rebar/machines/pool_steps.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
-#include "actors/api/text/time_span.hpp"
 #include "actors/runtime/clock.hpp"
+#include "objects/object_records.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/text/time_span.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/machines/machine_terms.hpp"
 
-#include "actors/api/objects/name_rules.hpp"
+#include "objects/name_rules.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 

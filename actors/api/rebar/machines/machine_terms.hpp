@@ -1,7 +1,7 @@
 // The terms by which machines are indexed, and the lookups that use them. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/query/index_range.hpp"
+#include "objects/query/index_range.hpp"
 
 #include <array>
 #include <set>

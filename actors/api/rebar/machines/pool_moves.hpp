@@ -3,7 +3,7 @@
 // as api_error. Requirement: API-14.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/network/address_owners.hpp"
 
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/query/index_range.hpp"
 #include "actors/api/rebar/machines/machine_terms.hpp"
-#include "actors/api/text/go_time.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/query/index_range.hpp"
+#include "objects/text/go_time.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/network/machine_addresses.hpp"
 
-#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/jobs/job_machine.hpp"
 #include "actors/api/rebar/network/address_owners.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
-#include "actors/api/text/ipv4_range.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/text/ipv4_range.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 

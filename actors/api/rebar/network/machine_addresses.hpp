@@ -1,7 +1,7 @@
 // Keeps a machine's Address in step with DHCP, and keeps clients from taking another machine's addresses. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 

@@ -2,8 +2,8 @@
 // thread. Requirement: API-29.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
-#include "actors/api/text/ipv4_range.hpp"
+#include "objects/text/ipv4_range.hpp"
+#include "objects/write_plans.hpp"
 
 #include <cstdint>
 #include <optional>

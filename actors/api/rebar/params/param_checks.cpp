@@ -1,7 +1,7 @@
 #include "actors/api/rebar/params/param_checks.hpp"
 
 #include "actors/api/rebar/params/param_schema.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/text/stored_json.hpp"
 #include "util/work_meter.hpp"
 
 namespace holdfast::api {

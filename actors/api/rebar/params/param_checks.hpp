@@ -1,7 +1,7 @@
 // Values of params against their schemas. Pure; any thread.
 #pragma once
 
-#include "actors/api/objects/validation.hpp"
+#include "objects/validation.hpp"
 
 namespace holdfast::api {
 

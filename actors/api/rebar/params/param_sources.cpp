@@ -1,7 +1,7 @@
 #include "actors/api/rebar/params/param_sources.hpp"
 
-#include "actors/api/http/error_body.hpp"
-#include "actors/api/objects/query/projection.hpp"
+#include "objects/error_body.hpp"
+#include "objects/query/projection.hpp"
 #include "util/limits.hpp"
 
 #include <set>

@@ -1,9 +1,9 @@
 // The params and meta of one object as documents of their own (contract §3.8). Pure: any thread.
 #pragma once
 
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/write_plans.hpp"
 #include "actors/api/rebar/params/param_sources.hpp"
+#include "objects/kinds.hpp"
+#include "objects/write_plans.hpp"
 #include "util/json_value.hpp"
 
 #include <functional>

@@ -2,7 +2,7 @@
 // deeper than the value is, hence the limit schema-depth.
 #include "actors/api/rebar/params/param_schema.hpp"
 #include "actors/api/rebar/params/string_formats.hpp"
-#include "actors/api/text/text_pattern.hpp"
+#include "objects/text/text_pattern.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
 

@@ -8,8 +8,8 @@
 // Pure: any thread. Requirement: API-06.
 #pragma once
 
-#include "actors/api/access/identity.hpp"
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/access/identity.hpp"
+#include "objects/write_plans.hpp"
 
 #include <string>
 #include <string_view>

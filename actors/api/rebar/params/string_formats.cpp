@@ -1,8 +1,8 @@
 #include "actors/api/rebar/params/string_formats.hpp"
 
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/text/go_time.hpp"
-#include "actors/api/text/text_pattern.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/text/go_time.hpp"
+#include "objects/text/text_pattern.hpp"
 #include "util/uuid.hpp"
 #include "util/work_meter.hpp"
 

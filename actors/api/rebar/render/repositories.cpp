@@ -1,8 +1,8 @@
 // The entries of the param `package-repositories` and the repository of an unpacked ISO, with their lines for installers and package managers.
-#include "actors/api/model/caller.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
+#include "objects/model/caller.hpp"
 #include "util/json_text.hpp"
 
 #include <fmt/format.h>

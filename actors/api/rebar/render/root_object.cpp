@@ -1,10 +1,10 @@
 // The value of dot in a template: Digital Rebar's RenderData.
-#include "actors/api/objects/object_defaults.hpp"
 #include "actors/api/rebar/content/features.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
-#include "actors/api/text/ipv4_range.hpp"
+#include "objects/object_defaults.hpp"
+#include "objects/text/ipv4_range.hpp"
 #include "util/ip_text.hpp"
 
 #include <bit>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/render/session.hpp"
 
-#include "actors/api/model/caller.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/model/caller.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/text/stored_json.hpp"
 
 namespace holdfast::api::rendering {
 

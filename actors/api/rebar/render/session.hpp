@@ -2,9 +2,9 @@
 // fail with gotemplate::error, to which the evaluator adds the position. Error texts never contain values.
 #pragma once
 
-#include "actors/api/access/claims.hpp"
 #include "actors/api/rebar/render/budget.hpp"
 #include "actors/api/rebar/render/render.hpp"
+#include "objects/access/claims.hpp"
 
 #include <chrono>
 #include <map>

@@ -1,8 +1,8 @@
 // Looks up and expands params for templates.
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/params/param_values.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/session.hpp"
+#include "objects/query/projection.hpp"
 #include "util/limits.hpp"
 
 namespace holdfast::api::rendering {

@@ -1,11 +1,11 @@
 // Decides which tokens and secure values a template gets. The caller either has the permission itself, or acts as
 // the machine, whose running job gives it what an operator has assigned to the machine.
-#include "actors/api/access/token_issuer.hpp"
 #include "actors/api/rebar/grants/approver.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
 #include "actors/api/rebar/params/secure_values.hpp"
 #include "actors/api/rebar/render/session.hpp"
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
+#include "objects/access/token_issuer.hpp"
 
 namespace holdfast::api::rendering {
 namespace {

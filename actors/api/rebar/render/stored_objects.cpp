@@ -1,10 +1,10 @@
 // Machines, bootenvs, stages and tasks as templates see them: their fields with Go's types, and their methods.
-#include "actors/api/objects/kinds.hpp"
-#include "actors/api/objects/name_rules.hpp"
 #include "actors/api/rebar/boot/images.hpp"
 #include "actors/api/rebar/render/objects.hpp"
 #include "actors/api/rebar/render/text_forms.hpp"
-#include "actors/api/text/ipv4_range.hpp"
+#include "objects/kinds.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/text/ipv4_range.hpp"
 #include "store/derived/outline.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "actors/api/rebar/render/template_checks.hpp"
 
-#include "actors/api/objects/object_shape.hpp"
-#include "actors/api/objects/validation.hpp"
 #include "actors/api/rebar/render/budget.hpp"
+#include "objects/object_shape.hpp"
+#include "objects/validation.hpp"
 
 #include <set>
 

@@ -1,7 +1,7 @@
 // Finds the faults of templates that can be known when they are uploaded. Pure; any thread; metered.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 

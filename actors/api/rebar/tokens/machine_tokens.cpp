@@ -1,12 +1,12 @@
 #include "actors/api/rebar/tokens/machine_tokens.hpp"
 
-#include "actors/api/access/grants.hpp"
-#include "actors/api/access/token_issuer.hpp"
-#include "actors/api/objects/name_rules.hpp"
-#include "actors/api/objects/query/projection.hpp"
 #include "actors/api/rebar/grants/job_grants.hpp"
 #include "actors/api/rebar/jobs/machine_state.hpp"
-#include "actors/api/text/stored_json.hpp"
+#include "objects/access/grants.hpp"
+#include "objects/access/token_issuer.hpp"
+#include "objects/name_rules.hpp"
+#include "objects/query/projection.hpp"
+#include "objects/text/stored_json.hpp"
 #include "store/salts.hpp"
 #include "util/json_texts.hpp"
 

@@ -10,7 +10,7 @@
 // Pure; any thread.
 #pragma once
 
-#include "actors/api/access/identity.hpp"
+#include "objects/access/identity.hpp"
 
 #include <chrono>
 

@@ -1,8 +1,8 @@
 #include "actors/api/rebar/tokens/revocation.hpp"
 
 #include "actors/api/rebar/params/secure_values.hpp"
-#include "actors/api/text/stored_json.hpp"
 #include "crypto/random.hpp"
+#include "objects/text/stored_json.hpp"
 #include "store/cluster_records.hpp"
 #include "store/derived/outline.hpp"
 #include "store/salts.hpp"

@@ -1,7 +1,7 @@
 // Keeps what belonged to a deleted object, or to an earlier Secret, from its successor (store/salts.hpp). Any thread.
 #pragma once
 
-#include "actors/api/objects/write_plans.hpp"
+#include "objects/write_plans.hpp"
 
 namespace holdfast::api {
 
