@@ -59,6 +59,8 @@ AREAS = {
     "subprojects/objects": "api/ cli/cli.py clients/ etcd/access services/key services/locks",
     "subprojects/pmap": "storage/catch_up",
     "subprojects/raft": "cluster/failovers cluster/cluster.py chaos/simulated/",
+    "subprojects/rebar": "clients/ provisioning/ boot/ api/input_objects api/job_log api/machines_gone cli/packs cli/render_cli "
+                         "files/files_logs previous/newer_rules previous/old_",
     "subprojects/store": "storage/ previous/",
     "subprojects/util": "*/input_",
     "subprojects/wal": "storage/",

@@ -12,7 +12,7 @@ import tempfile
 # Each library, and those that it may include.
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
                "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util",
-               "objects": "crypto store pmap util"}
+               "objects": "crypto store pmap util", "rebar": "objects gotemplate etcd crypto store util"}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
@@ -26,8 +26,8 @@ FORBIDDEN = [
     (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
     (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
     (r"actors/(api|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
-    (GENERIC_API, r'/rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
-                  r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in actors/api/rebar"),
+    (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
+                  r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in subprojects/rebar and actors/api/rebar"),
     (r"(actors|net|tools)/(?!chaos/simulation/preload/)", r"\bposix_spawnp?\(", "use util::spawn_process"),
 ]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')

@@ -20,7 +20,7 @@ LONG, MOST_LONG = 70, 3  # lines of a function between its braces, and how many 
 SIGNATURE = re.compile(r"(?!namespace|struct|class|enum|union|template.*(struct|class) \w+ )[A-Za-z~].*[^:]$")
 FOLDERS = ("actors", "messages", "net", "tools")
 PRODUCT = (*FOLDERS, "subprojects/raft/src", "subprojects/wal/src", "subprojects/gotemplate/src",
-           *(f"subprojects/{name}" for name in ("pmap", "util", "store", "crypto", "nodefiles", "findings", "objects")))
+           *(f"subprojects/{name}" for name in ("pmap", "util", "store", "crypto", "nodefiles", "findings", "objects", "rebar")))
 
 
 def sources(root, folders):

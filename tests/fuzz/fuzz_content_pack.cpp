@@ -1,8 +1,8 @@
 // A content pack as a body of POST contents, over a store that already holds another: it is refused in the
 // contract's words or it comes whole, and taking it away leaves the store as it was.
-#include "actors/api/rebar/content/builtin_objects.hpp"
-#include "actors/api/rebar/content/content_layers.hpp"
-#include "actors/api/rebar/content/content_meta.hpp"
+#include "rebar/content/builtin_objects.hpp"
+#include "rebar/content/content_layers.hpp"
+#include "rebar/content/content_meta.hpp"
 #include "store/object_store.hpp"
 #include "tests/fuzz/seeds.hpp"
 

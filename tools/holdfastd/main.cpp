@@ -1,8 +1,8 @@
 // holdfastd: the daemon. --help and --version touch nothing (CFG-18).
-#include "actors/api/rebar/rebar.hpp"
 #include "actors/transfer/unpack/explode_child.hpp"
 #include "actors/vip/guard/guard_keeper.hpp"
 #include "daemon.hpp"
+#include "rebar/rebar.hpp"
 #include "tools/holdfastd/crash/crash_handler.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
 #include "tools/holdfastd/settings.hpp"

@@ -1,12 +1,12 @@
 #include "pair_start.hpp"
 
-#include "actors/api/rebar/content/user_data.hpp"
 #include "actors/standby/roles/presence.hpp"
 #include "actors/standby/roles/role_file.hpp"
 #include "actors/standby/sink/first_contact.hpp"
 #include "crypto/random.hpp"
 #include "nodefiles/tree_backup.hpp"
 #include "objects/access/identity.hpp"
+#include "rebar/content/user_data.hpp"
 #include "store/enrolment_state.hpp"
 #include "store/entry_kinds.hpp"
 #include "store/object_store.hpp"

@@ -1,6 +1,6 @@
 // What the daemon gives the cluster actor.
-#include "actors/api/rebar/content/user_data.hpp"
 #include "nodefiles/damaged_log.hpp"
+#include "rebar/content/user_data.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/service.hpp"
 #include "tools/holdfastd/start/node_facts.hpp"

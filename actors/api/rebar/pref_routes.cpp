@@ -1,8 +1,8 @@
 #include "actors/api/objects/conditions/conditional_write.hpp"
-#include "actors/api/rebar/grants/content_grants.hpp"
-#include "actors/api/rebar/prefs.hpp"
 #include "actors/api/rebar/provisioning.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "rebar/grants/content_grants.hpp"
+#include "rebar/prefs.hpp"
 #include "util/http_status.hpp"
 #include "util/json_value.hpp"
 

@@ -6,12 +6,12 @@
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
-#include "actors/api/rebar/content/builtin_objects.hpp"
 #include "actors/api/rebar/provisioning.hpp"
 #include "objects/access/grants.hpp"
-#include "subprojects/objects/tests/parsed_json.hpp"
+#include "rebar/content/builtin_objects.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
 #include "util/json_value.hpp"
 
 #include <boost/asio/co_spawn.hpp>

@@ -3,13 +3,13 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "actors/api/access/recent_table.hpp"
-#include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/rebar/jobs/job_rules.hpp"
-#include "actors/api/rebar/machines/pool_moves.hpp"
-#include "actors/api/rebar/network/network_rules.hpp"
-#include "actors/api/rebar/params/param_values.hpp"
 #include "objects/object_list.hpp"
 #include "objects/proposed/proposed_view.hpp"
+#include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/job_rules.hpp"
+#include "rebar/machines/pool_moves.hpp"
+#include "rebar/network/network_rules.hpp"
+#include "rebar/params/param_values.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;

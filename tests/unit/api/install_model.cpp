@@ -1,5 +1,5 @@
 // Linked into tests and benchmarks of the API, which have no start-up code of their own.
-#include "actors/api/rebar/rebar.hpp"
+#include "rebar/rebar.hpp"
 
 namespace {
 

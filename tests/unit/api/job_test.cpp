@@ -1,7 +1,7 @@
 // Jobs: which task comes next, what their end does to the machine, their logs, task lists and purge.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/rebar/jobs/job_log.hpp"
+#include "rebar/jobs/job_log.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;

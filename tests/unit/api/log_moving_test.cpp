@@ -2,9 +2,9 @@
 // Requirements: PRE-06.
 #include "tests/unit/api/system_world.hpp"
 
-#include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/rebar/jobs/log_parts.hpp"
 #include "log_fakes.hpp"
+#include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/log_parts.hpp"
 
 #include <algorithm>
 

@@ -2,11 +2,11 @@
 // Requirements: PRE-06.
 #include "tests/unit/api/api_world.hpp"
 
-#include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/rebar/jobs/log_head.hpp"
-#include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/jobs/log_reader.hpp"
 #include "log_fakes.hpp"
+#include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/log_head.hpp"
+#include "rebar/jobs/log_parts.hpp"
 #include "store/cluster_records.hpp"
 
 using namespace holdfast::api;

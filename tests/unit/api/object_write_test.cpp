@@ -1,6 +1,6 @@
 // Writes of objects, their refusals compared deeply, and what holds under concurrency and repeats.
 #include "actors/api/http/repeat_mark.hpp"
-#include "actors/api/rebar/content/feature_flags.hpp"
+#include "rebar/content/feature_flags.hpp"
 #include "tests/unit/api/api_world.hpp"
 
 using namespace holdfast::api;

@@ -1,6 +1,6 @@
 // JSON Schemas of params: what they accept, and that none of them holds or ends the node.
-#include "actors/api/rebar/params/param_schema.hpp"
 #include "api_world.hpp"
+#include "rebar/params/param_schema.hpp"
 #include "util/json_value.hpp"
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"

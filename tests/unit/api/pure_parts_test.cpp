@@ -1,11 +1,11 @@
 // Names, times, tags, JSON values and their limits.
 #include "actors/api/access/foreign_page.hpp"
-#include "actors/api/rebar/content/pack_versions.hpp"
-#include "actors/api/rebar/params/param_schema.hpp"
 #include "objects/etag.hpp"
 #include "objects/name_rules.hpp"
 #include "objects/object_shape.hpp"
 #include "objects/text/go_time.hpp"
+#include "rebar/content/pack_versions.hpp"
+#include "rebar/params/param_schema.hpp"
 #include "util/json_value.hpp"
 
 #include "subprojects/objects/tests/parsed_json.hpp"

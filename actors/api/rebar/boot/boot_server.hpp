@@ -7,8 +7,8 @@
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/work_pool.hpp"
 #include "actors/api/rebar/boot/content_cache.hpp"
-#include "actors/api/rebar/boot/locator.hpp"
 #include "net/log_limiter.hpp"
+#include "rebar/boot/locator.hpp"
 
 namespace holdfast::api {
 

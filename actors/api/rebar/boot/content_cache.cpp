@@ -2,8 +2,8 @@
 
 #include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_client.hpp"
-#include "actors/api/rebar/boot/locator.hpp"
 #include "actors/runtime/watched_value.hpp"
+#include "rebar/boot/locator.hpp"
 #include "util/unique_fd.hpp"
 
 #include <sys/mman.h>

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/boot/unpack_plans.hpp"
 
 #include "actors/api/files/commit_batch.hpp"
-#include "actors/api/rebar/boot/images.hpp"
 #include "objects/dependants/revalidation.hpp"
 #include "objects/query/index_range.hpp"
 #include "objects/text/stored_json.hpp"
+#include "rebar/boot/images.hpp"
 #include "util/json_text.hpp"
 
 namespace holdfast::api {

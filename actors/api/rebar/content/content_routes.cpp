@@ -1,10 +1,10 @@
 #include "actors/api/rebar/content/content_routes.hpp"
 
 #include "actors/api/objects/run_write.hpp"
-#include "actors/api/rebar/content/backing_store.hpp"
-#include "actors/api/rebar/content/content_layers.hpp"
-#include "actors/api/rebar/content/features.hpp"
 #include "objects/etag.hpp"
+#include "rebar/content/backing_store.hpp"
+#include "rebar/content/content_layers.hpp"
+#include "rebar/content/features.hpp"
 #include "store/transaction_codec.hpp"
 #include "util/http_status.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/api/rebar/maintenance.hpp"
 
-#include "actors/api/rebar/content/feature_flags.hpp"
+#include "rebar/content/feature_flags.hpp"
 
 namespace holdfast::api {
 

@@ -2,12 +2,12 @@
 #include "actors/api/files/commit_rules.hpp"
 #include "actors/api/files/file_client.hpp"
 #include "actors/api/files/receive_body.hpp"
-#include "actors/api/rebar/jobs/job_log.hpp"
-#include "actors/api/rebar/jobs/log_parts.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
+#include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/log_parts.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>

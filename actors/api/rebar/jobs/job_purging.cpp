@@ -2,8 +2,8 @@
 // limited room.
 #include "actors/api/rebar/maintenance.hpp"
 
-#include "actors/api/rebar/jobs/job_rules.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "rebar/jobs/job_rules.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>

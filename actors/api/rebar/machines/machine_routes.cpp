@@ -2,15 +2,15 @@
 
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
-#include "actors/api/rebar/grants/assignments.hpp"
-#include "actors/api/rebar/machines/machine_match.hpp"
-#include "actors/api/rebar/machines/pool_moves.hpp"
 #include "actors/api/rebar/machines/pool_steps.hpp"
-#include "actors/api/rebar/tokens/machine_tokens.hpp"
 #include "actors/runtime/clock.hpp"
 #include "objects/object_records.hpp"
 #include "objects/query/projection.hpp"
 #include "objects/text/time_span.hpp"
+#include "rebar/grants/assignments.hpp"
+#include "rebar/machines/machine_match.hpp"
+#include "rebar/machines/pool_moves.hpp"
+#include "rebar/tokens/machine_tokens.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 

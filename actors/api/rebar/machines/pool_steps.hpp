@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/rebar/machines/pool_moves.hpp"
+#include "rebar/machines/pool_moves.hpp"
 
 namespace holdfast::api {
 

@@ -1,10 +1,10 @@
 #include "actors/api/rebar/render/render_routes.hpp"
 
-#include "actors/api/rebar/render/render.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "objects/object_records.hpp"
 #include "objects/text/stored_json.hpp"
+#include "rebar/render/render.hpp"
 #include "store/virtual_ip.hpp"
 
 namespace holdfast::api {

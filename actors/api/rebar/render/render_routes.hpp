@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/http/router.hpp"
-#include "actors/api/rebar/render/render.hpp"
+#include "rebar/render/render.hpp"
 
 namespace holdfast::api {
 

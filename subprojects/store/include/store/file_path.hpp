@@ -20,7 +20,7 @@ inline constexpr std::size_t largest_separate_copy = std::size_t{1} << 20;
 inline constexpr std::string_view private_directory = ".holdfast";
 /// Directory among the ISOs that only the server writes. It holds one directory of extracted files for each digest.
 inline constexpr std::string_view unpacked_directory = ".holdfast-unpacked/";
-/// The records that describe those files (actors/api/rebar/boot/images.hpp).
+/// The records that describe those files (subprojects/rebar/include/rebar/boot/images.hpp).
 inline constexpr std::string_view unpacked_prefix = "_unpacked";
 inline constexpr std::string_view layouts_prefix = "_layouts";
 /// True for that directory and what it holds. `prefix` is that of the store.

@@ -7,7 +7,7 @@
 //   _isos        as _files
 //   _providers   name             as _files                                      API
 //   _bodies      <64 hex>         "base64" of at most 64 KiB                     API; deleted by transfer
-//   _job_logs    <uuid>/parts     {"Parts":[{"Sha256":"<64 hex>","Size":n},…]}, see actors/api/rebar/jobs/job_log.hpp   API
+//   _job_logs    <uuid>/parts     {"Parts":[{"Sha256":"<64 hex>","Size":n},…]}, see subprojects/rebar/include/rebar/jobs/job_log.hpp   API
 //
 // Every name is written with a precondition on its own revision or absence, so the two writers cannot undo one another.
 // A small body is in _bodies until a majority has it as a synced file. Requirements: PRE-06, PRE-19, C-28.

@@ -1,4 +1,4 @@
-// The name of the secret that opens the values of secure params (actors/api/rebar/params/secure_values.hpp). It
+// The name of the secret that opens the values of secure params (subprojects/rebar/include/rebar/params/secure_values.hpp). It
 // stands under `_secrets` like those of system_secrets.hpp.
 #pragma once
 

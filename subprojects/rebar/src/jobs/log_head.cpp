@@ -1,0 +1,86 @@
+#include "rebar/jobs/log_head.hpp"
+
+#include "objects/text/stored_json.hpp"
+#include "rebar/jobs/job_log.hpp"
+#include "util/base64.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace holdfast::api {
+namespace {
+
+/// Appends of different jobs must not wait for one counter: it is kept in 256 parts (FNV-1a of the key).
+std::string shard_of(std::string_view job) {
+  std::uint32_t hash = 2166136261U;
+  for (const char c : job)
+    hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
+  return fmt::format("{:02x}", (hash ^ (hash >> 8U) ^ (hash >> 16U)) & 0xffU);
+}
+
+std::size_t parse_room(std::string_view text) {
+  std::size_t out = 0;
+  std::from_chars(text.data(), text.data() + text.size(), out);
+  return out;
+}
+
+} // namespace
+
+log_head parse_log_head(const msg::object_ref& stored) {
+  const auto doc = json::parse_stored(stored);
+  if (!doc)
+    return {};
+  const json::value& head = *doc;
+  log_head out{json::number_at(head, "Size"),
+               json::number_at(head, "Chunks"),
+               json::number_at(head, "First"),
+               json::number_at(head, "Moved"),
+               {}};
+  out.movable = out.moved != 0 || json::flag_at(head, "Movable");
+  if (const auto* last = json::member(head, "Last"))
+    out.last = {json::number_at(*last, "Bytes"), std::string(json::text_at(*last, "Sha256")),
+                std::string(json::text_at(*last, "By")),
+                static_cast<std::int64_t>(json::number_at(*last, "At")), json::flag_at(*last, "Recurring")};
+  return out;
+}
+
+log_head read_log_head(const msg::object_view& view, std::string_view job) {
+  return parse_log_head(view.get(job_logs_prefix, job));
+}
+
+std::string to_json(const log_head& head) {
+  const auto moved = head.moved == 0 ? std::string(head.movable ? R"("Movable":true,)" : "")
+                                     : fmt::format(R"("First":{},"Moved":{},)", head.first, head.moved);
+  return fmt::format(R"({{"Size":{},"Chunks":{},{}"Last":{{"Bytes":{},"Sha256":"{}","By":"{}","At":{}{}}}}})",
+                     head.size, head.chunks, moved, head.last.bytes, head.last.sha256, head.last.by,
+                     head.last.at_ms, head.last.recurring ? R"(,"Recurring":true)" : "");
+}
+
+std::string log_piece_key(std::string_view job, std::size_t number) {
+  return fmt::format("{}/{:08}", job, number);
+}
+
+std::optional<std::string> stored_log_piece(const msg::object_view& view, std::string_view job,
+                                            std::size_t number) {
+  const auto doc = json::parse_stored(view.get(job_logs_prefix, log_piece_key(job, number)));
+  return doc ? net::from_base64(json::text(*doc)) : std::nullopt;
+}
+
+std::size_t room_of(const log_head& head) {
+  return head.size + head.chunks * job_log_piece_cost;
+}
+
+void change_log_room(transaction_draft& draft, std::string_view job, std::size_t more, std::size_t less) {
+  const auto shard = shard_of(job);
+  const auto stored = draft.get(job_log_room_prefix, shard);
+  const auto before = (stored ? parse_room(*stored) : 0) + more;
+  draft.put(job_log_room_prefix, shard, std::to_string(before - std::min(before, less)));
+}
+
+std::size_t job_log_room(const msg::object_view& view) {
+  return view.sum(job_log_room_prefix);
+}
+
+} // namespace holdfast::api
