@@ -3,7 +3,7 @@
 // cluster count by themselves. Pure; one thread.
 #pragma once
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -14,9 +14,9 @@
 namespace holdfast::net {
 
 struct place_limits {
-  std::size_t strangers = msg::limit("strangers");
-  std::size_t strangers_an_address = msg::limit("strangers-an-address");
-  std::size_t clients = msg::limit("clients");
+  std::size_t strangers = msg::limit_of::strangers;
+  std::size_t strangers_an_address = msg::limit_of::strangers_an_address;
+  std::size_t clients = msg::limit_of::clients;
 };
 
 /// The limits for a process that may have so many files open: three eighths of them stay for the log, the

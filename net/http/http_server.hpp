@@ -8,6 +8,7 @@
 #include "net/http/fast_session.hpp"
 #include "net/http/http_exchange.hpp"
 #include "net/tls/tls_context.hpp"
+#include "util/limit_values.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -26,11 +27,11 @@ class tls_stream;
 struct http_limits {
   std::size_t header_bytes = 64 * 1024;                ///< request line and headers; beyond: 431 and close
   std::size_t header_count = 100;                      ///< beyond: 431 and close
-  std::size_t answer_rate = msg::limit("answer-rate"); ///< least, a second, from any client
-  std::size_t unread_each = msg::limit("unread-answers-user"); ///< answers on their way to one user's clients
-  std::size_t unread_all = msg::limit("unread-answers");       ///< to everybody's; beyond either: 503 or 504
+  std::size_t answer_rate = msg::limit_of::answer_rate; ///< least, a second, from any client
+  std::size_t unread_each = msg::limit_of::unread_answers_user; ///< answers on their way to one user's clients
+  std::size_t unread_all = msg::limit_of::unread_answers;       ///< to everybody's; beyond either: 503 or 504
   /// Queued to all websockets; beyond: the slowest ends.
-  std::size_t unread_events = msg::limit("unread-events");
+  std::size_t unread_events = msg::limit_of::unread_events;
   std::size_t drain_bytes = 256 * 1024; ///< unread body swallowed to keep a connection; beyond: close
   place_limits places; ///< connections; beyond: the longest idle one of the client that has most ends
 
@@ -39,7 +40,7 @@ struct http_limits {
   std::chrono::milliseconds header_time{10'000};     ///< from a head's first byte to its last
   std::chrono::milliseconds idle_time{120'000};      ///< between two requests
   /// The same for strangers, and for everybody while places are scarce.
-  std::chrono::milliseconds short_idle_time{1'000 * msg::limit("strangers-idle")};
+  std::chrono::milliseconds short_idle_time{1'000 * msg::limit_of::strangers_idle};
   std::chrono::milliseconds body_idle_time{30'000}; ///< without a byte of an awaited body
   std::chrono::milliseconds read_body_time{60'000}; ///< for one whole read_body
   std::chrono::milliseconds write_time{20'000};     ///< for an answer, beyond its bytes / answer_rate

@@ -3,7 +3,7 @@
 // connection. Pure; one thread.
 #pragma once
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <cstddef>
 #include <deque>
@@ -14,7 +14,7 @@
 
 namespace holdfast::net {
 
-inline constexpr std::size_t most_unread = msg::limit("unread-events"); ///< bytes
+inline const std::size_t most_unread = msg::limit_of::unread_events; ///< bytes
 
 class unread_texts {
 public:

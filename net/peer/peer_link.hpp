@@ -10,7 +10,7 @@
 #include "net/tls/refusal_book.hpp"
 #include "net/tls/tls_context.hpp"
 #include "store/trust_rules.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 
@@ -34,7 +34,7 @@ struct peer_limits {
   std::size_t max_incoming = 256;            ///< accepted links, handshakes included; beyond: closed at once
   /// Callers that have not proven who they are: of each known member's address, and of all other addresses
   /// together. Beyond: the oldest goes.
-  std::size_t max_half_open = msg::limit("half-open-peers");
+  std::size_t max_half_open = msg::limit_of::half_open_peers;
   std::chrono::milliseconds connect_time{1'000};   ///< TCP connect
   std::chrono::milliseconds handshake_time{3'000}; ///< TLS and hello together, either side
   /// TCP_USER_TIMEOUT: sent bytes not acknowledged for so long.

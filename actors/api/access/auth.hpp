@@ -11,6 +11,7 @@
 #include "crypto/digest.hpp"
 #include "objects/access/authorization.hpp"
 #include "objects/access/identity.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -110,9 +111,9 @@ private:
 
   services& shared_;
   net::hmac_key cache_key_;
-  recent_table<net::sha256_digest, entry, digest_hash> identities_{msg::limit("identities")};
-  recent_table<net::sha256_digest, entry, digest_hash> large_identities_{msg::limit("large-identities")};
-  recent_table<net::sha256_digest, std::monostate, digest_hash> verified_{msg::limit("checked-passwords")};
+  recent_table<net::sha256_digest, entry, digest_hash> identities_{msg::limit_of::identities};
+  recent_table<net::sha256_digest, entry, digest_hash> large_identities_{msg::limit_of::large_identities};
+  recent_table<net::sha256_digest, std::monostate, digest_hash> verified_{msg::limit_of::checked_passwords};
   /// A machine has used its token here. Its streams may live as long as this object, so this stays true.
   bool agents_known_ = false;
   std::uint64_t uncounted_batches_ = 0; ///< that changed machines before that

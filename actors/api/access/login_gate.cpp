@@ -5,6 +5,7 @@
 #include "objects/access/identity.hpp"
 #include "objects/error_body.hpp"
 #include "util/ip_text.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -19,7 +20,7 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::size_t most_known = 4096;
-constexpr milliseconds quiet_time{1'000 * msg::limit("refused-logins-quiet")};
+const milliseconds quiet_time{1'000 * msg::limit_of::refused_logins_quiet};
 constexpr milliseconds full_wait{1'000};
 
 std::string address_of(std::string_view client) {
@@ -118,7 +119,7 @@ void login_gate::succeeded(const login_source& from) {
 /// Logs the first few refusals of an address one by one, then one line now and then with the number since.
 void login_gate::log_refusal(const login_source& from, unsigned count) {
   std::uint64_t held = 0;
-  if (count > msg::limit("refused-logins-told")) {
+  if (count > msg::limit_of::refused_logins_told) {
     const net::log_limiter::time_point now{milliseconds(now_ms_())};
     const auto allowed = quiet_.allow(address_of(from.client), now);
     if (!allowed)

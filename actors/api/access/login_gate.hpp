@@ -5,7 +5,7 @@
 #include "net/log_limiter.hpp"
 #include "objects/access/auth_throttle.hpp"
 #include "objects/access/login_line.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -47,7 +47,7 @@ private:
 
   std::function<std::int64_t()> now_ms_;
   std::size_t free_;
-  login_line line_{msg::limit("logins-waiting")};
+  login_line line_{msg::limit_of::logins_waiting};
   auth_throttle throttle_;
   std::unordered_set<std::string> known_; ///< users who have logged in here
   net::log_limiter quiet_;

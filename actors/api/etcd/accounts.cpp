@@ -3,6 +3,7 @@
 #include "etcd/status.hpp"
 #include "objects/access/token_issuer.hpp"
 #include "util/base64.hpp"
+#include "util/limit_values.hpp"
 #include "util/wall_clock.hpp"
 
 namespace holdfast::etcd {
@@ -65,7 +66,7 @@ account_ptr account_cache::identify(const store_state& state, const pb::Credenti
     return system;
   }
   if (std::exchange(valid_for_, state.accounts) != state.accounts ||
-      by_token_.size() + by_name_.size() >= msg::limit("large-identities")) {
+      by_token_.size() + by_name_.size() >= msg::limit_of::large_identities) {
     by_token_.clear();
     by_name_.clear();
   }

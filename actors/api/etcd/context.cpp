@@ -1,6 +1,7 @@
 #include "actors/api/etcd/context.hpp"
 
 #include "crypto/random.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 #include <cstring>
@@ -11,7 +12,7 @@ namespace {
 
 bool completes_on_loop(const std::function<void()>& work) {
   try {
-    const msg::work_meter meter(std::chrono::microseconds(msg::limit("loop-work")));
+    const msg::work_meter meter(std::chrono::microseconds(msg::limit_of::loop_work));
     work();
     return true;
   } catch (const msg::work_exceeded&) {

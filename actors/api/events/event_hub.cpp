@@ -7,6 +7,7 @@
 #include "objects/object_sight.hpp"
 #include "store/file_path.hpp"
 #include "util/json_value.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -27,7 +28,7 @@ void event_hub::close_all(std::uint16_t code, const std::string& why) {
 
 bool event_hub::congested() const {
   constexpr std::size_t backlog_bytes = std::size_t{1} << 20U;
-  return waiting_.size() > msg::limit("events-waiting") / 4 ||
+  return waiting_.size() > msg::limit_of::events_waiting / 4 ||
          std::ranges::any_of(*sessions_, [](const auto& entry) {
            const auto one = entry.second.lock();
            return one && !one->closed_ && one->socket_->unsent() > backlog_bytes;
@@ -140,7 +141,7 @@ bool event_hub::hand_out(news& one, std::size_t& left) {
 }
 
 void event_hub::hand_out() {
-  std::size_t left = msg::limit("event-turn");
+  std::size_t left = msg::limit_of::event_turn;
   while (!waiting_.empty() && hand_out(waiting_.front(), left))
     waiting_.pop_front();
   if (waiting_.empty() || turn_posted_)
@@ -157,7 +158,7 @@ void event_hub::hand_out() {
 void event_hub::take(news one) {
   one.number = ++last_number_;
   one.slots = registration_table::slots_of(one.type, one.key);
-  if (waiting_.size() >= msg::limit("events-waiting")) {
+  if (waiting_.size() >= msg::limit_of::events_waiting) {
     waiting_.clear();
     close_all(try_again, "the event queue overflowed: reconnect");
     return;

@@ -3,7 +3,7 @@
 // thread.
 #pragma once
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <memory>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace holdfast::api {
 
-inline constexpr std::size_t longest_pattern_text = msg::limit("registration-text");
+inline const std::size_t longest_pattern_text = msg::limit_of::registration_text;
 
 class event_pattern {
 public:

@@ -1,5 +1,7 @@
 #include "actors/api/events/event_registrations.hpp"
 
+#include "util/limit_values.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -7,7 +9,7 @@ namespace holdfast::api {
 
 namespace {
 
-constexpr std::size_t free_text = msg::limit("registrations-text-free");
+const std::size_t free_text = msg::limit_of::registrations_text_free;
 
 /// The entry of that name, made when nobody holds one. It leaves the map with its last holder, so the map
 /// must outlive all holders.
@@ -86,11 +88,11 @@ void registration_table::stream::resize(std::size_t text) {
 }
 
 std::string registration_table::stream::objection(std::size_t size) const {
-  if (patterns_.size() >= msg::limit("registrations"))
+  if (patterns_.size() >= msg::limit_of::registrations)
     return "too many registrations";
-  if (text_ + size > msg::limit("registrations-text"))
+  if (text_ + size > msg::limit_of::registrations_text)
     return "the registrations of this connection are too long";
-  if (text_ + size > free_text && *user_text_ + size > msg::limit("registrations-text-user"))
+  if (text_ + size > free_text && *user_text_ + size > msg::limit_of::registrations_text_user)
     return "the registrations of this user's connections exceed the total size limit";
   return {};
 }

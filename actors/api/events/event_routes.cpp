@@ -2,6 +2,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "util/http_status.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -31,8 +32,8 @@ awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
   const auto session = hub.open(socket, ctx.who);
   runtime::timer pace(ctx.exchange->executor());
   for (std::size_t messages = 0;; ++messages) {
-    if (messages > 2 * msg::limit("registrations")) { // a client that sends so many lets others use the loop
-      pace.expires_after(std::chrono::milliseconds(msg::limit("registration-pace")));
+    if (messages > 2 * msg::limit_of::registrations) { // a client that sends so many lets others use the loop
+      pace.expires_after(std::chrono::milliseconds(msg::limit_of::registration_pace));
       co_await pace.async_wait(boost::asio::use_awaitable);
     }
     const auto message = co_await socket->receive();

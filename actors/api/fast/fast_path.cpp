@@ -3,6 +3,7 @@
 #include "actors/api/fast/fast_session.hpp"
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/runtime/clock.hpp"
+#include "util/limit_values.hpp"
 
 #include <algorithm>
 #include <array>
@@ -75,7 +76,7 @@ void fast_path::contest(const msg::transaction& lost, bool costly) {
   constexpr std::size_t most_contested = 256;
   // Long enough for the next attempt, whose plan may take all that a worker allows.
   const auto until =
-      runtime::clock::now() + 250ms + std::chrono::milliseconds(costly ? msg::limit("worker-work") : 0);
+      runtime::clock::now() + 250ms + std::chrono::milliseconds(costly ? msg::limit_of::worker_work : 0);
   const std::span relied(lost.preconditions);
   for (const auto& one : relied.first(std::min(relied.size(), most_contested)))
     contested_.contest(one.prefix, one.key, until);

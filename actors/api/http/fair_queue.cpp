@@ -1,6 +1,6 @@
 #include "actors/api/http/fair_queue.hpp"
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -16,12 +16,12 @@ void fair_queue::age(account& of, time now) {
 }
 
 std::optional<fair_queue::ticket> fair_queue::enter(std::string_view user, bool unlimited) {
-  if (!unlimited && counted_ >= msg::limit("waiting-work-in-all"))
+  if (!unlimited && counted_ >= msg::limit_of::waiting_work_in_all)
     return std::nullopt;
   auto own = accounts_.find(user);
   if (own == accounts_.end())
     own = accounts_.try_emplace(std::string(user)).first;
-  if (!unlimited && own->second.counted >= msg::limit("waiting-work"))
+  if (!unlimited && own->second.counted >= msg::limit_of::waiting_work)
     return std::nullopt;
   own->second.waiting.emplace(++last_, !unlimited);
   owners_.emplace(last_, own);

@@ -8,6 +8,7 @@
 #include "crypto/digest.hpp"
 #include "store/transaction_codec.hpp"
 #include "util/http_status.hpp"
+#include "util/limit_values.hpp"
 #include "util/unicode.hpp"
 #include "util/values.hpp"
 
@@ -276,13 +277,13 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
   try {
     co_await shared->workers->run(user, exchange, spent_, std::move(work), long_poll);
     // The next request of this kind starts where this one would have fitted.
-    if (spent_ > std::chrono::microseconds(msg::limit("loop-work")))
+    if (spent_ > std::chrono::microseconds(msg::limit_of::loop_work))
       shared->costly.note_costly(kind(), runtime::clock::now());
     else
       shared->costly.forget(kind());
   } catch (const msg::work_exceeded&) {
     shared->costly.note_costly(kind(), runtime::clock::now());
-    throw api_error(too_costly(head().method_name, msg::limit("worker-work")));
+    throw api_error(too_costly(head().method_name, msg::limit_of::worker_work));
   } catch (const std::bad_alloc&) {
     throw api_error({"",
                      "",

@@ -18,7 +18,7 @@
 #include "store/standby_records.hpp"
 #include "store/transaction.hpp"
 #include "util/http_status.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <array>
@@ -128,9 +128,9 @@ struct services {
   std::function<void(std::string_view action, std::string_view user, std::string_view principal)> announce{};
   std::string instance{}; ///< names this life of the API; every other life has another name
   /// Bytes of large bodies that requests hold, by user.
-  net::byte_budget bodies{msg::limit("large-bodies-user"), msg::limit("large-bodies")};
+  net::byte_budget bodies{msg::limit_of::large_bodies_user, msg::limit_of::large_bodies};
   /// Bytes that streamed answers hold until their clients took them, by user.
-  net::byte_budget streamed{msg::limit("unread-answers-user"), msg::limit("unread-answers")};
+  net::byte_budget streamed{msg::limit_of::unread_answers_user, msg::limit_of::unread_answers};
   file_client* files = nullptr; ///< null: this server keeps no files
   std::size_t downloads = 0;    ///< of files, under way
   /// Has the active node answer, be it this one or another, and whoever it is meanwhile; waits and repeats as for a
@@ -266,7 +266,7 @@ struct request_context {
   /// and the connection limits bound their number.
   bool long_poll = false;
   /// Most objects that one write of this request may change or refer to.
-  std::size_t most_changes = msg::limit("changes-a-write");
+  std::size_t most_changes = msg::limit_of::changes_a_write;
 
   /// Does pure work in this turn of the event loop, up to the limit loop-work. False when the limit ended it
   /// half-way: do_elsewhere() then does it again from the beginning.
@@ -279,7 +279,7 @@ struct request_context {
     if (costly_ || lately_costly())
       return false;
     try {
-      const msg::work_meter meter(std::chrono::microseconds(msg::limit("loop-work")));
+      const msg::work_meter meter(std::chrono::microseconds(msg::limit_of::loop_work));
       work();
       return true;
     } catch (const msg::work_exceeded&) {

@@ -4,7 +4,7 @@
 #include "actors/runtime/tasks.hpp"
 #include "objects/error_body.hpp"
 #include "util/json_memory.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -115,7 +115,7 @@ void work_pool::begin_next() {
 
 asio::awaitable<void> work_pool::run(std::string_view user, std::shared_ptr<net::http_exchange> client,
                                      std::chrono::nanoseconds& spent, std::function<void()> work, bool unlimited) {
-  constexpr std::chrono::nanoseconds budget = std::chrono::milliseconds(msg::limit("worker-work"));
+  const std::chrono::nanoseconds budget = std::chrono::milliseconds(msg::limit_of::worker_work);
   place mine(*this, user, unlimited, co_await asio::this_coro::executor);
   const auto gone = std::make_shared<std::atomic<bool>>(client && client->gone());
   if (client)

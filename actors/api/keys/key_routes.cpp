@@ -11,6 +11,7 @@
 #include "objects/keys/key_writes.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
+#include "util/limit_values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -130,7 +131,7 @@ key_response put_key(request_context& ctx) {
   change.sealed = ctx.query_flag("sealed");
   if (const auto ttl = ctx.head().query_value("ttl"))
     change.ttl_ms = parse_key_lifetime(key, *ttl);
-  constexpr auto max_bytes = msg::limit("key-value"); // GCC 14 rejects a consteval call inside co_await
+  const auto max_bytes = msg::limit_of::key_value;
   change.value = co_await ctx.body(max_bytes);
   co_return co_await write_keys(ctx, wanted);
 }

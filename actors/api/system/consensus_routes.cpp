@@ -17,7 +17,7 @@
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 #include <algorithm>
 #include <boost/asio/use_awaitable.hpp>
@@ -142,7 +142,7 @@ awaitable<net::http_response> get_fullstate(request_context&, system_services& w
 constexpr std::size_t operator_body = std::size_t{1} << 20;
 constexpr std::size_t short_wish_body = 1024;
 /// For the open routes: a member, or a node that is to become one, proves itself with what it sends.
-constexpr std::size_t member_body = msg::limit("member-call-bytes");
+const std::size_t member_body = msg::limit_of::member_call_bytes;
 
 msg::enrol_node parse_enrolment(const request_context& ctx, std::string_view body) {
   auto parsed = msg::parse_ha_state(body);

@@ -1,13 +1,15 @@
 // Routes that form a cluster, or change its addresses and priorities.
 #include "actors/api/system/cluster_requests.hpp"
 
+#include "util/limit_values.hpp"
+
 namespace holdfast::api {
 
 namespace {
 
 using boost::asio::awaitable;
 
-constexpr std::size_t setup_body_bytes = msg::limit("member-call-bytes");
+const std::size_t setup_body_bytes = msg::limit_of::member_call_bytes;
 
 /// Refuses unknown keys and wrong types, which parse_call() would ignore.
 template <class Call>

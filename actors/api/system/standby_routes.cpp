@@ -11,7 +11,7 @@
 #include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/base64.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -26,7 +26,7 @@ namespace {
 using boost::asio::awaitable;
 
 /// For the open routes: a node proves itself with what it sends.
-constexpr std::size_t standby_body = msg::limit("member-call-bytes");
+const std::size_t standby_body = msg::limit_of::member_call_bytes;
 /// How soon the end of a stream is seen, and a change of rights ends one.
 constexpr auto stream_look = std::chrono::milliseconds(500);
 /// How soon a stream ends whose token has expired, or whose standby was removed: neither changes any rights.

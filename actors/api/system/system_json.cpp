@@ -5,7 +5,7 @@
 #include "objects/scopes.hpp"
 #include "store/fault_tolerance.hpp"
 #include "util/json_text.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <cmath>
 
@@ -291,7 +291,7 @@ std::string_view status_word(const msg::consensus_status& status) {
 void write_limits(object_writer& out) {
   out.key("limits");
   out.raw().StartObject();
-  for (const auto& row : msg::limit_table) {
+  for (const auto& row : msg::all_limits()) {
     out.key(row.name);
     out.raw().StartObject();
     out.number("value", row.value);

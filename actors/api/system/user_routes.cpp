@@ -18,7 +18,7 @@
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -203,8 +203,8 @@ std::string read_password(const request_context& ctx, std::string_view body) {
     throw api_error(undecodable(ctx.head().method_name, doc.error()));
   auto* value = json::member_folded(*doc, "Password");
   const auto password = value == nullptr ? std::string_view() : json::text(*value);
-  constexpr auto least = msg::limit("password-shortest");
-  constexpr auto most = msg::limit("password-longest");
+  const auto least = msg::limit_of::password_shortest;
+  const auto most = msg::limit_of::password_longest;
   if (password.size() < least || password.size() > most)
     throw api_error({"users",
                      std::string(ctx.param("id")),

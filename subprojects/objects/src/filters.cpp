@@ -5,7 +5,7 @@
 #include "objects/object_records.hpp"
 #include "objects/text/ipv4_range.hpp"
 #include "util/http_status.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/timestamp.hpp"
 #include "util/uuid.hpp"
 #include "util/values.hpp"
@@ -373,7 +373,7 @@ msg::result<list_query, error_body> parse_list_query(const kind& desc, query_pai
       made->may_be_misspelled = made->field.empty();
     }
     out.filters.push_back(std::move(*made));
-    constexpr auto most = msg::limit("pattern-filters");
+    const auto most = msg::limit_of::pattern_filters;
     if (out.filters.back().pattern && ++patterns > most)
       return refused(desc, method, "At most " + std::to_string(most) + " filters may use Re");
   }

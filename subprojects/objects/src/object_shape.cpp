@@ -2,7 +2,7 @@
 
 #include "objects/name_rules.hpp"
 #include "objects/text/go_time.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/uuid.hpp"
 #include "util/work_meter.hpp"
 
@@ -69,7 +69,7 @@ failure shape_text_list(const field& f, value& v, allocator& memory) {
 }
 
 failure too_many(const field& f, std::size_t records) {
-  constexpr auto most = msg::limit("records");
+  const auto most = msg::limit_of::records;
   return records <= most ? failure()
                          : std::string(f.name) + " has more than " + std::to_string(most) + " entries";
 }

@@ -1,6 +1,6 @@
 #include "store/key_records.hpp"
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/utf8.hpp"
 
 #include <algorithm>
@@ -9,8 +9,8 @@ namespace holdfast::msg {
 
 std::string key_name_defect(std::string_view key) {
   constexpr std::ptrdiff_t most_segments = 32;
-  if (key.empty() || key.size() > limit("key-name"))
-    return "a key name has 1 to " + std::to_string(limit("key-name")) + " bytes";
+  if (key.empty() || key.size() > limit_of::key_name)
+    return "a key name has 1 to " + std::to_string(limit_of::key_name) + " bytes";
   if (!valid_utf8(key) ||
       std::ranges::any_of(key, [](unsigned char c) { return c < ' ' || c == 0x7f || c == '\\'; }))
     return "a key name is UTF-8 without control characters or backslashes";

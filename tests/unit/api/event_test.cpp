@@ -2,6 +2,7 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "actors/api/events/event_routes.hpp"
+#include "util/limits.hpp"
 
 #include <spdlog/logger.h>
 

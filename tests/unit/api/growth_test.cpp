@@ -10,6 +10,7 @@
 #include "rebar/machines/pool_moves.hpp"
 #include "rebar/network/network_rules.hpp"
 #include "rebar/params/param_values.hpp"
+#include "util/limits.hpp"
 
 using namespace holdfast::api;
 using namespace holdfast::api::test;

@@ -301,7 +301,7 @@ TEST_CASE("contract 5.1: a purge removes what one write holds, and the next ones
 }
 
 TEST_CASE("contract 5.1: a log of more pieces than one write may remove goes in several") {
-  constexpr std::size_t pieces = 2 * most_pieces_removed + 10;
+  const std::size_t pieces = 2 * most_pieces_removed + 10;
   old_logs_world w({pieces, 1});
   CHECK(w.del("jobs").body == R"({"Deleted":0,"Remaining":2})");
   CHECK(w.rows() == 1 + pieces - most_pieces_removed + 2);

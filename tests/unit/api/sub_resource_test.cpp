@@ -2,6 +2,7 @@
 #include "tests/unit/api/api_world.hpp"
 
 #include "crypto/sealed_value.hpp"
+#include "util/limits.hpp"
 
 #include <raft/limits.hpp>
 

@@ -2,6 +2,7 @@
 #include "actors/api/system/system_json.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "tests/unit/api/system_world.hpp"
+#include "util/limits.hpp"
 
 #include <set>
 

@@ -3,6 +3,7 @@
 #include "actors/cluster/enrolment/enrolment_rules.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/json_text.hpp"
+#include "util/limits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,7 @@
 // Whose connection ends when there are too many.
 #include "net/address.hpp"
 #include "net/http/connection_places.hpp"
+#include "util/limits.hpp"
 
 #include <doctest/doctest.h>
 

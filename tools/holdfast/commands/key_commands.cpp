@@ -11,6 +11,7 @@
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
+#include "util/limit_values.hpp"
 #include "util/utf8.hpp"
 
 #include <CLI/CLI.hpp>
@@ -81,10 +82,10 @@ reply call_for_key(context& c, const key_arguments& given, const request& what) 
 
 std::string read_key_value(context& c, const std::string& file) {
   try {
-    return read_source_file(file, msg::limit("key-value"), c.warnings());
+    return read_source_file(file, msg::limit_of::key_value, c.warnings());
   } catch (const source_too_large&) {
     throw failure{fmt::format("{}: a value has at most {} bytes: use `holdfast files upload` for more",
-                              file == "-" ? "standard input" : printable(file), msg::limit("key-value"))};
+                              file == "-" ? "standard input" : printable(file), msg::limit_of::key_value)};
   }
 }
 
@@ -199,9 +200,9 @@ std::string directory_changes(context& c, const key_arguments& given, const std:
       throw failure{at->path().string() + " is not a regular file; nothing was changed"};
     const auto content = read_key_value(c, at->path());
     bytes += content.size();
-    if (bytes > most_bytes || changes.size() == msg::limit("key-changes"))
+    if (bytes > most_bytes || changes.size() == msg::limit_of::key_changes)
       throw failure{fmt::format("{} has more than {} files or 5 MiB; nothing was changed", given.file,
-                                msg::limit("key-changes"))};
+                                msg::limit_of::key_changes)};
     const auto matches = [&path](const std::string& pattern) {
       return ::fnmatch(pattern.c_str(), path.c_str(), 0) == 0;
     };

@@ -2,7 +2,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 
 #include "tools/holdfast/input/param_input.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <algorithm>
 
@@ -57,7 +57,7 @@ bool fits_one_request(const document& patch, const std::string& text) {
   constexpr std::size_t largest_patch = std::size_t{7} << 20;
   const auto changes =
       std::count_if(patch.Begin(), patch.End(), [](const value& step) { return step["op"] != "test"; });
-  return text.size() <= largest_patch && static_cast<std::size_t>(changes) <= msg::limit("patch-steps");
+  return text.size() <= largest_patch && static_cast<std::size_t>(changes) <= msg::limit_of::patch_steps;
 }
 
 } // namespace

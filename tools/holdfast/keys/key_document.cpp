@@ -5,7 +5,7 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "util/base64.hpp"
 #include "util/json_fields.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/utf8.hpp"
 
 #include <fmt/format.h>
@@ -82,8 +82,8 @@ key_entry parse_exported_key(const value& row, const std::string& where) {
     throw refuse("Base64 is not valid base64");
   if (has("Value") && !msg::valid_utf8(*out.bytes))
     throw refuse("Value is not UTF-8: save the file as UTF-8, or use Base64");
-  if (out.bytes->size() > msg::limit("key-value"))
-    throw refuse(fmt::format("a value has at most {} bytes", msg::limit("key-value")));
+  if (out.bytes->size() > msg::limit_of::key_value)
+    throw refuse(fmt::format("a value has at most {} bytes", msg::limit_of::key_value));
   constexpr auto shortest = static_cast<std::uint64_t>(milliseconds(std::chrono::seconds(1)).count());
   constexpr auto longest = static_cast<std::uint64_t>(milliseconds(std::chrono::days(365)).count());
   if ((has("TtlMs") || out.revoked) && (out.ttl_ms < shortest || out.ttl_ms > longest))
@@ -139,7 +139,7 @@ std::map<std::string, key_entry> parse_key_export(const value& exported) {
   for (const auto& row : exported_rows(exported).GetArray()) {
     const auto key = text(row, "Key");
     const auto where =
-        fmt::format("key {} ('{}')", out.size() + 1, printable(key.substr(0, msg::limit("key-name"))));
+        fmt::format("key {} ('{}')", out.size() + 1, printable(key.substr(0, msg::limit_of::key_name)));
     require_export_fields(row, where,
                           {{"Key", &value::IsString},
                            {"Value", &value::IsString},

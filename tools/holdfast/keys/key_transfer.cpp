@@ -6,7 +6,7 @@
 #include "util/base64.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <fmt/format.h>
 
@@ -96,7 +96,7 @@ std::vector<import_step> plan_key_import(session& server, const std::map<std::st
 
 std::span<const import_step> next_import_batch(std::span<const import_step> steps) {
   std::size_t count = 0;
-  for (std::size_t bytes = 0; count < std::min<std::size_t>(steps.size(), msg::limit("key-changes"));
+  for (std::size_t bytes = 0; count < std::min<std::size_t>(steps.size(), msg::limit_of::key_changes);
        ++count) {
     const auto& step = steps[count];
     bytes +=

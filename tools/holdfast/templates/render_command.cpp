@@ -4,7 +4,7 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/input/source_file.hpp"
 #include "util/http_status.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/unicode.hpp"
 #include "util/utf8.hpp"
 #include "util/uuid.hpp"
@@ -41,7 +41,7 @@ std::string machine_segment(const std::string& word) {
 
 /// The bytes stay as they are, as in `contents bundle`, so the result equals that of the uploaded template.
 std::string read_template_file(const render_arguments& given, const context& c) {
-  auto source = read_source_file(given.name, msg::limit("template-source"), c.warnings());
+  auto source = read_source_file(given.name, msg::limit_of::template_source, c.warnings());
   if (!msg::valid_utf8(source))
     throw failure{given.file_label() + " is not UTF-8 text; save it as UTF-8"};
   return source;

@@ -3,7 +3,7 @@
 #include "tools/holdfastd/crash/text_buffer.hpp"
 #include "tools/holdfastd/log/log_output.hpp"
 #include "util/json_text.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/logged_fields.hpp"
 #include "util/utf8.hpp"
 
@@ -156,7 +156,7 @@ void set_up_log(std::string_view level, bool json) {
   stderr_as_json = json;
   stderr_has_priorities = priorities;
   stderr_output =
-      new log_output(STDERR_FILENO, msg::limit("unread-log"), [json, priorities](std::uint64_t lines) {
+      new log_output(STDERR_FILENO, msg::limit_of::unread_log, [json, priorities](std::uint64_t lines) {
         return lost_lines_text({json, priorities}, lines);
       });
   auto logger = std::make_shared<spdlog::logger>("holdfastd", std::make_shared<stderr_sink>());

@@ -2,6 +2,7 @@
 
 #include "actors/runtime/task_actor.hpp"
 #include "messages/actors.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::api {
@@ -81,7 +82,7 @@ boot_listener::boot_listener(const boost::asio::any_io_executor& loop, net::http
   net::http_server_options options;
   options.limits = limits;
   options.backlog =
-      static_cast<int>(msg::limit("strangers")); // a rack connects at once when its power returns
+      static_cast<int>(msg::limit_of::strangers); // a rack connects at once when its power returns
   options.make_error = [](unsigned status, std::string_view message, const net::http_head*) {
     return boot_error(status, message);
   };

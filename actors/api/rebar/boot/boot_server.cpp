@@ -12,6 +12,7 @@
 #include "rebar/render/text_forms.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
 #include "util/ip_text.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 #include <fmt/format.h>
@@ -189,7 +190,7 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
 runtime::task boot_server::run_metered(exchange_ptr exchange, std::function<void()> work) {
   auto attempt = [&work] {
     try {
-      const msg::work_meter meter(std::chrono::microseconds(4 * msg::limit("loop-work")));
+      const msg::work_meter meter(std::chrono::microseconds(4 * msg::limit_of::loop_work));
       work();
       return true;
     } catch (const msg::work_exceeded&) {
@@ -328,7 +329,7 @@ runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
   if (head.path.size() > longest_boot_path)
     refuse_boot_request(http_status::bad_request, "The path is too long");
   // A request goes on after its connection was closed for another's sake, so the limit on connections is not enough.
-  if (waiting_ >= msg::limit("waiting-work-in-all"))
+  if (waiting_ >= msg::limit_of::waiting_work_in_all)
     refuse_boot_request(http_status::service_unavailable, "Too many requests are waiting; try again");
   boot_content content;
   {
@@ -395,7 +396,7 @@ runtime::task boot_server::handle(exchange_ptr exchange, bool on_api_port) {
   } catch (const api_error& failure) {
     error = failure.body();
   } catch (const msg::work_exceeded&) {
-    error = too_costly(head.method_name, msg::limit("worker-work"));
+    error = too_costly(head.method_name, msg::limit_of::worker_work);
   } catch (const msg::work_cancelled&) {
     co_return;
   }

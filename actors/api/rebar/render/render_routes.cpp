@@ -6,6 +6,7 @@
 #include "objects/text/stored_json.hpp"
 #include "rebar/render/render.hpp"
 #include "store/virtual_ip.hpp"
+#include "util/limit_values.hpp"
 
 namespace holdfast::api {
 namespace {
@@ -66,7 +67,7 @@ awaitable<http_response> preview_stored(request_context& ctx, std::string_view p
 }
 
 awaitable<http_response> preview_body(request_context& ctx) {
-  const auto body = co_await ctx.body(msg::limit("template-source"));
+  const auto body = co_await ctx.body(msg::limit_of::template_source);
   const auto view = co_await ctx.view();
   const auto asked = preview_of(ctx, *view, "machines");
   std::function<rendering::result()> work = [&] {

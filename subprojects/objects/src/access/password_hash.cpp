@@ -3,7 +3,7 @@
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "util/hex.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <openssl/evp.h>
 
@@ -19,7 +19,7 @@ namespace holdfast::api {
 namespace {
 
 constexpr std::uint64_t most_scrypt_memory = std::uint64_t{256} << 20;
-constexpr std::size_t longest_password = msg::limit("password-longest");
+const std::size_t longest_password = msg::limit_of::password_longest;
 
 struct parsed_hash {
   scrypt_cost cost;

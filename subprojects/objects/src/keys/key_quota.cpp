@@ -1,7 +1,7 @@
 #include "objects/keys/key_quota.hpp"
 
 #include "util/error_table.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 #include <fmt/format.h>
@@ -9,12 +9,12 @@
 namespace holdfast::api {
 
 void report_key_quota(const msg::object_view& view) {
-  constexpr std::uint64_t quota = msg::limit("key-quota");
+  static const std::uint64_t quota = msg::limit_of::key_quota;
   constexpr std::uint64_t warning_percent = 80;
   const std::uint64_t used = view.sum(msg::key_sizes_prefix);
   const auto percent = used * 100 / quota;
   // From here on, a value of a permitted size can be refused.
-  const bool full = used + msg::limit("key-value") >= quota;
+  const bool full = used + msg::limit_of::key_value >= quota;
   const auto report = [percent](const char* event, bool holds) {
     if (!holds)
       return msg::resolve_error(event);

@@ -3,7 +3,7 @@
 #include "objects/access/identity.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 namespace holdfast::api {
@@ -62,7 +62,7 @@ void require_key_permission(const identity& who, std::string_view action, std::s
 
 void require_key_name(std::string_view key) {
   if (const auto defect = msg::key_name_defect(key); !defect.empty())
-    refuse_key(http_status::unprocessable_content, key.substr(0, msg::limit("key-name")),
+    refuse_key(http_status::unprocessable_content, key.substr(0, msg::limit_of::key_name),
                "Invalid name: " + defect);
 }
 

@@ -3,7 +3,7 @@
 #include "objects/access/identity.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/values.hpp"
 #include "util/work_meter.hpp"
 
@@ -45,9 +45,9 @@ key_change parse_key_change(std::string_view key, const json::value& item) {
   out.value = net::from_base64(json::text_at(item, "Value"));
   if (!out.value)
     refuse_key(http_status::bad_request, key, "Value must be base64");
-  if (out.value->size() > msg::limit("key-value"))
+  if (out.value->size() > msg::limit_of::key_value)
     refuse_key(http_status::content_too_large, key,
-               fmt::format("A value has at most {} bytes; store it as a file", msg::limit("key-value")));
+               fmt::format("A value has at most {} bytes; store it as a file", msg::limit_of::key_value));
   out.sealed = json::flag_at(item, "Sealed");
   if (item.HasMember("Ttl"))
     out.ttl_ms = parse_key_lifetime(key, json::text_at(item, "Ttl"));
@@ -55,10 +55,10 @@ key_change parse_key_change(std::string_view key, const json::value& item) {
 }
 
 void require_key_count(std::size_t count) {
-  if (count > msg::limit("key-changes"))
+  if (count > msg::limit_of::key_changes)
     refuse_key(
         http_status::content_too_large, "",
-        fmt::format("A transaction covers at most {} keys; nothing was changed", msg::limit("key-changes")));
+        fmt::format("A transaction covers at most {} keys; nothing was changed", msg::limit_of::key_changes));
 }
 
 void remove_if_present(transaction_draft& draft, std::string_view prefix, std::string_view key) {
@@ -91,11 +91,11 @@ public:
     if (!wanted_.replace_prefix.empty())
       remove_others();
     if (added_ > removed_ && view_.sum(msg::key_sizes_prefix) + (added_ - removed_) >
-                                 msg::limit("key-quota") + (only_locks_ ? lock_reserve : 0))
+                                 msg::limit_of::key_quota + (only_locks_ ? lock_reserve : 0))
       refuse_key(http_status::insufficient_storage, "",
                  fmt::format("All keys together are limited to {} bytes; nothing was changed. Delete keys, "
                              "or store large values as files",
-                             msg::limit("key-quota")));
+                             msg::limit_of::key_quota));
     return draft_.take();
   }
 
@@ -171,7 +171,7 @@ private:
       const bool inside = key.starts_with(wanted_.replace_prefix);
       if (inside && !wanted_.changes.contains(std::string(key)))
         others.emplace_back(key);
-      return inside && others.size() <= msg::limit("key-changes");
+      return inside && others.size() <= msg::limit_of::key_changes;
     });
     require_key_count(others.size());
     for (const auto& key : others)

@@ -1,6 +1,6 @@
 #include "objects/text/json_patch.hpp"
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -250,7 +250,7 @@ msg::result<patch_step> decode_step(const value& raw, std::size_t line) {
 msg::result<std::vector<patch_step>> decode_patch(const value& body) {
   if (!body.IsArray())
     return msg::failure("a patch must be an array of operations");
-  constexpr auto most = msg::limit("patch-steps");
+  const auto most = msg::limit_of::patch_steps;
   // Clients send a test before each change, which must not halve the limit.
   const auto tests = static_cast<std::size_t>(std::count_if(
       body.Begin(), body.End(), [](const value& step) { return json::text_at(step, "op") == "test"; }));

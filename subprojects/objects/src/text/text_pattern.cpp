@@ -1,6 +1,6 @@
 #include "objects/text/text_pattern.hpp"
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <re2/re2.h>
@@ -66,7 +66,7 @@ text_pattern::text_pattern(std::shared_ptr<const re2::RE2> program)
     : program_(std::move(program)), size_(static_cast<std::uint64_t>(std::max(program_->ProgramSize(), 1))) {}
 
 msg::result<text_pattern> text_pattern::compile(std::string_view text) {
-  constexpr auto longest = msg::limit("pattern-length");
+  const auto longest = msg::limit_of::pattern_length;
   if (text.size() > longest)
     return msg::failure("it is longer than " + std::to_string(longest) + " bytes");
   msg::work_meter::spend(compile_cost(text));
@@ -79,7 +79,7 @@ msg::result<text_pattern> text_pattern::compile(std::string_view text) {
   if (!program->ok())
     return msg::failure(program->error());
   if (program->ProgramSize() >
-      static_cast<int>(unicode ? msg::limit("pattern-size-unicode") : msg::limit("pattern-size")))
+      static_cast<int>(unicode ? msg::limit_of::pattern_size_unicode : msg::limit_of::pattern_size))
     return msg::failure("it is too large: use smaller counts of repetition");
   return text_pattern(std::move(program));
 }

@@ -16,7 +16,7 @@
 #include "rebar/params/param_schema.hpp"
 #include "rebar/render/template_checks.hpp"
 #include "util/http_status.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -317,7 +317,7 @@ std::vector<std::string> unsupported_parts(pack& p, const msg::object_view& view
 /// Only additions count, so that a larger pack from an earlier release can be replaced and deleted.
 void check_added_objects(const transaction_draft& draft, const content_request& request,
                          const std::string& name) {
-  constexpr auto most = msg::limit("changes-a-write");
+  const auto most = msg::limit_of::changes_a_write;
   std::size_t added = 0;
   draft.each_change([&](std::string_view prefix, std::string_view key, bool present) {
     added += present && !draft.base().get(prefix, key) ? 1U : 0U;

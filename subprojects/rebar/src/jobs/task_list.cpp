@@ -1,6 +1,6 @@
 #include "rebar/jobs/task_list.hpp"
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -101,7 +101,7 @@ list_refusal enter_stage(list_change& c) {
 }
 
 list_refusal enter_workflow(list_change& c) {
-  constexpr auto most = msg::limit("records");
+  const auto most = msg::limit_of::records;
   auto& tasks = c.is.tasks;
   tasks.clear();
   reset_context(c, c.is.base_context);
@@ -191,7 +191,7 @@ bool rewinds_past_boot_env(const list_change& c) {
 
 /// Puts before each task that has not begun those prerequisites that have not run in its bootenv by then.
 list_refusal add_prerequisites(list_change& c) {
-  constexpr auto most = msg::limit("records");
+  const auto most = msg::limit_of::records;
   struct pending {
     std::string task;
     std::vector<std::string> needs;

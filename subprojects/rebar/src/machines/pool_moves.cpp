@@ -10,7 +10,7 @@
 #include "rebar/machines/machine_terms.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -90,7 +90,7 @@ public:
       const auto expected_bytes = draft_.bytes() + stored(key)->json.size();
       const auto changes_before = draft_.changes();
       const bool full = expected_bytes + growth + response_bytes > (whole ? most_written : pool_step_bytes) ||
-                        changes_before + changes > msg::limit("changes-a-write") ||
+                        changes_before + changes > msg::limit_of::changes_a_write ||
                         (!whole && results.size() == pool_step_machines);
       if (full && !results.empty())
         break;

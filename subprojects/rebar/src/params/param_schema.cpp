@@ -2,7 +2,7 @@
 
 #include "objects/text/text_pattern.hpp"
 #include "rebar/params/string_formats.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <rapidjson/pointer.h>
@@ -18,8 +18,8 @@ namespace {
 using json::value;
 using reason = std::optional<std::string>;
 
-constexpr auto most_nested = msg::limit("schema-depth");
-constexpr auto most_schemas = msg::limit("schema-size");
+const auto most_nested = msg::limit_of::schema_depth;
+const auto most_schemas = msg::limit_of::schema_size;
 
 bool one_of(std::string_view word, std::initializer_list<std::string_view> words) {
   return std::find(words.begin(), words.end(), word) != words.end();

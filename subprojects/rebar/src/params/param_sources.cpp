@@ -2,7 +2,7 @@
 
 #include "objects/error_body.hpp"
 #include "objects/query/projection.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <set>
 
@@ -14,7 +14,7 @@ public:
   explicit source_collector(const msg::object_view& view) : view_(view) {}
 
   std::span<const json::value> counted_profiles(const json::value& object) {
-    constexpr auto most = msg::limit("merged-profiles");
+    const auto most = msg::limit_of::merged_profiles;
     const auto profiles = json::array_at(object, "Profiles");
     references_ += profiles.size();
     if (references_ > most)

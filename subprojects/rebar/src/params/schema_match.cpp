@@ -3,7 +3,7 @@
 #include "objects/text/text_pattern.hpp"
 #include "rebar/params/param_schema.hpp"
 #include "rebar/params/string_formats.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -152,7 +152,7 @@ public:
     constexpr std::size_t most_frames = 512; // bounds the stack
     const auto outer = position_;
     position_ = {&v, outer.subject == &v ? outer.in_place + 1 : 1, outer.frames + 1};
-    if (position_.in_place > msg::limit("schema-depth"))
+    if (position_.in_place > msg::limit_of::schema_depth)
       throw endless_schema{};
     if (position_.frames > most_frames)
       throw nested_too_deeply{};

@@ -9,7 +9,7 @@
 #include "rebar/render/session.hpp"
 #include "rebar/render/text_forms.hpp"
 #include "util/json_text.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/utf8.hpp"
 
 #include <algorithm>
@@ -105,9 +105,9 @@ std::vector<template_entry> entries_of(const request& asked, const json::value& 
       continue;
     out.push_back(entry_of(asked, entry));
     // Many entries can refer to one large template.
-    if ((bytes += out.back().source.size()) > msg::limit("unread-answers-user"))
+    if ((bytes += out.back().source.size()) > msg::limit_of::unread_answers_user)
       refuse_rendering(asked, {"The templates are larger than " +
-                               std::to_string(msg::limit("unread-answers-user")) + " bytes in all"});
+                               std::to_string(msg::limit_of::unread_answers_user) + " bytes in all"});
   }
   return out;
 }

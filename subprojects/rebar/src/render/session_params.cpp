@@ -3,7 +3,7 @@
 #include "rebar/params/param_values.hpp"
 #include "rebar/params/secure_values.hpp"
 #include "rebar/render/session.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 namespace holdfast::api::rendering {
 
@@ -93,7 +93,7 @@ gt::value session::expand(std::string_view name, gt::value data, bool trusted) {
   if ((!data.is_list() && !data.is_dict()) || data.is_typed_nil())
     return data;
   const scoped_value depth(expansion_depth_, expansion_depth_ + 1);
-  if (expansion_depth_ > msg::limit("template-depth"))
+  if (expansion_depth_ > msg::limit_of::template_depth)
     throw gt::error("the value is nested too deeply", gt::error_kind::limit);
   auto& memory = context_.memory();
   if (data.is_list()) {

@@ -2,7 +2,10 @@
 #pragma once
 
 #include "util/json_value.hpp"
+
+#ifndef HOLDFAST_NO_TRANSITIVE_TABLES
 #include "util/limits.hpp"
+#endif
 
 #include <rapidjson/document.h>
 #include <rapidjson/stringbuffer.h>
@@ -16,7 +19,7 @@
 namespace holdfast::msg {
 
 /// Of what another member sent.
-inline constexpr std::size_t call_depth = msg::limit("member-call-depth");
+inline constexpr std::size_t call_depth = 16;
 /// Of what this node wrote or checked before: its files, and the objects of the store.
 inline constexpr std::size_t own_text_depth = 64;
 

@@ -3,17 +3,9 @@
 // its edge. Bounds of the consensus core are its own (raft/limits.hpp). Pure; any thread.
 #pragma once
 
-#include <cstdint>
-#include <string_view>
+#include "util/limit_values.hpp"
 
 namespace holdfast::msg {
-
-struct limit_row {
-  std::string_view name; ///< as `info` and the documents call it
-  std::uint64_t value;
-  std::string_view unit;
-  std::string_view why;
-};
 
 inline constexpr limit_row limit_table[] = {
     // Work of one request.

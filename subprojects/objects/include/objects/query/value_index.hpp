@@ -4,7 +4,7 @@
 #pragma once
 
 #include "objects/query/index_range.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <map>
 #include <mutex>
@@ -17,7 +17,7 @@ public:
   static constexpr std::size_t min_objects = 256;
   /// How many objects one request may index, so that it stays within its work limit. The next request continues.
   static constexpr std::size_t objects_per_request = 50'000;
-  static constexpr std::size_t default_max_bytes = msg::limit("filter-indexes");
+  static inline const std::size_t default_max_bytes = msg::limit_of::filter_indexes;
 
   /// The least recently used indexes are dropped to stay within `max_bytes`.
   explicit value_indexes(std::size_t max_bytes = default_max_bytes) : max_bytes_(max_bytes) {}

@@ -14,7 +14,7 @@
 #pragma once
 
 #include "objects/write_plans.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -38,7 +38,7 @@ inline constexpr std::size_t job_log_piece_cost = 256;
 /// A last piece with a shorter text is written again, together with the next bytes.
 inline constexpr std::size_t job_log_short = std::size_t{4} << 10;
 /// Most pieces that one write removes: half of changes-a-write, which leaves room for jobs and heads.
-inline constexpr std::size_t most_pieces_removed = msg::limit("changes-a-write") / 2 - 300;
+inline const std::size_t most_pieces_removed = msg::limit_of::changes_a_write / 2 - 300;
 /// A client that lost its answer in a failover sends a PUT again within about 20 s (contract §0.10).
 inline constexpr std::chrono::milliseconds repeat_window{60'000};
 

@@ -1,7 +1,7 @@
 // Connects the template library to the limits of a request. Pure; any thread.
 #pragma once
 
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
 #include <gotemplate/context.hpp>
@@ -12,11 +12,11 @@ namespace gt = holdfast::gotemplate;
 
 [[nodiscard]] inline gt::options metered_options() {
   gt::options out;
-  out.bounds.source_bytes = msg::limit("template-source");
-  out.bounds.output_bytes = msg::limit("template-output");
-  out.bounds.value_bytes = msg::limit("template-memory");
-  out.bounds.depth = msg::limit("template-depth");
-  out.bounds.steps = msg::limit("template-steps");
+  out.bounds.source_bytes = msg::limit_of::template_source;
+  out.bounds.output_bytes = msg::limit_of::template_output;
+  out.bounds.value_bytes = msg::limit_of::template_memory;
+  out.bounds.depth = msg::limit_of::template_depth;
+  out.bounds.steps = msg::limit_of::template_steps;
   out.bounds.on_work = [](std::uint64_t steps) {
     msg::work_meter::spend(steps);
     return true;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rebar/params/param_sources.hpp"
-#include "util/limits.hpp"
+#include "util/limit_values.hpp"
 
 #include <cstdint>
 #include <span>
@@ -35,7 +35,7 @@ struct request {
   std::string os;      ///< keeps the templates whose Meta.OS names it or `any`, or names none; empty: all
   bool reveal = false; ///< false: tokens and secure values are placeholders
   object_name subject; ///< what the client asked for
-  std::uint64_t max_steps = msg::limit("template-steps");
+  std::uint64_t max_steps = msg::limit_of::template_steps;
 };
 
 struct result {
