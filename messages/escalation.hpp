@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "store/duties.hpp"
+#include "store/duty_types.hpp"
 
 #include <chrono>
 #include <variant>

@@ -1,7 +1,7 @@
 // What `checkup` and the supervisor observe on this host, for the rules that move the active role (architecture §3). Pure value.
 #pragma once
 
-#include "store/duties.hpp"
+#include "store/duty_types.hpp"
 #include "store/service_status.hpp"
 
 #include <cstdint>

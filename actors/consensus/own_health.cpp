@@ -45,7 +45,7 @@ void name_illness(health_verdict& out, unsigned rule, std::string figures) {
 void note_fault(health_verdict& out, msg::part where, unsigned rule, const std::string& figures) {
   if (!msg::parts_of(out.faults).has(where))
     out.faults.push_back({where, static_cast<std::uint8_t>(rule), figures});
-  if (!msg::row_of(where).needed_for.empty())
+  if (!msg::duty_table::row(where).needed_for.empty())
     name_illness(out, rule, figures);
 }
 
@@ -100,7 +100,7 @@ void judge_service(const health_facts& facts, health_verdict& out) {
   if (!facts.address_trouble.empty())
     note_fault(out, msg::part::address, 7, facts.address_trouble);
   const auto faulty = msg::parts_of(out.faults);
-  out.cannot_serve = blocks_activation(faulty) || !msg::duties_of(faulty).has(msg::duty::hold_address);
+  out.cannot_serve = blocks_activation(faulty) || !msg::duty_table::remaining(faulty).has(msg::duty::hold_address);
 }
 
 void judge_count(health_verdict& out, msg::part where, unsigned rule, std::uint32_t failures,

@@ -50,8 +50,8 @@ struct health_verdict {
 
 /// Whether a member with these faults must not become active. Faults of the listener and low disk space have rules of their own,
 /// which limit how often the role moves.
-[[nodiscard]] constexpr bool blocks_activation(msg::part_set faulty) {
-  const auto duties = msg::duties_of(faulty.without({msg::part::listener, msg::part::log_space}));
+[[nodiscard]] inline bool blocks_activation(msg::part_set faulty) {
+  const auto duties = msg::duty_table::remaining(faulty.without({msg::part::listener, msg::part::log_space}));
   return !duties.has(msg::duty::serve_requests) || !duties.has(msg::duty::store_writes);
 }
 

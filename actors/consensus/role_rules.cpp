@@ -47,7 +47,7 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
   if (present.own.cannot_serve || present.own.low_space)
     return its <= standing::ill;
   if (present.own.draining) // a member that has only just recovered would soon return the role
-    return its <= standing::ill && (!other.digest || msg::duties_of(other.digest->unstable) == msg::all_duties);
+    return its <= standing::ill && (!other.digest || msg::duty_table::remaining(other.digest->unstable) == msg::all_duties);
   // A member that lacks services looks healthy only because it would not run them.
   if (rule == rule_of_services && present.service_fails &&
       other.services < present.own.services.value_or(msg::service_counts{}).defined)
@@ -77,7 +77,7 @@ standing standing_of(const std::optional<msg::member_digest>& digest, bool needs
     return standing::useless;
   if (digest->draining || digest->crashes >= too_many_crashes || (needs_address && !digest->fit))
     return standing::barred;
-  const bool stable = msg::duties_of(digest->unstable) == msg::all_duties;
+  const bool stable = msg::duty_table::remaining(digest->unstable) == msg::all_duties;
   return digest->illness.empty() && stable ? standing::well : standing::ill;
 }
 
@@ -111,7 +111,7 @@ bool past_moves::outage_follows_role(raft::instant now) const {
 bool offers_more(const msg::member_digest& other, const msg::member_digest& own) {
   auto faulty = other.faulty_parts();
   faulty.add(other.unstable.common_with(own.faulty_parts()));
-  return msg::can_do_more(msg::duties_of(faulty), own.duties());
+  return msg::can_do_more(msg::duty_table::remaining(faulty), own.duties());
 }
 
 bool past_moves::lately_by(const std::string& rule, raft::instant now) const {

@@ -22,7 +22,7 @@ std::string consensus_id_of(const health_inputs& from, const std::string& raft_i
 }
 
 std::string state_of(const health_inputs& from, part actor) {
-  const auto row = std::ranges::find(from.actors, msg::row_of(actor).name, &msg::actor_row::name);
+  const auto row = std::ranges::find(from.actors, msg::duty_table::row(actor).name, &msg::actor_row::name);
   return row == from.actors.end() ? "running" : row->state;
 }
 
@@ -50,10 +50,10 @@ msg::capability own_capability(const health_inputs& from) {
     faults = {{part::consensus, 2, "consensus is suspended"}};
   else
     return {};
-  msg::capability out{{}, names_of(msg::duties_of(msg::parts_of(faults), from.paired))};
+  msg::capability out{{}, names_of(msg::duty_table::remaining(msg::parts_of(faults), from.paired))};
   for (const auto& fault : faults)
-    out.faults.push_back(
-        {std::string(msg::row_of(fault.where).name), std::string(msg::rule_name(fault.rule)), fault.reason});
+    out.faults.push_back({std::string(msg::duty_table::row(fault.where).name),
+                          std::string(msg::rule_name(fault.rule)), fault.reason});
   return out;
 }
 
@@ -115,7 +115,7 @@ std::string write_refusal_of(const health_inputs& from, const msg::consensus_sta
     return status.write_refusal;
   for (const auto actor : {part::api, part::replay}) {
     if (is_halted(from, actor))
-      return "the actor " + std::string(msg::row_of(actor).name) + " of the active member is " +
+      return "the actor " + std::string(msg::duty_table::row(actor).name) + " of the active member is " +
              state_of(from, actor);
   }
   if (cluster_is_down(from) && !from.routes_to_self)

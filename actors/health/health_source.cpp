@@ -8,7 +8,7 @@
 namespace holdfast::node {
 
 std::chrono::milliseconds health_source::patience_with(msg::part actor) const {
-  const auto card = directory->find(msg::row_of(actor).name);
+  const auto card = directory->find(msg::duty_table::row(actor).name);
   if (card && card->suspended())
     return std::chrono::milliseconds(1);
   // With one actor down, the report is complete within a second (STA-10).

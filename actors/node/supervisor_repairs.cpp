@@ -29,7 +29,7 @@ std::string describe_fault(const msg::actor_status& status) {
 
 std::string describe_repair(const msg::repair_order& order, const msg::actor_status& status,
                             const std::string& decided_by, const std::string& member) {
-  const std::string actor(msg::row_of(order.actor).name);
+  const std::string actor(msg::duty_table::row(order.actor).name);
   const auto step = order.step == repair_step::restart_daemon ? "restarts the daemon of " + member
                     : order.step == repair_step::revive       ? "revives " + actor + " on " + member
                                                               : "restarts " + actor + " on " + member;
@@ -76,7 +76,7 @@ msg::actor_status supervisor_impl::status_of(std::size_t at, const std::string& 
   const auto& spec = config_.groups[at];
   const auto its_card = config_.directory->find(name);
   msg::actor_status status;
-  status.actor = msg::part_named(name).value_or(msg::part::node);
+  status.actor = msg::duty_table::find(name).value_or(msg::part::node);
   status.life = its_card ? its_card->lives().born : 0;
   status.repairs = group.history.repairs();
   if (group.stopping || all_gone(group))
@@ -200,7 +200,7 @@ void supervisor_impl::consider_daemon_restart(const std::string& member, const m
   if (member.empty()) {
     const auto members = config_.group->members.get();
     const bool alone = !members || members->members.size() < 2;
-    const auto duties = msg::duties_of({status.actor}, config_.paired);
+    const auto duties = msg::duty_table::remaining({status.actor}, config_.paired);
     // A stuck `links` still carries votes, because its children do.
     const bool votes = duties.has(msg::duty::vote) || status.condition == actor_condition::stuck;
     if (duties.has(msg::duty::serve_requests) && duties.has(msg::duty::store_writes))
@@ -276,7 +276,7 @@ void supervisor_impl::issue(const std::string& member, const msg::repair_order& 
   if (peer == peers_.end() || std::exchange(peer->second.last_order, order) == order)
     return;
   // The member journals the repair itself, but nobody can read that while it serves no requests.
-  if (!msg::duties_of({order.actor}).has(msg::duty::serve_requests))
+  if (!msg::duty_table::remaining({order.actor}).has(msg::duty::serve_requests))
     msg::log_line("repair_ordered")
         .with("member", member)
         .journal(describe_repair(order, status, name_of(own_id()), name_of(member)))
@@ -284,7 +284,7 @@ void supervisor_impl::issue(const std::string& member, const msg::repair_order& 
 }
 
 void supervisor_impl::perform(const msg::repair_order& order, const std::string& decided_by) {
-  const std::string name(msg::row_of(order.actor).name);
+  const std::string name(msg::duty_table::row(order.actor).name);
   const auto at = group_of(name);
   if (ending_ || !at)
     return;

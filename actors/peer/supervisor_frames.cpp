@@ -42,7 +42,8 @@ void write_body(msg::wire_writer& out, const msg::repair_order& order) {
 }
 
 bool is_known_actor(msg::part actor) {
-  return static_cast<std::size_t>(actor) < msg::part_table.size() && msg::row_of(actor).is_actor;
+  return static_cast<std::size_t>(actor) < msg::duty_table::rows().size() &&
+         msg::duty_table::row(actor).is_actor;
 }
 
 msg::supervisor_report read_report(msg::wire_reader& in, std::uint64_t run) {

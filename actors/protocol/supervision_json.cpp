@@ -35,14 +35,14 @@ member_entry entry_for(const std::string& consensus_id, const msg::supervisor_re
   member_entry out{consensus_id, report.leads};
   auto lost = able.lost_duties();
   for (const auto& fault : able.faults) {
-    if (const auto part = msg::part_named(fault.part); !part || !msg::row_of(*part).is_actor)
+    if (const auto part = msg::duty_table::find(fault.part); !part || !msg::duty_table::row(*part).is_actor)
       out.parts.push_back({fault.part, "faulty", 0, fault.reason, {}});
   }
   for (const auto& one : report.actors) {
     // Without consensus a member sends no digest, so only its supervisor tells what it lacks.
     if (!able.duties && !one.reason.empty())
-      lost.add(msg::row_of(one.actor).needed_for);
-    out.parts.push_back({std::string(msg::row_of(one.actor).name),
+      lost.add(msg::duty_table::row(one.actor).needed_for);
+    out.parts.push_back({std::string(msg::duty_table::row(one.actor).name),
                          msg::actor_condition_names.at(static_cast<std::size_t>(one.condition)), one.repairs,
                          one.reason, one.daemon_restart_refusal});
   }

@@ -28,6 +28,8 @@ FORBIDDEN = [
     (r"actors/(api|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
                   r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in subprojects/rebar and actors/api/rebar"),
+    (r"(actors|messages|net|tools)/|subprojects/(?!util/|store/|\w+/tests/)", r'"(util/limits|store/duties)\.hpp"',
+     "include limit_values.hpp or duty_types.hpp, so that a changed table recompiles little"),
     (r"(actors|net|tools)/(?!chaos/simulation/preload/)", r"\bposix_spawnp?\(", "use util::spawn_process"),
 ]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
@@ -131,6 +133,7 @@ def self_test():
         "actors/api/system/a.hpp": '#include "actors/api/x.hpp"',
         "actors/api/new/a.hpp": "",
         "runtime/a.hpp": "",
+        "net/table.hpp": '#include "util/limits.hpp"',
         "subprojects/util/src/a.cpp": '#include "store/x.hpp"',
         "tools/holdfast/a.cpp": '#include "actors/cluster/x.hpp"',
         "messages/codec.cpp": "int x;",

@@ -29,7 +29,7 @@ bool serves_requests(const std::optional<msg::consensus_status>& status,
   auto faulty = status->own.faults.without({msg::part::listener});
   if (routing && (!routing->clustered || routing->active_id == status->active_id))
     faulty = faulty.without({msg::part::cluster});
-  return msg::duties_of(faulty).has(msg::duty::serve_requests);
+  return msg::duty_table::remaining(faulty).has(msg::duty::serve_requests);
 }
 
 bool is_ready(const readiness_facts& facts) {

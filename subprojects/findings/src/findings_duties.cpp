@@ -66,7 +66,7 @@ void look_at_shared_faults(const std::vector<examined_member>& members, std::vec
   const bool slow_storage =
       std::ranges::any_of(members, [&](const auto& one) { return shares_slow_storage(one, members); });
   msg::part_set shared;
-  for (const auto& row : msg::part_table) {
+  for (const auto& row : msg::duty_table::rows()) {
     const auto faulty = [&row](const auto& one) {
       return one.error.empty() && one.health.able.is_faulty(row.id);
     };
@@ -75,7 +75,7 @@ void look_at_shared_faults(const std::vector<examined_member>& members, std::vec
   }
   if (reachable < 2 || shared.empty())
     return;
-  const auto lost = msg::all_duties.without(msg::duties_of(shared));
+  const auto lost = msg::all_duties.without(msg::duty_table::remaining(shared));
   out.push_back(
       {"shared-fault", lost.empty() ? severity::warning : severity::error, "",
        fmt::format("all {}members have the same fault ({}), so moving the active role would not help",
@@ -116,24 +116,25 @@ std::string describe(msg::duty_set duties) {
 std::string describe(const msg::fault_report& fault) {
   if (!fault.reason.empty())
     return fault.reason;
-  const auto known = msg::part_named(fault.part);
-  if (!known || !msg::row_of(*known).is_actor)
+  const auto known = msg::duty_table::find(fault.part);
+  if (!known || !msg::duty_table::row(*known).is_actor)
     return fault.part + " is faulty" + (fault.rule.empty() ? "" : " (rule " + fault.rule + ")");
   return "actor " + fault.part + (fault.rule == "R1" ? " has failed" : " does not respond");
 }
 
 std::string state_of(const msg::member_health& health, part actor) {
-  const auto row = std::ranges::find(health.actors, msg::row_of(actor).name, &msg::troubled_actor::name);
+  const auto row =
+      std::ranges::find(health.actors, msg::duty_table::row(actor).name, &msg::troubled_actor::name);
   return row == health.actors.end() ? "running" : row->state;
 }
 
 bool has_actor_finding(const msg::member_health& health, part actor) {
   const auto state = state_of(health, actor);
   const auto stuck = [actor](const msg::actor_trend& row) {
-    return row.name == msg::row_of(actor).name && row.stuck_s > 0;
+    return row.name == msg::duty_table::row(actor).name && row.stuck_s > 0;
   };
   const auto reported = [actor](const msg::fault_report& fault) {
-    return fault.part == msg::row_of(actor).name && fault.rule == "R2";
+    return fault.part == msg::duty_table::row(actor).name && fault.rule == "R2";
   };
   return state == "failed" || state == "suspended" || std::ranges::any_of(health.able.faults, reported) ||
          (health.trends && std::ranges::any_of(health.trends->actors, stuck));

@@ -58,14 +58,14 @@ private:
 
   /// What the member cannot do without that actor, as a clause.
   [[nodiscard]] std::string consequence(const std::string& actor) const {
-    const auto known = msg::part_named(actor);
+    const auto known = msg::duty_table::find(actor);
     const auto lost =
-        msg::all_duties.without(known ? msg::duties_of({*known}, member_.standby.paired) : msg::all_duties);
+        msg::all_duties.without(known ? msg::duty_table::remaining({*known}, member_.standby.paired) : msg::all_duties);
     return lost.empty() ? "" : ", so this member cannot " + describe(lost);
   }
 
   void add_stuck(const std::string& actor, const std::string& how) {
-    const bool supervised = retries_itself() && actor != "node" && msg::part_named(actor);
+    const bool supervised = retries_itself() && actor != "node" && msg::duty_table::find(actor);
     add("actor-stuck", severity::error, fmt::format("actor {} {}{}", actor, how, consequence(actor)),
         supervised ? "the supervisor restarts it automatically; check the disk and the load of its host"
                    : "check the disk and the load of its host; restart its daemon if this persists");
@@ -203,8 +203,8 @@ private:
   /// The supervisor's verdict, for when the trends are not current.
   void look_at_faults() {
     for (const auto& fault : health_.able.faults) {
-      const auto known = msg::part_named(fault.part);
-      if (!known || !msg::row_of(*known).is_actor || fault.rule != "R2" ||
+      const auto known = msg::duty_table::find(fault.part);
+      if (!known || !msg::duty_table::row(*known).is_actor || fault.rule != "R2" ||
           state_of(health_, *known) != "running")
         continue;
       const bool in_trends = std::ranges::any_of(

@@ -2,6 +2,22 @@
 
 namespace holdfast::msg {
 
+std::span<const part_row> duty_table::rows() {
+  return part_table;
+}
+
+const part_row& duty_table::row(part id) {
+  return row_of(id);
+}
+
+std::optional<part> duty_table::find(std::string_view name) {
+  return part_named(name);
+}
+
+duty_set duty_table::remaining(part_set faulty, bool paired) {
+  return duties_of(faulty, paired);
+}
+
 std::vector<std::string> names_of(duty_set duties) {
   std::vector<std::string> out;
   for (auto at = duty_names.size(); at-- > 0;) {

@@ -1,6 +1,7 @@
 #include "actors/consensus/own_health.hpp"
 #include "actors/consensus/redundancy.hpp"
 #include "actors/consensus/role_rules.hpp"
+#include "store/duties.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // How the cluster stands as a whole: what the head of each screen says, and the exit code of `holdfast status`. Pure.
 #pragma once
 
-#include "store/duties.hpp"
+#include "store/duty_types.hpp"
 #include "tools/holdfast/console/model.hpp"
 
 namespace holdfast::cli::console {

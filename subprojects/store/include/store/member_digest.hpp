@@ -26,8 +26,12 @@
 // Requirements: C-22.
 #pragma once
 
-#include "store/duties.hpp"
+#include "store/duty_types.hpp"
 #include "store/service_status.hpp"
+
+#ifndef HOLDFAST_NO_TRANSITIVE_TABLES
+#include "store/duties.hpp"
+#endif
 
 #include <array>
 #include <cstdint>
@@ -77,7 +81,7 @@ struct member_digest {
 
   /// `faults`, or what the other fields say about them.
   [[nodiscard]] part_set faulty_parts() const;
-  [[nodiscard]] duty_set duties() const { return duties_of(faulty_parts()); }
+  [[nodiscard]] duty_set duties() const { return duty_table::remaining(faulty_parts()); }
 
   [[nodiscard]] bool shows(unsigned rule) const { return (signs >> rule & 1U) != 0; }
 };

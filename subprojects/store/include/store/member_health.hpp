@@ -2,9 +2,13 @@
 // holds no secrets, and names members by their ConsensusID. Earlier releases send fewer fields. Pure values.
 #pragma once
 
-#include "store/duties.hpp"
+#include "store/duty_types.hpp"
 #include "store/service_status.hpp"
 #include "store/virtual_ip.hpp"
+
+#ifndef HOLDFAST_NO_TRANSITIVE_TABLES
+#include "store/duties.hpp"
+#endif
 
 #include <cstdint>
 #include <memory>
@@ -43,7 +47,7 @@ struct capability {
   static void fields(auto& self, auto&& map) { map("Faults", self.faults, "Duties", self.duties); }
 
   [[nodiscard]] bool is_faulty(part id) const {
-    return std::ranges::count(faults, row_of(id).name, &fault_report::part) > 0;
+    return std::ranges::count(faults, duty_table::row(id).name, &fault_report::part) > 0;
   }
   /// Empty if they are not known.
   [[nodiscard]] duty_set lost_duties() const {
@@ -429,7 +433,7 @@ struct member_health {
   }
 
   [[nodiscard]] bool is_unresponsive(part actor) const {
-    return std::ranges::count(unresponsive, row_of(actor).name) > 0;
+    return std::ranges::count(unresponsive, duty_table::row(actor).name) > 0;
   }
 };
 using member_health_ptr = std::shared_ptr<const member_health>;
