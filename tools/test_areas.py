@@ -44,6 +44,7 @@ AREAS = {
     "actors/replay": "storage/ trust/sealed previous/",
     "actors/rotation": "trust/",
     "actors/runtime": "actors/",
+    "actors/serving": "actors/ api/ boot/ etcd/ vip/",
     "actors/standby": "pairs/",
     "actors/transfer": "files/ boot/boot_isos chaos/files-",
     "actors/vip": "vip/",

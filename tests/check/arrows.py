@@ -13,19 +13,20 @@ import tempfile
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
                "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util",
                "objects": "crypto store pmap util", "rebar": "objects gotemplate etcd crypto store util"}
+PORTS = {"actors/api", "actors/boot", "actors/etcd"}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
                ["console", "etcd", "fast", "keys", "rebar"]]
-GENERIC_API = r"actors/api/(?!rebar/)|subprojects/objects/(?!tests/)"
+GENERIC_API = r"actors/api/(?!rebar/)|actors/serving/|subprojects/objects/(?!tests/)"
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [
     (r"messages/.*\.cpp", r"\S", "messages/ holds only headers"),
     (r"messages/", r"std::(mutex|atomic)|rapidjson|\bunsigned status|std::string (json|body|verb)\b", "payloads are typed and immutable"),
     (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
     (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
-    (r"actors/(api|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
+    (r"actors/(api|boot|etcd|serving|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
                   r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in subprojects/rebar and actors/api/rebar"),
     (r"(actors|messages|net|tools)/|subprojects/(?!util/|store/|\w+/tests/)", r'"(util/limits|store/duties)\.hpp"',
@@ -63,6 +64,8 @@ def allowed(source, dest):
         return True
     if source == "actors/runtime":
         return dest == "messages"
+    if source in PORTS and dest == "actors/serving":
+        return True
     if source.startswith("actors/"):
         return dest in ("messages", "actors/runtime", "actors/protocol", "net")
     if source in ("tools/holdfastd", "tools/bench"):
@@ -133,6 +136,10 @@ def self_test():
         "actors/api/system/a.hpp": '#include "actors/api/x.hpp"',
         "actors/api/new/a.hpp": "",
         "runtime/a.hpp": "",
+        "actors/serving/a.cpp": '#include "actors/api/x.hpp"',
+        "actors/cluster/port.cpp": '#include "actors/serving/x.hpp"',
+        "subprojects/objects/src/a.cpp": '#include "rebar/x.hpp"',
+        "subprojects/rebar/src/a.cpp": '#include "net/x.hpp"',
         "net/table.hpp": '#include "util/limits.hpp"',
         "subprojects/util/src/a.cpp": '#include "store/x.hpp"',
         "tools/holdfast/a.cpp": '#include "actors/cluster/x.hpp"',

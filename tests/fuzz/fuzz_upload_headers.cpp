@@ -1,7 +1,7 @@
 // What clients send about uploads and downloads: offsets, digests, ranges, dates. Nothing crashes, and no plan reaches
 // behind the end of a file.
-#include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/resumable.hpp"
+#include "actors/serving/download_rules.hpp"
 #include "objects/error_body.hpp"
 #include "tests/fuzz/seeds.hpp"
 

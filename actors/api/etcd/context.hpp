@@ -4,7 +4,7 @@
 #include "actors/api/etcd/accounts.hpp"
 #include "actors/api/etcd/keyspace_source.hpp"
 #include "actors/api/etcd/rpc.hpp"
-#include "actors/api/http/work_pool.hpp"
+#include "actors/serving/work_pool.hpp"
 #include "net/log_limiter.hpp"
 
 namespace holdfast::etcd {

@@ -1,8 +1,8 @@
 #include "actors/api/files/archive_commit.hpp"
 
 #include "actors/api/files/commit_batch.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/receive_body.hpp"
+#include "actors/serving/file_client.hpp"
 #include "crypto/digest.hpp"
 #include "objects/file_lists.hpp"
 #include "store/file_path.hpp"

@@ -1,6 +1,6 @@
 #include "actors/api/files/commit_rules.hpp"
 
-#include "actors/api/files/download_rules.hpp"
+#include "actors/serving/download_rules.hpp"
 #include "objects/etag.hpp"
 #include "objects/file_lists.hpp"
 #include "objects/object_records.hpp"

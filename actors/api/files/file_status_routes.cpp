@@ -1,8 +1,8 @@
 // system/consensus/files: what each member holds of the files, as this one knows it; and what an operator may ask the
 // room of files to do. Requirements: PRE-07, C-23.
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
+#include "actors/serving/file_client.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"

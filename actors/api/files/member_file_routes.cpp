@@ -1,10 +1,10 @@
 // Content on its way from one member to another, and to a backup. These routes know digests and uploads, and no names that
 // rights could be judged by: so no client gets it here but one that may have everything.
 #include "actors/api/access/standby_access.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/protocol/outcome_status.hpp"
+#include "actors/serving/file_client.hpp"
 
 #include <charconv>
 #include <stdexcept>

@@ -6,10 +6,10 @@
 #pragma once
 
 #include "actors/api/files/commit_rules.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/resumable.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/protocol/outcome_status.hpp"
+#include "actors/serving/file_client.hpp"
 
 #include <string>
 #include <string_view>

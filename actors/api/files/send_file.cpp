@@ -1,9 +1,9 @@
 #include "actors/api/files/send_file.hpp"
 
 #include "actors/api/access/signed_link.hpp"
-#include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/receive_body.hpp"
+#include "actors/serving/download_rules.hpp"
+#include "actors/serving/file_client.hpp"
 #include "net/http/http_target.hpp"
 #include "objects/file_lists.hpp"
 #include "util/base64.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/files/upload_relay.hpp"
 
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/serving/file_client.hpp"
 
 #include <algorithm>
 #include <span>

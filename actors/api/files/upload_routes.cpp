@@ -1,4 +1,3 @@
-#include "actors/api/files/download_rules.hpp"
 #include "actors/api/files/file_routes.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
@@ -6,6 +5,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/protocol/outcome_status.hpp"
+#include "actors/serving/download_rules.hpp"
 #include "crypto/digest.hpp"
 #include "objects/file_lists.hpp"
 #include "util/json_text.hpp"

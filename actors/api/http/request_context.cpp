@@ -2,9 +2,9 @@
 
 #include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/repeat_mark.hpp"
-#include "actors/api/http/work_pool.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/serving/work_pool.hpp"
 #include "crypto/digest.hpp"
 #include "store/transaction_codec.hpp"
 #include "util/http_status.hpp"

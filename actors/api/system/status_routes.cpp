@@ -1,9 +1,9 @@
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/openapi_text.hpp"
 #include "actors/api/system/readiness.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
+#include "actors/serving/file_client.hpp"
 #include "store/enrolment_state.hpp"
 #include "util/http_status.hpp"
 

@@ -1,7 +1,7 @@
 // What one commit changes, and what it refuses. Requirements: PRE-06, STA-09.
 #include "actors/api/files/commit_rules.hpp"
 
-#include "actors/api/files/download_rules.hpp"
+#include "actors/serving/download_rules.hpp"
 #include "crypto/digest.hpp"
 #include "objects/file_lists.hpp"
 #include "store/object_store.hpp"

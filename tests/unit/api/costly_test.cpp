@@ -1,6 +1,6 @@
 // No request holds the event loop: what is long goes to workers, fairly shared, and ends with its budget.
-#include "actors/api/http/fair_queue.hpp"
-#include "actors/api/http/work_pool.hpp"
+#include "actors/serving/fair_queue.hpp"
+#include "actors/serving/work_pool.hpp"
 #include "api_world.hpp"
 #include "tests/unit/timing.hpp"
 #include "util/limits.hpp"

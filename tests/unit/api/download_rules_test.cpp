@@ -1,5 +1,5 @@
 // Conditions and ranges (RFC 9110 §13, §14).
-#include "actors/api/files/download_rules.hpp"
+#include "actors/serving/download_rules.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // The routes of files over the store in memory and a room of files in memory. This node is alone.
 #pragma once
 
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
+#include "actors/serving/file_client.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_target.hpp"
 #include "tests/unit/api/forward_world.hpp"

@@ -1,7 +1,7 @@
 // Files that the API keeps and reads, in memory: as much of the room of files as logs of jobs need.
 #pragma once
 
-#include "actors/api/files/file_client.hpp"
+#include "actors/serving/file_client.hpp"
 #include "crypto/digest.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 // The boot port and its actor, which exist only with --boot-port.
-#include "actors/api/actor_file_client.hpp"
 #include "actors/api/rebar/boot/boot_actor.hpp"
+#include "actors/serving/actor_file_client.hpp"
 #include "tools/holdfastd/service.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"

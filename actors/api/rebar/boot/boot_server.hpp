@@ -2,11 +2,11 @@
 // own, and costly templates are rendered on workers. Event loop only.
 #pragma once
 
-#include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/http/request_context.hpp"
-#include "actors/api/http/work_pool.hpp"
 #include "actors/api/rebar/boot/content_cache.hpp"
+#include "actors/serving/download_rules.hpp"
+#include "actors/serving/file_client.hpp"
+#include "actors/serving/work_pool.hpp"
 #include "net/log_limiter.hpp"
 #include "rebar/boot/locator.hpp"
 

@@ -1,8 +1,8 @@
 #include "actors/api/rebar/boot/content_cache.hpp"
 
-#include "actors/api/files/download_rules.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/runtime/watched_value.hpp"
+#include "actors/serving/download_rules.hpp"
+#include "actors/serving/file_client.hpp"
 #include "rebar/boot/locator.hpp"
 #include "util/unique_fd.hpp"
 

@@ -1,9 +1,9 @@
 // The active member unpacks the ISOs of bootenvs, and removes the files of those that none needs. Its progress is
 // not stored: a successor starts over, and skips the names that exist.
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/rebar/boot/unpack_plans.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/api/system/node_client.hpp"
+#include "actors/serving/file_client.hpp"
 #include "rebar/boot/images.hpp"
 #include "store/file_path.hpp"
 #include "util/error_table.hpp"

@@ -1,10 +1,10 @@
 // The active node moves long logs of jobs, and those of ended ones, out of the store into files (jobs/log_parts.hpp).
 #include "actors/api/files/commit_rules.hpp"
-#include "actors/api/files/file_client.hpp"
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "actors/serving/file_client.hpp"
 #include "crypto/random.hpp"
 #include "rebar/jobs/job_log.hpp"
 #include "rebar/jobs/log_parts.hpp"

@@ -1,7 +1,7 @@
 // Gives out a long log piece by piece, so that no more than 256 KiB of its parts are in memory. Event loop only.
 #pragma once
 
-#include "actors/api/files/file_client.hpp"
+#include "actors/serving/file_client.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -1,4 +1,4 @@
-#include "actors/api/http/fair_queue.hpp"
+#include "actors/serving/fair_queue.hpp"
 
 #include "util/limit_values.hpp"
 

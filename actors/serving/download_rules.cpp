@@ -1,4 +1,4 @@
-#include "actors/api/files/download_rules.hpp"
+#include "actors/serving/download_rules.hpp"
 
 #include "objects/etag.hpp"
 #include "util/http_status.hpp"

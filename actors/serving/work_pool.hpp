@@ -2,8 +2,8 @@
 // own, so that long requests cannot keep users from logging in. Event loop only.
 #pragma once
 
-#include "actors/api/http/fair_queue.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/serving/fair_queue.hpp"
 #include "net/http/http_exchange.hpp"
 
 #include <boost/asio/awaitable.hpp>

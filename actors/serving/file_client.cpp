@@ -1,4 +1,4 @@
-#include "actors/api/files/file_client.hpp"
+#include "actors/serving/file_client.hpp"
 
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>

@@ -1,8 +1,8 @@
 // Asks the actor `transfer`. Event loop only.
 #pragma once
 
-#include "actors/api/files/file_client.hpp"
 #include "actors/runtime/asker.hpp"
+#include "actors/serving/file_client.hpp"
 
 namespace holdfast::api {
 

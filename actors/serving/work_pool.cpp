@@ -1,4 +1,4 @@
-#include "actors/api/http/work_pool.hpp"
+#include "actors/serving/work_pool.hpp"
 
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"

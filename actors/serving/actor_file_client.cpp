@@ -1,4 +1,4 @@
-#include "actors/api/actor_file_client.hpp"
+#include "actors/serving/actor_file_client.hpp"
 
 namespace holdfast::api {
 

@@ -1,0 +1,3 @@
+# What the actors of the three ports share.
+serving_sources = files('actor_file_client.cpp', 'download_rules.cpp', 'fair_queue.cpp', 'file_client.cpp', 'work_pool.cpp')
+serving_needs = [objects_dep]
