@@ -1,7 +1,6 @@
-// How the API asks the other actors. First request loop only, but each loop has a replay_client of its own.
+// How the API asks the other actors. First request loop only.
 #pragma once
 
-#include "actors/api/http/request_context.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/runtime/asker.hpp"
 #include "actors/runtime/published.hpp"
@@ -11,7 +10,6 @@
 #include "messages/console_actor.hpp"
 #include "messages/supervision.hpp"
 #include "net/tls/served_certificates.hpp"
-#include "store/view_slot.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -20,22 +18,6 @@
 namespace holdfast::api {
 
 class api_listener;
-
-/// Asks `replay`. An answer that does not come in time is an unknown outcome, never a guess.
-class replay_client final : public store_client {
-public:
-  /// `newest` holds the latest view. A local read takes it from there and does not ask `replay`, nor does any read of a node that votes alone.
-  replay_client(runtime::asker& ask, msg::replay_actor replay, msg::view_slot_ptr newest)
-      : ask_(ask), replay_(std::move(replay)), newest_(std::move(newest)) {}
-  boost::asio::awaitable<msg::read_result> read(msg::consistency how) override;
-  msg::view_ptr at_once(msg::consistency how) override;
-  boost::asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) override;
-
-private:
-  runtime::asker& ask_;
-  msg::replay_actor replay_;
-  msg::view_slot_ptr newest_;
-};
 
 /// Files of the API's certificate.
 struct certificate_files {

@@ -1,6 +1,7 @@
 #include "actors/serving/download_rules.hpp"
 
 #include "objects/etag.hpp"
+#include "util/base64.hpp"
 #include "util/http_status.hpp"
 
 #include <fmt/format.h>
@@ -80,6 +81,14 @@ bool range_counts(const net::http_head& request, const std::string& tag, const s
 }
 
 } // namespace
+
+std::optional<std::string> small_body_in(const msg::object_view& view, const msg::blob& content) {
+  const auto object = view.get(msg::bodies_prefix, to_string(content.id));
+  if (!object || object->json.size() < 2)
+    return std::nullopt;
+  auto body = net::from_base64(std::string_view(object->json).substr(1, object->json.size() - 2));
+  return body && body->size() == content.size ? body : std::nullopt;
+}
 
 std::size_t piece_of_download(std::size_t downloads) {
   constexpr std::size_t largest = std::size_t{256} << 10;

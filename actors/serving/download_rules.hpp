@@ -5,6 +5,7 @@
 #include "net/http/http_exchange.hpp"
 #include "objects/etag.hpp"
 #include "store/file_records.hpp"
+#include "store/object_view.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +22,9 @@ struct download_plan {
 };
 /// More than one range, or a unit other than bytes: the whole file.
 [[nodiscard]] download_plan plan_download(const net::http_head& request, const msg::file_record& file);
+
+/// Content that is still in the store, because it is small and new.
+[[nodiscard]] std::optional<std::string> small_body_in(const msg::object_view& view, const msg::blob& content);
 
 /// Bytes read at a time, for each of so many downloads. They stand in memory until the client took them, and 10,000 slow
 /// clients must not fill it.

@@ -10,6 +10,7 @@
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
 #include "actors/runtime/actor_host.hpp"
+#include "actors/serving/replay_client.hpp"
 #include "actors/standby/standby_impl.hpp"
 #include "actors/transfer/transfer_actor.hpp"
 #include "actors/vip/vip_actor.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/etcd/forwarder.hpp"
 
 #include "actors/api/etcd/etcd_actor.hpp"
-#include "actors/api/forward/request_forwarder.hpp"
+#include "actors/serving/member_client.hpp"
 #include "crypto/digest.hpp"
 #include "store/system_secrets.hpp"
 

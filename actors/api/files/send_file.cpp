@@ -157,14 +157,6 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
   throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
 }
 
-std::optional<std::string> small_body_in(const msg::object_view& view, const msg::blob& content) {
-  const auto object = view.get(msg::bodies_prefix, to_string(content.id));
-  if (!object || object->json.size() < 2)
-    return std::nullopt;
-  auto body = net::from_base64(std::string_view(object->json).substr(1, object->json.size() - 2));
-  return body && body->size() == content.size ? body : std::nullopt;
-}
-
 bool stands_alone(const services& shared) {
   const auto stand = shared.routing ? shared.routing() : nullptr;
   return !stand || !stand->clustered;

@@ -12,9 +12,6 @@ namespace holdfast::api {
 /// True when this node is no member of a cluster.
 [[nodiscard]] bool stands_alone(const services& shared);
 
-/// Content that is still in the store, because it is small and new.
-[[nodiscard]] std::optional<std::string> small_body_in(const msg::object_view& view, const msg::blob& content);
-
 /// Answers GET and HEAD of a file. `prefix`: msg::public_name. The right was checked before. Throws api_error before
 /// anything was sent.
 boost::asio::awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path);

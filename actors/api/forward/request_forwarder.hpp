@@ -15,6 +15,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
+#include "actors/serving/member_client.hpp"
 #include "net/http/http_client.hpp"
 
 #include <chrono>
@@ -38,13 +39,6 @@ struct forwarder_config {
   /// an empty one when that is over. May be null.
   std::function<void(const std::string& active)> on_unreached;
 };
-
-/// For a client of fellow members' APIs. The view must have credentials.
-[[nodiscard]] net::http_client_options options_for_members(const msg::routing_view& view);
-/// Creates the client or changes its options. Its sockets run on the loop under `executor` and are never held, because
-/// requests that are served during a suspension share them.
-void configure_client(std::unique_ptr<net::http_client>& client, const boost::asio::any_io_executor& executor,
-                      net::http_client_options options);
 
 class request_forwarder : public std::enable_shared_from_this<request_forwarder> {
 public:

@@ -4,9 +4,12 @@
 
 #include "actors/api/http/costly_kinds.hpp"
 #include "actors/api/http/deleted_files.hpp"
+#include "actors/api/http/path_params.hpp"
 #include "actors/api/http/responses.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "actors/serving/change_hub.hpp"
+#include "actors/serving/store_client.hpp"
 #include "messages/read.hpp"
 #include "messages/routing_view.hpp"
 #include "net/http/byte_budget.hpp"
@@ -50,67 +53,6 @@ struct inner_request {
   std::string target; ///< as it goes on the wire, from /api/v3 on
   std::string body;   ///< JSON
   std::string idempotency_key;
-};
-
-/// How the API asks the replicated store. The actor implements it by asking `replay`; tests by hand.
-/// All calls on the event loop. Never throws: a lost or silent store is an answer (null view with a reason,
-/// write_status::unknown).
-class store_client {
-public:
-  virtual ~store_client() = default;
-  /// linear: proven current (ReadIndex). local: what this node has applied, without a round trip.
-  virtual boost::asio::awaitable<msg::read_result> read(msg::consistency how) = 0;
-  /// The same when nobody has to be asked; else null.
-  [[nodiscard]] virtual msg::view_ptr at_once(msg::consistency /*how*/) { return nullptr; }
-  /// Proposes and returns when applied, refused, or unknown.
-  virtual boost::asio::awaitable<msg::write_result> write(msg::transaction_ptr tx) = 0;
-};
-
-/// Hands applied changes to its subscribers in log order: event sockets and long polls. Event loop only.
-class change_hub {
-public:
-  using listener = std::function<void(const msg::changes_ptr&)>;
-  /// RAII: ends the subscription. Safe to drop inside a callback and after the hub is gone.
-  using subscription = std::shared_ptr<void>;
-
-  /// `ended` is called when the feed ends (the API restarts; nothing follows then) or lost some changes:
-  /// close the stream, look again.
-  [[nodiscard]] subscription subscribe(listener callback, std::function<void()> ended = {});
-  /// Calls `wake` when this one object changes, and when the feed ends or lost some changes. A change of
-  /// another object costs the subscriber nothing. `wake` neither throws, nor subscribes, nor ends a subscription.
-  [[nodiscard]] subscription subscribe_to(std::string_view prefix, std::string_view key,
-                                          std::function<void()> wake);
-  /// The same for all keys that begin with `start`, once for each batch.
-  [[nodiscard]] subscription subscribe_below(std::string_view prefix, std::string_view start,
-                                             std::function<void()> wake);
-  /// Called by the actor with each batch. A listener that throws is dropped from the hub.
-  void publish(const msg::changes_ptr& batch);
-  /// Changes were missed: calls `ended` of each listener. The listeners stay subscribed.
-  void missed();
-  /// Ends the feed for every listener, and at once for those that come later.
-  void end();
-  [[nodiscard]] bool ended() const { return ended_; }
-  [[nodiscard]] std::size_t size() const;
-  /// Listeners in memory. Ended ones are removed together, once they may be half of all.
-  [[nodiscard]] std::size_t kept() const { return entries_.size(); }
-
-private:
-  struct entry {
-    listener callback;
-    std::function<void()> ended;
-  };
-  using key_table = std::multimap<std::string, std::function<void()>, std::less<>>; ///< by prefix, a zero byte, and key
-  void clear_ended();
-  void wake_for(const std::vector<msg::change>& batch) const;
-  void wake_all() const;
-
-  std::shared_ptr<key_table> by_key_ = std::make_shared<key_table>(); ///< subscriptions may outlive the hub
-  /// As `by_key_`, for the starts of keys. There is a table for each length in use, so a change needs one search for each.
-  std::shared_ptr<std::map<std::size_t, key_table>> by_start_ = std::make_shared<std::map<std::size_t, key_table>>();
-  std::vector<std::weak_ptr<entry>> entries_;
-  std::size_t clear_at_ = 0; ///< number of entries at which ended ones are removed
-  bool publishing_ = false;  ///< the entries must stay where they are
-  bool ended_ = false;
 };
 
 /// Ends a request on the fast path that has changed nothing and needs the first loop; it is then done again there.
@@ -171,20 +113,6 @@ struct services {
 /// request (SYN-19). On every other node, and when that one is not known, it is returned as it is.
 [[nodiscard]] error_body naming_active(const services& shared, const net::http_head& head,
                                        error_body refusal);
-
-/// Path parameters of the matched pattern; views into the request's head.
-class path_params {
-public:
-  void set(std::string_view name, std::string_view value);
-  void truncate(std::size_t count) { count_ = count; }
-  [[nodiscard]] std::size_t count() const { return count_; }
-  /// Empty when the pattern has no such name.
-  [[nodiscard]] std::string_view get(std::string_view name) const;
-
-private:
-  std::array<std::pair<std::string_view, std::string_view>, 6> values_;
-  std::size_t count_ = 0;
-};
 
 struct request_context {
   std::shared_ptr<net::http_exchange> exchange;

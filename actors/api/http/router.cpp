@@ -63,6 +63,19 @@ net::http_response log_handler_failure(const net::http_head& head, const std::ex
   return to_response(handler_failed(head.method_name, head.path));
 }
 
+void path_params::set(std::string_view name, std::string_view value) {
+  if (count_ < values_.size())
+    values_[count_++] = {name, value};
+}
+
+std::string_view path_params::get(std::string_view name) const {
+  for (std::size_t i = 0; i < count_; ++i) {
+    if (values_[i].first == name)
+      return values_[i].second;
+  }
+  return {};
+}
+
 router::router(services& shared, authenticator& auth, key_finder find_key)
     : shared_(shared), auth_(auth), find_key_(find_key) {}
 

@@ -1,7 +1,5 @@
 #include "actors/api/rebar/boot/boot_server.hpp"
 
-#include "actors/api/files/send_file.hpp"
-#include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_json.hpp"
