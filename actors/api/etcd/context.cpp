@@ -1,29 +1,15 @@
 #include "actors/api/etcd/context.hpp"
 
+#include "actors/serving/metered_work.hpp"
 #include "crypto/random.hpp"
-#include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 #include <cstring>
 
 namespace holdfast::etcd {
 
-namespace {
-
-bool completes_on_loop(const std::function<void()>& work) {
-  try {
-    const msg::work_meter meter(std::chrono::microseconds(msg::limit_of::loop_work));
-    work();
-    return true;
-  } catch (const msg::work_exceeded&) {
-    return false;
-  }
-}
-
-} // namespace
-
 runtime::task context::compute(const std::string& user, const std::function<void()>& work) {
-  if (completes_on_loop(work))
+  if (serving::completes_within(serving::loop_budget(), work))
     co_return;
   try {
     std::chrono::nanoseconds spent{0};

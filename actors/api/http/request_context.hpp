@@ -9,6 +9,7 @@
 #include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/change_hub.hpp"
+#include "actors/serving/metered_work.hpp"
 #include "actors/serving/store_client.hpp"
 #include "messages/read.hpp"
 #include "messages/routing_view.hpp"
@@ -204,16 +205,8 @@ struct request_context {
       work();
       return true;
     }
-    if (costly_ || lately_costly())
-      return false;
-    try {
-      const msg::work_meter meter(std::chrono::microseconds(msg::limit_of::loop_work));
-      work();
-      return true;
-    } catch (const msg::work_exceeded&) {
-      costly_ = true;
-      return false;
-    }
+    costly_ = costly_ || lately_costly() || !serving::completes_within(serving::loop_budget(), work);
+    return !costly_;
   }
   /// The same on a worker: api_error 422 when the request needs more than the limit worker-work in all.
   boost::asio::awaitable<void> do_elsewhere(std::function<void()> work);

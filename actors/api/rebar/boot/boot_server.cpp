@@ -3,6 +3,7 @@
 #include "actors/api/rebar/render/render_routes.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_json.hpp"
+#include "actors/serving/metered_work.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
@@ -186,15 +187,7 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
 // The pool starts its next piece of work from the loop, whose turns are long during many downloads. So cheap work
 // is done on the lookup thread, which takes one piece after another by itself.
 runtime::task boot_server::run_metered(exchange_ptr exchange, std::function<void()> work) {
-  auto attempt = [&work] {
-    try {
-      const msg::work_meter meter(std::chrono::microseconds(4 * msg::limit_of::loop_work));
-      work();
-      return true;
-    } catch (const msg::work_exceeded&) {
-      return false;
-    }
-  };
+  auto attempt = [&work] { return serving::completes_within(4 * serving::loop_budget(), work); };
   const bool done = co_await runtime::offload(lookup_thread_.get_executor(), attempt);
   if (done)
     co_return;
