@@ -10,6 +10,7 @@
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
 #include "actors/runtime/actor_host.hpp"
+#include "actors/serving/node_state.hpp"
 #include "actors/serving/replay_client.hpp"
 #include "actors/standby/standby_impl.hpp"
 #include "actors/transfer/transfer_actor.hpp"
@@ -76,6 +77,7 @@ private:
   [[nodiscard]] cluster::cluster_config make_cluster_config();
   [[nodiscard]] api::instance_parts make_parts();
   void start_root();
+  void make_node_client(const std::shared_ptr<node::health_monitor>& monitor);
   /// Of the timers of consensus.
   [[nodiscard]] boost::asio::io_context& core_context();
   /// Of the links and the virtual address.
@@ -162,6 +164,7 @@ private:
   std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> cluster_snapshot_ =
       std::make_shared<runtime::published<msg::cluster_snapshot_ptr>>();
   std::shared_ptr<cluster::life_memory> life_memory_ = std::make_shared<cluster::life_memory>();
+  serving::node_state serving_{routing_, place_, ha_state_, gate_, {}};
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port

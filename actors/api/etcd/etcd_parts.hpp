@@ -1,15 +1,16 @@
 // What the daemon gives to the etcd actor. This header needs no protobuf.
 #pragma once
 
-#include "actors/api/http/request_context.hpp"
-#include "actors/runtime/watched_value.hpp"
+#include "actors/runtime/tasks.hpp"
+#include "actors/serving/node_state.hpp"
+#include "actors/serving/store_client.hpp"
+#include "objects/model/caller.hpp"
 
 namespace holdfast::etcd {
 
 struct etcd_parts {
   std::shared_ptr<api::store_client> store;
-  std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing;
-  std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place;
+  serving::node_state node;
   /// The API's check of a password, so that both ports share its limits. Throws api_error.
   std::function<boost::asio::awaitable<api::identity_ptr>(net::http_head)> log_in;
   std::string name;       ///< of this node

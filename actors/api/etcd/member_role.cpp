@@ -5,10 +5,12 @@
 namespace holdfast::etcd {
 
 void member_role::update() {
-  routing_ = parts_.routing->get() ? parts_.routing->get() : std::make_shared<const msg::routing_view>();
-  const auto place = parts_.place->get();
-  paired_ = place && place->paired && !routing_->clustered;
-  active_ = routing_->active && (!paired_ || place->serves);
+  const auto& node = parts_.node;
+  routing_ = node.routing->get() ? node.routing->get() : std::make_shared<const msg::routing_view>();
+  const auto place = node.place->get();
+  const auto own = node.role();
+  paired_ = own == serving::role::pair_active || serving::follows_in_pair(own);
+  active_ = serving::takes_writes(own) && routing_->active; // a node that votes alone is elected too
   member_id_ = stable_id(routing_->self_id);
   bool heard = !routing_->active_silent;
   if (active_) {

@@ -49,8 +49,8 @@ server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
               [this](runtime::task work) { start_background(std::move(work)); }) {}
 
 void server::open() {
-  start_background(follow_role(*shared_.parts.routing));
-  start_background(follow_role(*shared_.parts.place));
+  start_background(follow_role(*shared_.parts.node.routing));
+  start_background(follow_role(*shared_.parts.node.place));
   start_background(sequencer_.run());
   for (int flight = 0; flight < batches_in_flight; ++flight)
     start_background(forwarder_.send_batches());

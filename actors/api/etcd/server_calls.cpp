@@ -27,8 +27,12 @@ runtime::task server::serve(rpc_ptr call) {
   status result;
   account_ptr who;
   try {
-    if (shared_.role.routing().removed) // its keys and accounts are those of that day
-      throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
+    const auto& node = shared_.parts.node;
+    if (node.decide(serving::need::local_data) == serving::decision::refuse)
+      throw status(code::unavailable,
+                   node.role() == serving::role::removed
+                       ? "this node has been removed from its cluster: use another endpoint"
+                       : "this standby has no copy of the data yet: use another endpoint");
     if (call->headers.requires_leader && shared_.role.has_lost_leader())
       throw status(errors::no_leader);
     if (call->what->needs_login())

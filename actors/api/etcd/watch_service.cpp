@@ -66,7 +66,8 @@ private:
   }
 
   void check_conditions() const {
-    if (shared_.role.routing().removed || (call_.headers.requires_leader && shared_.role.has_lost_leader()))
+    if (shared_.parts.node.decide(serving::need::local_data) == serving::decision::refuse ||
+        (call_.headers.requires_leader && shared_.role.has_lost_leader()))
       throw status(errors::no_leader);
     if (who_->has_expired()) // with this code, clients log in again and resume
       throw status(code::unavailable, "the token of this stream has expired");

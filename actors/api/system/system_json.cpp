@@ -1,5 +1,6 @@
 #include "actors/api/system/system_json.hpp"
 
+#include "actors/serving/node_state.hpp"
 #include "net/tls/signature.hpp"
 #include "objects/model/model.hpp"
 #include "objects/scopes.hpp"
@@ -16,7 +17,7 @@ namespace {
 using msg::object_writer;
 
 std::string server_hostname(const node_facts& facts, const msg::ha_state& state) {
-  const auto name = configured_hostname(state);
+  const auto name = serving::configured_hostname(state);
   return name.empty() && state.enabled ? facts.hostname : name;
 }
 
@@ -365,20 +366,8 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
   return out.take();
 }
 
-std::string configured_hostname(const msg::ha_state& state) {
-  // The state file is older than this key, so the key is kept among the unknown ones, as its JSON text.
-  for (const auto& [name, value] : state.unknown) {
-    if (name == "ServerHostname" && value.size() > 2 && value.front() == '"' &&
-        value.find('\\') == std::string::npos)
-      return value.substr(1, value.size() - 2);
-  }
-  return {};
-}
-
 node_facts as_reached(node_facts facts, const net::http_head& head) {
-  constexpr std::string_view mapped = "::ffff:"; // IPv4 on a socket that listens for both
-  if (!head.local_ip.empty())
-    facts.address = head.local_ip.substr(head.local_ip.starts_with(mapped) ? mapped.size() : 0);
+  facts.address = serving::reached_address(head, facts.address);
   return facts;
 }
 

@@ -26,8 +26,6 @@ namespace holdfast::api {
                                     const std::optional<msg::license_facts>& license,
                                     const msg::standby_status* pair = nullptr);
 
-/// The ServerHostname of the state file; empty if it has none.
-[[nodiscard]] std::string configured_hostname(const msg::ha_state& state);
 
 /// The facts with the address that this client has reached. Requirement: API-23.
 [[nodiscard]] node_facts as_reached(node_facts facts, const net::http_head& head);

@@ -32,10 +32,8 @@ node::child_group service::boot_child() {
   child.start = [this] {
     api::boot_parts parts{.store = store_for(loop_.context()),
                           .files = std::make_shared<api::actor_file_client>(host_.ask(), files_.handle()),
-                          .node = node_client_,
+                          .node = serving_,
                           .now = [] { return msg::log_time{msg::wall_ms()}; },
-                          .routing = [routing = routing_] { return routing->get(); },
-                          .place = [place = place_] { return place->get(); },
                           .life = instances_};
     const auto made =
         api::start_boot(host_.system(), directory_->open("boot", "node"), *boot_listener_, std::move(parts));

@@ -63,8 +63,7 @@ node::child_group service::etcd_child() {
   child.start = [this] {
     etcd::etcd_parts parts{
         .store = store_for(loop_.context()),
-        .routing = routing_,
-        .place = place_,
+        .node = serving_,
         .log_in =
             [this](net::http_head head) { return check_etcd_login(listener_->instance(), std::move(head)); },
         .name = node_name(settings_, with_.host),

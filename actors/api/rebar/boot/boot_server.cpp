@@ -1,13 +1,11 @@
 #include "actors/api/rebar/boot/boot_server.hpp"
 
-#include "actors/api/rebar/render/render_routes.hpp"
-#include "actors/api/system/node_client.hpp"
-#include "actors/api/system/system_json.hpp"
 #include "actors/serving/metered_work.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
 #include "objects/name_rules.hpp"
+#include "rebar/render/render.hpp"
 #include "rebar/render/text_forms.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
 #include "util/ip_text.hpp"
@@ -114,7 +112,7 @@ std::optional<net::http_response> boot_server::refusal_on_api_port(const net::ht
   if (net::is_loopback(peer) ||
       (known != clients_.end() && runtime::clock::now() - known->second < remembered))
     return std::nullopt;
-  return redirect_to_boot_port(head, as_reached({}, head).address, parts_.node->facts().boot_port);
+  return redirect_to_boot_port(head, serving::reached_address(head, {}), parts_.node.server.boot_port);
 }
 
 boot_locator& boot_server::locator() {
@@ -209,7 +207,7 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchan
     const auto caller = boot_identity(source->machine);
     const rendering::request asked{.view = *found.view,
                                    .caller = caller,
-                                   .server = server_facts_of(*parts_.node, exchange->head()),
+                                   .server = parts_.node.facts_for(exchange->head()),
                                    .now = parts_.now(),
                                    .machine = source->machine,
                                    .os = {},
@@ -343,14 +341,15 @@ runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
 }
 
 std::optional<net::http_response> boot_server::refusal_for_role(const net::http_head& head) const {
-  if (const auto routing = parts_.routing(); routing && routing->removed)
+  const auto how = parts_.node.decide(serving::need::current_data);
+  if (how == serving::decision::refuse)
     return boot_error(http_status::service_unavailable,
                       "This node was removed from the cluster; use a member");
-  const auto place = parts_.place();
-  if (!place || !place->paired || place->serves)
+  if (how != serving::decision::redirect)
     return std::nullopt;
+  const auto place = parts_.node.place->get();
   // A standby cannot tell whether it has applied every acknowledged write.
-  const auto port = parts_.node->facts().boot_port;
+  const auto port = parts_.node.server.boot_port;
   std::string why;
   const auto active = place->passive ? net::parse_url(place->active_url, port, why) : std::nullopt;
   if (!active)

@@ -2,12 +2,15 @@
 // own, and costly templates are rendered on workers. Event loop only.
 #pragma once
 
-#include "actors/api/http/request_context.hpp"
 #include "actors/api/rebar/boot/content_cache.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/serving/download_rules.hpp"
 #include "actors/serving/file_client.hpp"
+#include "actors/serving/node_state.hpp"
+#include "actors/serving/store_client.hpp"
 #include "actors/serving/work_pool.hpp"
 #include "net/log_limiter.hpp"
+#include "objects/error_body.hpp"
 #include "rebar/boot/locator.hpp"
 
 namespace holdfast::api {
@@ -15,10 +18,8 @@ namespace holdfast::api {
 struct boot_parts {
   std::shared_ptr<store_client> store;
   std::shared_ptr<file_client> files;
-  std::shared_ptr<const node_client> node;
+  serving::node_state node;
   std::function<msg::log_time()> now;
-  std::function<msg::routing_view_ptr()> routing;
-  std::function<msg::standby_place_ptr()> place;
   std::shared_ptr<void> life; ///< the end of the loop waits for its release
 };
 

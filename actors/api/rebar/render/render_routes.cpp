@@ -2,6 +2,7 @@
 
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_json.hpp"
+#include "actors/serving/node_state.hpp"
 #include "objects/object_records.hpp"
 #include "objects/text/stored_json.hpp"
 #include "rebar/render/render.hpp"
@@ -17,8 +18,7 @@ using net::http_response;
 rendering::request request_of(const request_context& ctx, const msg::object_view& view, object_name subject) {
   return {.view = view,
           .caller = *ctx.who,
-          .server =
-              ctx.shared->node ? server_facts_of(*ctx.shared->node, ctx.head()) : rendering::server_facts(),
+          .server = ctx.shared->node ? server_facts_of(*ctx.shared->node, ctx.head()) : server_facts(),
           .now = ctx.shared->now(),
           .machine = {},
           .os = std::string(ctx.head().query_value("os").value_or("")),
@@ -78,14 +78,14 @@ awaitable<http_response> preview_body(request_context& ctx) {
 
 } // namespace
 
-rendering::server_facts server_facts_of(const node_client& node, const net::http_head& head) {
-  rendering::server_facts out;
+server_facts server_facts_of(const node_client& node, const net::http_head& head) {
+  server_facts out;
   const auto facts = as_reached(node.facts(), head);
   const auto state = node.ha_state();
   out.id = facts.id;
   out.ha_id = state->ha_id.empty() ? facts.id : state->ha_id;
   out.version = "v" + facts.version;
-  out.hostname = configured_hostname(*state);
+  out.hostname = serving::configured_hostname(*state);
   out.reached_at = facts.address;
   out.api_port = facts.api_port;
   out.boot_port = facts.boot_port;

@@ -7,7 +7,7 @@
 namespace holdfast::api {
 
 /// The previews, which create no job.
-[[nodiscard]] rendering::server_facts server_facts_of(const node_client& node, const net::http_head& head);
+[[nodiscard]] server_facts server_facts_of(const node_client& node, const net::http_head& head);
 
 void add_render_routes(router& routes);
 

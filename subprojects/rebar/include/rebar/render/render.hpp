@@ -2,6 +2,7 @@
 // for the same view. Pure; any thread; metered.
 #pragma once
 
+#include "objects/model/server_facts.hpp"
 #include "rebar/params/param_sources.hpp"
 #include "util/limit_values.hpp"
 
@@ -13,17 +14,6 @@ namespace holdfast::api {
 class identity;
 
 namespace rendering {
-
-struct server_facts {
-  std::string id;
-  std::string ha_id;
-  std::string version;
-  std::string hostname;                 ///< empty: none is configured
-  std::string reached_at;               ///< the IP address at which the request arrived
-  std::vector<std::string> virtual_ips; ///< with their prefixes, or the address of the load balancer
-  std::uint16_t api_port = 0;
-  std::uint16_t boot_port = 0; ///< 0: boot files are not served
-};
 
 /// The view and the caller outlive it.
 struct request {

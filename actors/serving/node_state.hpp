@@ -1,0 +1,35 @@
+// What other actors publish about this node, as the ports read it. First request loop only.
+#pragma once
+
+#include "actors/runtime/published.hpp"
+#include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/watched_value.hpp"
+#include "actors/serving/serving_role.hpp"
+#include "net/http/http_exchange.hpp"
+#include "objects/model/server_facts.hpp"
+#include "store/ha_state.hpp"
+
+namespace holdfast::serving {
+
+/// Copies see the same values. No member is null, but `routing` and `place` may hold null while the daemon starts.
+struct node_state {
+  std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing;
+  std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place;
+  std::shared_ptr<const runtime::published<msg::ha_state_ptr>> settings;
+  msg::apply_gate_ptr gate;
+  api::server_facts server; ///< without what follows from `settings`
+
+  [[nodiscard]] serving::role role() const {
+    return serving_role(routing->get().get(), place->get().get(), gate->bar());
+  }
+  [[nodiscard]] decision decide(need wanted) const { return serving::decide(role(), wanted); }
+  [[nodiscard]] bool is_paired() const { return place->get() && place->get()->paired; }
+  [[nodiscard]] api::server_facts facts_for(const net::http_head& request) const;
+};
+
+/// The IP address at which the request arrived, or `fallback` for one that this node made itself.
+[[nodiscard]] std::string reached_address(const net::http_head& request, const std::string& fallback);
+/// The ServerHostname of the state file; empty if it has none.
+[[nodiscard]] std::string configured_hostname(const msg::ha_state& state);
+
+} // namespace holdfast::serving

@@ -1,0 +1,29 @@
+#include "actors/serving/serving_role.hpp"
+
+namespace holdfast::serving {
+
+role serving_role(const msg::routing_view* routing, const msg::standby_place* place, msg::write_bar bar) {
+  if (routing != nullptr && routing->removed)
+    return role::removed;
+  if (bar == msg::write_bar::waiting)
+    return role::pair_empty;
+  const bool paired = place != nullptr && place->paired;
+  if (paired && !place->serves)
+    return role::pair_standby;
+  // The active node of a pair is in both while it founds a cluster.
+  if (routing != nullptr && routing->clustered)
+    return routing->active ? role::active : role::passive;
+  return paired ? role::pair_active : role::standalone;
+}
+
+decision decide(role own, need wanted) {
+  if (wanted == need::current_data && !takes_writes(own))
+    return own == role::removed   ? decision::refuse
+           : own == role::passive ? decision::ask_active
+                                  : decision::redirect;
+  if (wanted == need::local_data && (own == role::removed || own == role::pair_empty))
+    return decision::refuse;
+  return decision::serve;
+}
+
+} // namespace holdfast::serving

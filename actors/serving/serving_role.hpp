@@ -1,0 +1,49 @@
+// Whether and how this node serves a request, on every port. Pure; any thread.
+#pragma once
+
+#include "messages/routing_view.hpp"
+#include "messages/write_bar.hpp"
+#include "store/standby_records.hpp"
+
+namespace holdfast::serving {
+
+enum class role : std::uint8_t {
+  standalone,
+  active,  ///< of a cluster
+  passive, ///< any other member of a cluster, observers included
+  pair_active,
+  pair_standby, ///< any other node of a pair, also one that is about to become active
+  pair_empty,   ///< a standby before its first copy, whose data is not the pair's
+  removed,      ///< its data and accounts are those of the day on which it was removed
+};
+
+/// Both pointers may be null while the daemon starts.
+[[nodiscard]] role serving_role(const msg::routing_view* routing, const msg::standby_place* place,
+                                msg::write_bar bar);
+
+[[nodiscard]] constexpr bool takes_writes(role own) {
+  return own == role::standalone || own == role::active || own == role::pair_active;
+}
+
+/// Such a node cannot confirm that its data is current.
+[[nodiscard]] constexpr bool follows_in_pair(role own) {
+  return own == role::pair_standby || own == role::pair_empty;
+}
+
+/// What a request needs from the node that receives it.
+enum class need : std::uint8_t {
+  accounts,     ///< only a login, as for administering this node
+  local_data,   ///< this node's copy of the data, which may be stale
+  current_data, ///< a write or a linearizable read
+};
+
+enum class decision : std::uint8_t {
+  serve,
+  ask_active, ///< forward the request, or have the active member confirm the read
+  redirect,   ///< only the active node of the pair can serve it
+  refuse,
+};
+
+[[nodiscard]] decision decide(role own, need wanted);
+
+} // namespace holdfast::serving
