@@ -14,7 +14,6 @@
 #include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "crypto/random.hpp"
 #include "objects/bootstrap.hpp"
 #include "objects/keys/key_quota.hpp"
 #include "objects/model/model.hpp"
@@ -33,42 +32,46 @@ namespace {
 
 using boost::asio::awaitable;
 
+bool opens_events(const net::http_head& head) {
+  return head.wants_websocket && head.path == "/api/v3/ws";
+}
+
+serving::need need_of(const net::http_head& head) {
+  if (!answered_here(head))
+    return serving::need::current_data;
+  return reads_own_copy(head) ? serving::need::local_data : serving::need::accounts;
+}
+
 } // namespace
 
+api_instance::own_services::own_services(api_instance& owner)
+    : first_loop_services(*owner.parts_.store, *owner.parts_.files, owner.parts_.state, owner.parts_.directory,
+                          owner.parts_.now),
+      of(owner) {}
+
+awaitable<msg::content_copies> api_instance::own_services::spread(msg::blob what) {
+  if (!node.is_paired())
+    co_return msg::content_copies::enough;
+  co_return co_await of.system_.node.spread(what);
+}
+
+void api_instance::own_services::announce(std::string_view action, std::string_view user, std::string_view principal) {
+  if (held()) // the subscribers' permissions may be outdated
+    return;
+  event e;
+  e.time = now();
+  e.type = "users";
+  e.action = action;
+  e.key = user;
+  e.principal = principal;
+  of.events_.publish(e);
+}
+
 api_instance::api_instance(instance_parts parts)
-    : parts_(std::move(parts)), shared_{*parts_.store, changes_, parts_.now}, auth_(shared_),
-      router_(shared_, auth_, find_object_key), system_{shared_, auth_, *parts_.node}, events_(changes_) {
-  shared_.instance = net::random_text(16);
-  shared_.announce = [this](std::string_view action, std::string_view user, std::string_view principal) {
-    if (shared_.held()) // the subscribers' permissions may be outdated
-      return;
-    event e;
-    e.time = shared_.now();
-    e.type = "users";
-    e.action = action;
-    e.key = user;
-    e.principal = principal;
-    events_.publish(e);
-  };
-  shared_.workers = &workers_;
-  shared_.node = &*parts_.node;
-  shared_.events_congested = [this] { return events_.congested(); };
-  shared_.tasks = parts_.tasks;
-  shared_.writes = parts_.forwarding.writes = &writes_;
-  shared_.files = parts_.files.get();
-  shared_.gate = parts_.gate;
-  shared_.place = parts_.place;
-  shared_.remote_default_password = parts_.node->facts().remote_default_password;
-  shared_.spread = [this](msg::blob what) -> awaitable<msg::content_copies> {
-    const auto place = parts_.place ? parts_.place() : nullptr;
-    if (!place || !place->paired)
-      co_return msg::content_copies::enough;
-    co_return co_await system_.node.spread(what);
-  };
-  shared_.routing = [this] { return parts_.forwarding.routing ? parts_.forwarding.routing->get() : nullptr; };
-  shared_.ask_active = [this](const net::http_head& for_whom, inner_request request) {
-    return ask_active(for_whom, std::move(request));
-  };
+    : parts_(std::move(parts)), auth_(shared_, parts_.node->facts().remote_default_password),
+      router_(shared_, auth_, find_object_key), system_{shared_, auth_, *parts_.node}, events_(shared_.changes) {
+  parts_.forwarding.routing = parts_.state.routing;
+  parts_.forwarding.writes = &shared_.writes;
   add_user_routes(router_, system_);
   add_crash_routes(router_, parts_.crashes);
   add_certificate_routes(router_, system_, parts_.certificates);
@@ -143,13 +146,8 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     if (answered)
       co_return;
   }
-  const auto stand = shared_.routing();
-  if (stand && stand->removed && reads_own_copy(head)) { // its accounts are those of the day it was removed
-    auto answer = to_response(unavailable(head.method_name, "Not serving: " + why_no_active(*stand)));
-    co_await exchange->respond(std::move(answer));
-    co_return;
-  }
-  if (auto refusal = refused_by_passive(head)) {
+  const auto how = shared_.node.decide(need_of(head));
+  if (auto refusal = refusal_of(how, head)) {
     auto answer = to_response(*refusal);
     co_await exchange->respond(std::move(answer));
     co_return;
@@ -165,7 +163,7 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
       co_return;
     }
   }
-  if (head.wants_websocket && head.path == "/api/v3/ws" && head.peer_node.empty()) {
+  if (opens_events(head) && head.peer_node.empty()) {
     std::shared_ptr<void> owner = self;
     const auto relayed = co_await relay_->hold(std::move(owner));
     if (relayed)
@@ -183,30 +181,28 @@ runtime::latency_buckets* api_instance::latencies_of(const net::http_head& head)
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/") ||
       head.wants_websocket || moves_content(head) || !head.header("prefer").empty())
     return nullptr;
-  const auto stand = shared_.routing();
-  if (stand && stand->clustered && !stand->active && !answered_here(head))
+  if (shared_.node.role() == serving::role::passive && !answered_here(head))
     return &system_.requests.forwarded;
   return only_reads(head) ? &system_.requests.read : &system_.requests.write;
 }
 
-/// A node of a synchronous pair that does not serve answers what every node answers by itself, and names the active one for
-/// the rest (SYN-19).
-std::optional<error_body> api_instance::refused_by_passive(const net::http_head& head) const {
-  const auto place = shared_.place ? shared_.place() : nullptr;
-  const bool brings_content = moves_content(head) && !only_reads(head); // whose name could not be kept here
-  const bool own_events =
-      head.wants_websocket && head.path == "/api/v3/ws"; // of its role, and of what it applies
-  const bool asks_active = head.path == "/api/v3/system/backup/position";
-  if (!place || !place->paired || place->serves || own_events || asks_active ||
-      (answered_here(head) && !brings_content))
+std::optional<error_body> api_instance::refusal_of(serving::decision how, const net::http_head& head) const {
+  using serving::decision;
+  const auto own = shared_.node.role();
+  // A standby serves the events of its own log and asks the active node for a backup's position, but cannot name an upload.
+  if (serving::follows_in_pair(own) && moves_content(head) && !only_reads(head))
+    how = decision::redirect;
+  else if (how == decision::redirect && (opens_events(head) || head.path == "/api/v3/system/backup/position"))
+    how = decision::serve;
+  if (how == decision::serve || how == decision::ask_active)
     return std::nullopt;
-  const auto why = shared_.gate ? shared_.gate->bar() : msg::write_bar::passive;
-  auto refusal =
-      unavailable(head.method_name,
-                  "Not serving here: " +
-                      std::string(to_string(why == msg::write_bar::none ? msg::write_bar::passive : why)));
+  const auto bar = shared_.gate.bar();
+  const auto why = own == serving::role::removed
+                       ? why_no_active(*shared_.routing())
+                       : std::string(to_string(bar == msg::write_bar::none ? msg::write_bar::passive : bar));
+  auto refusal = unavailable(head.method_name, (how == decision::redirect ? "Not serving here: " : "Not serving: ") + why);
   refusal.not_done = true;
-  return naming_active(shared_, head, std::move(refusal));
+  return naming_active(shared_.node, head, std::move(refusal));
 }
 
 awaitable<msg::api_report> api_instance::report() {
@@ -216,8 +212,8 @@ awaitable<msg::api_report> api_instance::report() {
   const auto read = co_await shared_.store.read(msg::consistency::local);
   if (read.view)
     report_key_quota(*read.view);
-  out.reads = writes_.reads();
-  out.write_times = writes_.times().take();
+  out.reads = shared_.writes.reads();
+  out.write_times = shared_.writes.times().take();
   out.connections = system_.node.http().open;
   out.resident_bytes = resident_bytes();
   co_return out;
@@ -228,7 +224,7 @@ void api_instance::on_changes(const msg::changes_ptr& batch) {
   if (!batch || batch->empty()) {
     auth_.forget();
     look_at_password_again();
-    changes_.missed();
+    shared_.changes.missed();
     return;
   }
   const bool password_changed = std::any_of(batch->begin(), batch->end(), [](const msg::change& change) {
@@ -238,7 +234,7 @@ void api_instance::on_changes(const msg::changes_ptr& batch) {
     look_at_password_again();
   shared_.deleted_files.note(*batch, shared_.now());
   events_.end_outdated(auth_.on_changes(*batch));
-  changes_.publish(batch);
+  shared_.changes.publish(batch);
 }
 
 void api_instance::on_notice(const msg::notice& notice) {
@@ -267,7 +263,7 @@ void api_instance::close() {
   closed_ = true;
   auth_.forget();
   fast_.end_sessions();
-  changes_.end();
+  shared_.changes.end();
   forwarder_->close();
   if (alarm_)
     alarm_->cancel();
@@ -297,7 +293,7 @@ awaitable<void> api_instance::rest(std::chrono::milliseconds span) {
 namespace {
 
 /// A standby forwards no requests, so it sends this GET itself, with the client's credentials. Only the status is returned.
-awaitable<net::http_response> get_from_pair(member_dialler& members, const services& shared,
+awaitable<net::http_response> get_from_pair(member_dialler& members, const first_loop_services& shared,
                                             const net::http_head& for_whom, std::string target) {
   constexpr std::size_t largest_response = 4096;
   const auto loop = co_await boost::asio::this_coro::executor;
@@ -307,7 +303,7 @@ awaitable<net::http_response> get_from_pair(member_dialler& members, const servi
   if (!view)
     co_return out;
   const auto active =
-      std::ranges::find(view->known, shared.place()->active_id, &msg::routed_member::consensus_id);
+      std::ranges::find(view->known, shared.node.place->get()->active_id, &msg::routed_member::consensus_id);
   const auto url = active == view->known.end() ? std::nullopt : members.prepare(loop, *view, *active, target);
   if (!url)
     co_return out;
@@ -330,9 +326,8 @@ awaitable<net::http_response> api_instance::ask_active(const net::http_head& for
   using namespace std::chrono_literals;
   constexpr auto patience = 30s;
   const auto self = shared_from_this();
-  const auto place = shared_.place ? shared_.place() : nullptr;
   // A backup from a standby needs the active node to compact its log.
-  if (place && place->paired && !place->serves && request.target == "/api/v3/system/standby/stream")
+  if (serving::follows_in_pair(shared_.node.role()) && request.target == "/api/v3/system/standby/stream")
     co_return co_await get_from_pair(console_.members, shared_, for_whom, request.target);
   const auto end = runtime::clock::now() + patience;
   for (;;) {

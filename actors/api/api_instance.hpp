@@ -10,6 +10,7 @@
 #include "actors/api/events/log_ring.hpp"
 #include "actors/api/fast/fast_path.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/keys/key_routes.hpp"
@@ -33,12 +34,11 @@ namespace holdfast::api {
 struct instance_parts {
   std::shared_ptr<store_client> store;
   std::shared_ptr<node_client> node;
-  std::shared_ptr<file_client> files{}; ///< null: this server keeps no files
+  std::shared_ptr<file_client> files;
+  serving::node_state state;
   std::function<msg::log_time()> now;
   std::shared_ptr<log_ring> ring; ///< GET logs and log events; may be null
   std::shared_ptr<void> life{};   ///< held by the instance; the end of the loop waits for its release
-  msg::apply_gate_ptr gate{};     ///< see services, as the next one
-  std::function<msg::standby_place_ptr()> place{};
   runtime::directory_ptr directory = std::make_shared<runtime::actor_directory>(); ///< for traces
   forwarder_config forwarding;
   request_loops loops{};
@@ -85,12 +85,28 @@ public:
   boost::asio::awaitable<msg::api_report> report();
 
   [[nodiscard]] bool filled() const { return filled_; }
-  [[nodiscard]] services& shared() { return shared_; }
+  [[nodiscard]] first_loop_services& shared() { return shared_; }
+  [[nodiscard]] runtime::task_scope& tasks() { return *parts_.tasks; }
   [[nodiscard]] api_auth& auth() { return auth_; }
   [[nodiscard]] const router& routes() const { return router_; }
 
 private:
-  [[nodiscard]] std::optional<error_body> refused_by_passive(const net::http_head& head) const;
+  struct own_services final : first_loop_services {
+    explicit own_services(api_instance& owner);
+    void note_contention(const msg::transaction& tx, bool costly_plan) override { of.fast_.contest(tx, costly_plan); }
+    boost::asio::awaitable<net::http_response> ask_active(const net::http_head& for_whom, inner_request request) override {
+      return of.ask_active(for_whom, std::move(request));
+    }
+    boost::asio::awaitable<msg::content_copies> spread(msg::blob what) override;
+    void announce(std::string_view action, std::string_view user, std::string_view principal) override;
+    bool events_congested() const override { return of.events_.congested(); }
+    bool held() const override { return of.parts_.tasks->held(); }
+    void count_requests(std::uint64_t requests) override { of.parts_.tasks->count(requests); }
+
+    api_instance& of;
+  };
+
+  [[nodiscard]] std::optional<error_body> refusal_of(serving::decision how, const net::http_head& head) const;
   [[nodiscard]] runtime::latency_buckets* latencies_of(const net::http_head& head);
   boost::asio::awaitable<void> report_unused_first_password();
   boost::asio::awaitable<void> watch_password();
@@ -98,20 +114,17 @@ private:
   boost::asio::awaitable<void> rest(std::chrono::milliseconds span);
   boost::asio::awaitable<bool> fill_store();
   void end_term();
-  /// See services::ask_active.
+  /// See first_loop_services::ask_active.
   boost::asio::awaitable<net::http_response> ask_active(const net::http_head& for_whom,
                                                         inner_request request);
 
   instance_parts parts_;
-  change_hub changes_;
-  services shared_;
-  work_pool workers_;
+  own_services shared_{*this};
   api_auth auth_;
   router router_;
   system_services system_;
   fast_path fast_{system_, router_, parts_.loops};
-  write_book writes_{parts_.directory};
-  console_services console_{system_, writes_, parts_.directory, parts_.ring};
+  console_services console_{system_, shared_.writes, parts_.directory, parts_.ring};
   event_hub events_;
   std::shared_ptr<request_forwarder> forwarder_;
   std::optional<event_relay> relay_;

@@ -43,7 +43,7 @@ runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_e
   if (held || controls_actors(head) || head.path.starts_with("/api/v3/system/consensus/enroll"))
     co_return co_await std::move(work);
   try {
-    const auto executor = instance.shared().tasks->executor();
+    const auto executor = instance.tasks().executor();
     co_await runtime::run_on(executor, std::move(work));
   } catch (const std::exception& error) {
     if (!runtime::is_cancellation(error))
@@ -71,12 +71,7 @@ runtime::task on_each(net::http_server& first, std::vector<std::shared_ptr<net::
 
 /// True in a cluster or pair, and while there is no instance to ask.
 bool can_fail_over(api_instance* instance) {
-  if (instance == nullptr)
-    return true;
-  const auto& shared = instance->shared();
-  const auto routing = shared.routing ? shared.routing() : nullptr;
-  const auto place = shared.place ? shared.place() : nullptr;
-  return (routing && routing->clustered) || (place && place->paired);
+  return instance == nullptr || instance->shared().node.role() != serving::role::standalone;
 }
 
 net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,

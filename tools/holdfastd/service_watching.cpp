@@ -145,7 +145,7 @@ boost::asio::awaitable<void> service::await_logins() {
     if (with_.pair.paired)
       facts.pair = co_await node_client_->standby_status();
     facts.routing = routing_->get();
-    facts.place = place_->get();
+    facts.role = serving_.role();
     const auto& status = facts.status;
     const bool loaded = status && status->role != "starting";
     if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)

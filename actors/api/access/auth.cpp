@@ -39,8 +39,8 @@ std::string verified_text(const basic_credential& given, const std::string& hash
 
 } // namespace
 
-api_auth::api_auth(services& shared)
-    : shared_(shared), cache_key_(net::random_bytes(key_size)),
+api_auth::api_auth(first_loop_services& shared, bool remote_default_password)
+    : shared_(shared), remote_default_password_(remote_default_password), cache_key_(net::random_bytes(key_size)),
       gate_([this] { return shared_.now().ms; }, 1) {
   // No password has this hash. Checking one against it takes as long as for a known user, so the time does
   // not tell which names exist.
@@ -185,7 +185,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
       co_return owner;
   }
   const auto* login = std::get_if<basic_credential>(&*given);
-  const bool local_only = login != nullptr && !shared_.remote_default_password &&
+  const bool local_only = login != nullptr && !remote_default_password_ &&
                           login->user == default_user && login->password == default_password;
   if (local_only && !net::is_loopback(net::without_port(client_of(head)))) {
     ++counters_.refused;
@@ -240,8 +240,7 @@ boost::asio::awaitable<identity_ptr> api_auth::basic(const net::http_head& head,
     throw api_error(access_denied());
   }
   gate_.succeeded(from);
-  if (shared_.announce)
-    shared_.announce("login", given.user, given.user);
+  shared_.announce("login", given.user, given.user);
   made.expires_ms = std::numeric_limits<std::int64_t>::max();
   co_return std::make_shared<const user_identity>(*view, *user, restriction{});
 }

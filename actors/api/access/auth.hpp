@@ -5,6 +5,7 @@
 
 #include "actors/api/access/login_gate.hpp"
 #include "actors/api/access/recent_table.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -41,7 +42,7 @@ struct rights_change {
 class api_auth final : public authenticator {
 public:
   /// `shared` is borrowed and outlives this.
-  explicit api_auth(services& shared);
+  api_auth(first_loop_services& shared, bool remote_default_password);
   ~api_auth() override;
 
   struct entry {
@@ -109,7 +110,8 @@ private:
   }
   void remember(std::string_view header, entry made);
 
-  services& shared_;
+  first_loop_services& shared_;
+  const bool remote_default_password_; ///< false: it is accepted only from loopback
   net::hmac_key cache_key_;
   recent_table<net::sha256_digest, entry, digest_hash> identities_{msg::limit_of::identities};
   recent_table<net::sha256_digest, entry, digest_hash> large_identities_{msg::limit_of::large_identities};

@@ -18,9 +18,9 @@ boost::asio::awaitable<std::string> param_secret(request_context& ctx) {
   tx->preconditions.push_back({prefix, key, msg::expectation::absent, {}});
   tx->mutations.push_back({prefix, key, msg::secret_json(net::random_text(size))});
   tx->principal = "system";
-  tx->time = ctx.shared->now();
+  tx->time = ctx.shared.now();
   msg::transaction_ptr proposal = std::move(tx);
-  co_await ctx.shared->store.write(std::move(proposal));
+  co_await ctx.shared.store.write(std::move(proposal));
   const auto later = co_await ctx.view(); // whoever came first has made it
   auto made = read_param_secret(*later);
   if (made.empty())

@@ -24,7 +24,7 @@ bool is_registered(const msg::object_view& view, const std::string& public_key) 
 } // namespace
 
 awaitable<msg::view_ptr> stored_view(request_context& ctx) {
-  auto read = co_await ctx.shared->store.read(msg::consistency::local);
+  auto read = co_await ctx.shared.store.read(msg::consistency::local);
   if (!read.view)
     throw api_error(unavailable(ctx.head().method_name, read.reason));
   co_return std::move(read.view);

@@ -2,6 +2,7 @@
 #include "actors/api/console/console_session.hpp"
 
 #include "actors/api/http/client_address.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "util/json_text.hpp"
 #include "util/wall_clock.hpp"
 
@@ -32,8 +33,8 @@ std::string messages_in(const std::string& body) {
 
 /// Before 0.3.0, a node of a pair signs its role but not its certificate, so no credentials can be relayed to it. Empty for
 /// any other member, and while that node does not respond.
-std::string reported_role(const services& shared, const std::string& id) {
-  const auto place = shared.place ? shared.place() : nullptr;
+std::string reported_role(const first_loop_services& shared, const std::string& id) {
+  const auto place = shared.node.place->get();
   if (!place || !place->paired)
     return {};
   const auto node = std::ranges::find(place->others, id, &msg::pair_node::id);

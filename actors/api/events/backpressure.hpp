@@ -1,15 +1,16 @@
 // Slows bulk writes to the pace of event subscribers, whose streams would otherwise overflow. First event loop.
 #pragma once
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/runtime/tasks.hpp"
 
 namespace holdfast::api {
 
 /// Waits at most a second, so that a stalled subscriber is disconnected after a few batches and delays no further ones.
-inline runtime::task wait_for_subscribers(const services& shared) {
+inline runtime::task wait_for_subscribers(const first_loop_services& shared) {
   const auto deadline = runtime::clock::now() + std::chrono::seconds(1);
-  while (shared.events_congested && shared.events_congested() && runtime::clock::now() < deadline)
+  while (shared.events_congested() && runtime::clock::now() < deadline)
     co_await runtime::sleep_for(std::chrono::milliseconds(10));
 }
 

@@ -8,6 +8,7 @@
 #include "actors/api/events/event_registrations.hpp"
 #include "actors/api/events/event_text.hpp"
 #include "actors/api/http/request_context.hpp"
+#include "actors/serving/change_hub.hpp"
 #include "net/http/http_exchange.hpp"
 
 #include <array>

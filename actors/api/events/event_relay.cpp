@@ -26,12 +26,12 @@ awaitable<void> relay_pause(std::chrono::milliseconds span) {
 /// A member may hear every event, and none from the moment when it is removed.
 class listening_member final : public identity {
 public:
-  listening_member(const services& shared, const std::string& raft_id)
+  listening_member(const first_loop_services& shared, const std::string& raft_id)
       : shared_(shared), raft_id_(raft_id), name_("members/" + raft_id) {}
 
   [[nodiscard]] const std::string& name() const override { return name_; }
   [[nodiscard]] bool superuser() const override {
-    const auto now = shared_.routing ? shared_.routing() : nullptr;
+    const auto now = shared_.routing();
     return now && now->members.contains(raft_id_);
   }
   [[nodiscard]] bool may(std::string_view, std::string_view, std::string_view) const override {
@@ -47,27 +47,27 @@ public:
   }
 
 private:
-  const services& shared_;
+  const first_loop_services& shared_;
   std::string raft_id_;
   std::string name_;
 };
 
 awaitable<void> serve_relay(request_context& ctx, event_hub& hub) {
-  const auto member = std::make_shared<const listening_member>(*ctx.shared, ctx.head().peer_node);
+  const auto member = std::make_shared<const listening_member>(ctx.first_loop(), ctx.head().peer_node);
   if (ctx.head().peer_node.empty() || !member->superuser())
     throw api_error({"",
                      "",
                      ctx.head().method_name,
                      {"These events are for members of this cluster"},
                      http_status::forbidden});
-  if (!ctx.shared->routing()->active)
+  if (!serving::takes_writes(ctx.first_loop().node.role()))
     throw api_error(unavailable(ctx.head().method_name, "This node is not the active node"));
   const auto socket = co_await ctx.exchange->upgrade();
   if (!socket)
     co_return;
   const auto session = hub.open(socket, member);
   session->leave_out_changes();
-  session->handle("register *.*.*", ctx.shared->now());
+  session->handle("register *.*.*", ctx.shared.now());
   co_await socket->receive(); // a member says nothing but goodbye
   socket->close("members cannot send on this stream");
 }

@@ -10,6 +10,7 @@
 
 #include "actors/api/events/event_hub.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/runtime/clock.hpp"
 
 #include <chrono>
@@ -24,7 +25,7 @@ public:
   static constexpr std::chrono::seconds patience{10};
 
   /// All three are borrowed and outlive this.
-  event_relay(event_hub& hub, request_forwarder& forwarder, services& shared)
+  event_relay(event_hub& hub, request_forwarder& forwarder, first_loop_services& shared)
       : hub_(hub), forwarder_(forwarder), shared_(shared) {}
 
   /// Has the events of the active node arrive here for as long as the result is held, so that this member may serve
@@ -42,7 +43,7 @@ private:
 
   event_hub& hub_;
   request_forwarder& forwarder_;
-  services& shared_;
+  first_loop_services& shared_;
   std::shared_ptr<net::websocket> source_; ///< null: not connected
   std::string source_id_;                  ///< ConsensusID of its other end
   bool heard_ = false;                     ///< it has acknowledged

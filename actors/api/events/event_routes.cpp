@@ -39,7 +39,7 @@ awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
     const auto message = co_await socket->receive();
     if (!message)
       break;
-    if (!session->handle(*message, ctx.shared->now())) {
+    if (!session->handle(*message, ctx.shared.now())) {
       socket->close("expected register or deregister");
       break;
     }
@@ -48,7 +48,7 @@ awaitable<void> serve_socket(request_context& ctx, event_hub& hub) {
 
 awaitable<http_response> post_event(request_context& ctx, event_hub& hub) {
   const auto body = co_await ctx.json_body(std::size_t{1} << 20);
-  auto parse = [&] { return parse_event(body, ctx.shared->now()); };
+  auto parse = [&] { return parse_event(body, ctx.shared.now()); };
   auto posted = co_await ctx.made(std::move(parse));
   if (!posted)
     throw api_error(undecodable(ctx.head().method_name, posted.error()));

@@ -1,5 +1,6 @@
 #include "actors/api/events/log_reading.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/runtime/clock.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -21,7 +22,7 @@ boost::asio::awaitable<bool> log_reading::find_missed(request_context& ctx, miss
   const auto until = runtime::clock::now() + log_reading_limit;
   runtime::timer pause(ctx.exchange->executor());
   std::shared_ptr<void> turn;
-  while (!into.whole() && runtime::clock::now() < until && !ctx.shared->changes.ended()) {
+  while (!into.whole() && runtime::clock::now() < until && !ctx.first_loop().changes.ended()) {
     if (!busy_) {
       busy_ = true;
       turn = std::shared_ptr<void>(this, [this](void*) { busy_ = false; });

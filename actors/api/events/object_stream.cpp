@@ -1,5 +1,6 @@
 #include "actors/api/events/object_stream.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "objects/access/identity.hpp"
@@ -276,7 +277,7 @@ awaitable<bool> object_stream::send_missed(const missed_keys& missed, std::uint6
 
 /// Sends everything, or what has changed since `?from=`.
 awaitable<bool> object_stream::begin(const std::string& own_id) {
-  const auto read = co_await ctx_.shared->store.read(msg::consistency::local);
+  const auto read = co_await ctx_.shared.store.read(msg::consistency::local);
   if (!read.view) {
     socket_->close_with(begin_again, "the store does not respond: reconnect");
     co_return false;
@@ -380,7 +381,7 @@ awaitable<void> object_stream::run(const std::string& own_id) {
     feed->missed = true;
     feed->news.cancel();
   };
-  const auto following = ctx_.shared->changes.subscribe(on_change, on_end); // before the view: no gap
+  const auto following = ctx_.first_loop().changes.subscribe(on_change, on_end); // before the view: no gap
   const auto executor = co_await boost::asio::this_coro::executor;
   runtime::spawn(executor, "object_stream.hear_client", hear_client(socket_, feed_));
   bool open = co_await begin(own_id);

@@ -23,30 +23,19 @@ bool is_plain(const net::http_head& head) {
          !connected_to_agent_proxy(head);
 }
 
-// It names the workers only so that its work is metered: a request on the fast path leaves before it would use one.
-fast_path::further_services::further_services(std::shared_ptr<store_client> way, const services& first)
-    : store(std::move(way)), shared{*store, changes, first.now, first.workers} {
-  shared.gate = first.gate;
-  shared.lost_again = first.lost_again;
-}
+fast_path::further_services::further_services(fast_path& owner, std::shared_ptr<store_client> loop_store)
+    : services(*loop_store, owner.first_.shared.gate, owner.first_.shared.now), of(owner),
+      owned_store(std::move(loop_store)) {}
 
 fast_path::fast_path(system_services& first, const router& routes, request_loops loops)
     : first_(first), routes_(routes), loops_(std::move(loops)) {
-  first.shared.lost_again = [this](const msg::transaction& lost, bool costly) { contest(lost, costly); };
   first.fast = [this] { return figures(); };
-}
-
-bool fast_path::serves() const {
-  const auto& shared = first_.shared;
-  const auto stand = shared.routing ? shared.routing() : nullptr;
-  const auto place = shared.place ? shared.place() : nullptr;
-  return (!stand || (!stand->removed && (!stand->clustered || stand->active))) &&
-         (!place || !place->paired || place->serves);
 }
 
 std::unique_ptr<net::fast_session> fast_path::offer(const net::http_head& last, bool steady,
                                                     std::shared_ptr<void> owner) {
-  if (!loops_.pool || !is_plain(last) || !serves())
+  if (!loops_.pool || !is_plain(last) ||
+      first_.shared.node.decide(serving::need::current_data) != serving::decision::serve)
     return nullptr;
   const auto* found = routes_.find(last.method, last.path).found;
   const auto* admitted = found != nullptr && found->fast ? first_.auth.known(last) : nullptr;
@@ -62,13 +51,9 @@ services& fast_path::services_of(std::size_t loop) {
     return first_.shared;
   states_.resize(std::max(states_.size(), loop + 1));
   auto& own = states_[loop].further;
-  if (!own) {
-    own = std::make_unique<further_services>(loops_.store_for(loops_.pool->context(loop)), first_.shared);
-    own->shared.may_propose = [this](const msg::transaction& tx, const msg::object_view& before) {
-      return fits_further_loop(tx, before);
-    };
-  }
-  return own->shared;
+  if (!own)
+    own = std::make_unique<further_services>(*this, loops_.store_for(loops_.pool->context(loop)));
+  return *own;
 }
 
 void fast_path::contest(const msg::transaction& lost, bool costly) {

@@ -42,25 +42,30 @@ public:
   /// No session that was offered so far takes another request.
   void end_sessions() { ++endings_; }
   [[nodiscard]] fast_figures figures() const;
+  /// See services::note_contention(). Any loop.
+  void contest(const msg::transaction& lost, bool costly);
 
 private:
   class session;
   /// What a further loop has for itself.
-  struct further_services {
-    further_services(std::shared_ptr<store_client> way, const services& first);
-    std::shared_ptr<store_client> store;
-    change_hub changes; ///< nobody listens
-    services shared;
+  struct further_services final : services {
+    further_services(fast_path& owner, std::shared_ptr<store_client> loop_store);
+    first_loop_services& first_loop() override { throw needs_first_loop(); }
+    bool may_propose(const msg::transaction& tx, const msg::object_view& view, bool dependent) const override {
+      return !dependent && of.fits_further_loop(tx, view);
+    }
+    void note_contention(const msg::transaction& tx, bool costly_plan) override { of.contest(tx, costly_plan); }
+
+    fast_path& of;
+    const std::shared_ptr<store_client> owned_store;
   };
   struct loop_state {
     std::unique_ptr<further_services> further; ///< null on the first loop
     std::uint64_t answered = 0;
   };
 
-  [[nodiscard]] bool serves() const;
   [[nodiscard]] services& services_of(std::size_t loop);
   // Any loop.
-  void contest(const msg::transaction& lost, bool costly);
   [[nodiscard]] bool fits_further_loop(const msg::transaction& tx, const msg::object_view& before) const;
 
   system_services& first_;

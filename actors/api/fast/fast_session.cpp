@@ -2,6 +2,7 @@
 
 #include "actors/runtime/clock.hpp"
 
+#include <cassert>
 #include <utility>
 
 namespace holdfast::api {
@@ -24,17 +25,14 @@ std::size_t fast_path::session::most_requests() const {
 bool fast_path::session::admits(const net::http_head& head) const {
   return head.header("authorization") == credential_ && is_plain(head) && !of_.first_.shared.held() &&
          of_.first_.shared.rights_changes == rights_changes_ && of_.endings_ == endings_ &&
-         shared_.now().ms < admitted_.expires_ms &&
-         (!shared_.gate || shared_.gate->bar() == msg::write_bar::none);
+         shared_.now().ms < admitted_.expires_ms && shared_.gate.bar() == msg::write_bar::none;
 }
 
 boost::asio::awaitable<std::optional<net::http_response>>
 fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, std::string_view body) {
   const auto arrived = runtime::clock::now();
   const auto& head = exchange->head();
-  request_context ctx;
-  ctx.exchange = exchange;
-  ctx.shared = &shared_;
+  request_context ctx(shared_, exchange);
   ctx.who = admitted_.who;
   ctx.fast_body = body;
   const auto* found = admits(head) ? of_.routes_.find(ctx).found : nullptr;
@@ -48,6 +46,7 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
     ctx.tell_copies(made);
     out = std::move(made);
   } catch (const needs_first_loop&) {
+    assert(!ctx.wrote);
     co_return std::nullopt;
   } catch (const api_error& refusal) {
     if (refusal.body().not_done) // the whole way waits for an active node
@@ -83,17 +82,14 @@ void fast_path::session::note(const request_context& ctx, std::chrono::steady_cl
 
 void fast_path::session::report() {
   of_.states_[loop_].answered += answered_;
-  if (const auto& tasks = of_.first_.shared.tasks)
-    tasks->count(answered_);
+  of_.first_.shared.count_requests(answered_);
   of_.first_.auth.count_hits(std::exchange(answered_, 0));
-  if (auto* book = of_.first_.shared.writes) {
-    book->count_read(std::exchange(reads_, 0));
-    std::string_view texts = texts_;
-    for (const auto& [times, method_bytes, path_bytes] : writes_) {
-      book->note(times, texts.substr(0, method_bytes), texts.substr(method_bytes, path_bytes),
-                 admitted_.who->name());
-      texts.remove_prefix(method_bytes + path_bytes);
-    }
+  auto& book = of_.first_.shared.writes;
+  book.count_read(std::exchange(reads_, 0));
+  std::string_view texts = texts_;
+  for (const auto& [times, method_bytes, path_bytes] : writes_) {
+    book.note(times, texts.substr(0, method_bytes), texts.substr(method_bytes, path_bytes), admitted_.who->name());
+    texts.remove_prefix(method_bytes + path_bytes);
   }
   writes_.clear();
   texts_.clear();

@@ -2,6 +2,7 @@
 
 #include "actors/api/files/commit_batch.hpp"
 #include "actors/api/files/receive_body.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/serving/file_client.hpp"
 #include "crypto/digest.hpp"
 #include "objects/file_lists.hpp"
@@ -61,7 +62,7 @@ boost::asio::awaitable<net::http_response> commit_archive(request_context& ctx, 
   const auto& own = archive.names.front();
   const auto directory = own.path.substr(0, own.path.rfind('/') + 1);
   msg::unpack_wish wish{own.content, own.path.substr(directory.size())};
-  const auto content = co_await ctx.shared->files->unpack(std::move(wish));
+  const auto content = co_await ctx.first_loop().files.unpack(std::move(wish));
   if (content->why)
     throw api_error(file_error(content->why, archive.prefix, own.path, ctx.head().method_name));
   auto view = co_await ctx.view(msg::consistency::local);

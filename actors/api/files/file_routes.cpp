@@ -3,6 +3,7 @@
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/files/upload_conditions.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "crypto/random.hpp"
@@ -48,8 +49,8 @@ awaitable<http_response> get_file_list(request_context& ctx) {
   // Without a right to any file there is nothing to look for.
   if (ctx.who && !ctx.who->may_in_part(prefix, "list", ""))
     co_return json_response("[]");
-  if (ctx.shared->files != nullptr && stands_alone(*ctx.shared))
-    co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + directory);
+  if (stands_alone(ctx.first_loop()))
+    co_await ctx.first_loop().files.control(msg::file_operation::look, prefix + '/' + directory);
   const auto view = co_await ctx.view();
   const auto visible = [&ctx, &prefix](std::string_view key) {
     return ctx.may(prefix, "list", key) && !ctx.who->hidden(prefix, key);
@@ -110,7 +111,6 @@ awaitable<void> post_file(request_context& ctx) {
     const file_failure why{http_status::unprocessable_content, "Invalid file path: " + defect};
     throw api_error(file_error(why, prefix, path, head.method_name));
   }
-  require_files(ctx, prefix, path);
   if (directory)
     co_return co_await create_directory(ctx, prefix, path);
   const auto from = head.query_value("from");
@@ -126,10 +126,10 @@ awaitable<void> post_file(request_context& ctx) {
 awaitable<http_response> delete_file(request_context& ctx) {
   const auto path = admitted_path(ctx, "delete");
   const auto prefix = files_prefix_of(ctx);
-  if (ctx.shared->files != nullptr && stands_alone(*ctx.shared)) {
+  if (stands_alone(ctx.first_loop())) {
     const auto now = co_await ctx.view(msg::consistency::local);
     if (!find_file(*now, prefix, path)) // it may have been put into the tree by hand
-      co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + path);
+      co_await ctx.first_loop().files.control(msg::file_operation::look, prefix + '/' + path);
   }
   const bool recursive = ctx.query_flag("recursive");
   if (recursive)
@@ -142,8 +142,8 @@ awaitable<http_response> delete_file(request_context& ctx) {
                      : plan_file_delete(view, prefix, path);
   };
   auto answer = co_await run_write(ctx, std::move(plan));
-  if (ctx.shared->files != nullptr && ctx.written_at != 0)
-    co_await ctx.shared->files->drawn(ctx.written_at);
+  if (ctx.written_at != 0)
+    co_await ctx.first_loop().files.drawn(ctx.written_at);
   co_return answer;
 }
 

@@ -1,6 +1,7 @@
 // system/consensus/files: what each member holds of the files, as this one knows it; and what an operator may ask the
 // room of files to do. Requirements: PRE-07, C-23.
 #include "actors/api/files/file_routes.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/serving/file_client.hpp"
 #include "util/http_status.hpp"
@@ -67,14 +68,8 @@ std::string files_status_json(const msg::files_status& status, const std::string
   throw api_error({"system", "files", ctx.head().method_name, {std::move(why)}, status});
 }
 
-file_client& kept_files(const request_context& ctx) {
-  if (ctx.shared->files == nullptr)
-    refuse_file_order(ctx, "This server does not store files", http_status::not_implemented);
-  return *ctx.shared->files;
-}
-
 awaitable<net::http_response> get_files_status(request_context& ctx, std::string own_id) {
-  const auto status = co_await kept_files(ctx).status();
+  const auto status = co_await ctx.first_loop().files.status();
   if (!status)
     refuse_file_order(ctx, "The file service of this node does not respond: try again in a moment",
                       http_status::service_unavailable);
@@ -83,7 +78,7 @@ awaitable<net::http_response> get_files_status(request_context& ctx, std::string
 
 /// {"Verb":"verify|adopt","Path":"files/a"}; an empty path means everything.
 awaitable<net::http_response> post_file_order(request_context& ctx) {
-  auto& files = kept_files(ctx);
+  auto& files = ctx.first_loop().files;
   const auto body = co_await ctx.json_body(longest_file_order);
   const auto doc = json::parse(body);
   if (!doc || !doc->IsObject())

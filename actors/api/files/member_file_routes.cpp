@@ -2,6 +2,7 @@
 // rights could be judged by: so no client gets it here but one that may have everything.
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/files/file_routes.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "actors/serving/file_client.hpp"
@@ -42,7 +43,7 @@ std::uint64_t first_byte(const request_context& ctx) {
 
 /// A certificate outlives its member's place in the cluster, and so does a connection.
 bool is_from_member(const request_context& ctx) {
-  const auto stand = ctx.shared->routing ? ctx.shared->routing() : nullptr;
+  const auto stand = ctx.first_loop().routing();
   const auto& caller = ctx.head().peer_node;
   return !caller.empty() && (!stand || stand->members.contains(caller));
 }
@@ -50,8 +51,6 @@ bool is_from_member(const request_context& ctx) {
 void admit_members_alone(const request_context& ctx) {
   if (!is_from_member(ctx))
     refuse_member(ctx, http_status::forbidden, "Only members of this cluster get content by its digest");
-  if (ctx.shared->files == nullptr)
-    refuse_member(ctx, http_status::not_found, "This server does not store files");
 }
 
 /// Asked before each piece: whoever gets the content may lose his place or his rights meanwhile.
@@ -100,13 +99,13 @@ awaitable<bool> may_have_content(request_context& ctx) {
 
 awaitable<void> get_blob(request_context& ctx) {
   const bool admitted = co_await may_have_content(ctx);
-  if (!admitted || ctx.shared->files == nullptr)
+  if (!admitted)
     admit_members_alone(ctx);
   const auto id = msg::parse_blob_id(ctx.param("id"));
   if (!id)
     refuse_member(ctx, http_status::not_found, "Invalid digest");
   const msg::blob what{*id, 0};
-  auto found = co_await ctx.shared->files->open(what, true);
+  auto found = co_await ctx.first_loop().files.open(what, true);
   still_allowed allowed = [&ctx] { return may_have_content(ctx); };
   co_await send_content(ctx, std::move(found), std::move(allowed));
 }
@@ -122,11 +121,11 @@ std::uint64_t size_in_query(const request_context& ctx) {
 /// For `holdfast backup run`: what another member holds comes through this one.
 awaitable<void> get_backed_up(request_context& ctx) {
   const auto id = msg::parse_blob_id(ctx.param("id"));
-  if (!id || ctx.shared->files == nullptr)
+  if (!id)
     refuse_member(ctx, http_status::not_found, id ? "This server does not store files" : "Invalid digest");
   const msg::blob what{*id, size_in_query(ctx)};
   const bool here = what.size == 0;
-  auto found = co_await ctx.shared->files->open(what, here);
+  auto found = co_await ctx.first_loop().files.open(what, here);
   still_allowed allowed = [&ctx]() -> awaitable<bool> {
     co_await ctx.still_admitted(); // throws
     co_return true;
@@ -136,7 +135,7 @@ awaitable<void> get_backed_up(request_context& ctx) {
 
 awaitable<void> get_growing_upload(request_context& ctx) {
   admit_members_alone(ctx);
-  auto found = co_await ctx.shared->files->open_upload(std::string(ctx.param("id")));
+  auto found = co_await ctx.first_loop().files.open_upload(std::string(ctx.param("id")));
   // It may end at another length than its client announced.
   found.size.reset();
   still_allowed allowed = [&ctx]() -> awaitable<bool> { co_return is_from_member(ctx); };

@@ -4,6 +4,7 @@
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/files/upload_conditions.hpp"
 #include "actors/api/files/upload_relay.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/protocol/outcome_status.hpp"
 #include "actors/runtime/clock.hpp"
 #include "crypto/digest.hpp"
@@ -57,7 +58,7 @@ awaitable<body_end> fill_piece(net::http_exchange& from, std::string& into, std:
 /// here, and an announced length costs nothing.
 awaitable<body_end> read_begin(request_context& ctx, std::string& into, std::size_t most) {
   constexpr std::size_t counted = std::size_t{16} << 10;
-  ctx.held = net::byte_budget::share(ctx.shared->bodies, ctx.who->name());
+  ctx.held = net::byte_budget::share(ctx.first_loop().memory.bodies, ctx.who->name());
   auto end = body_end::more;
   while (into.size() < most && end == body_end::more) {
     end = co_await fill_piece(*ctx.exchange, into, std::min(most, into.size() + counted));
@@ -193,7 +194,7 @@ awaitable<void> take_upload(request_context& ctx, incoming upload, msg::landing_
     corrupt = std::current_exception();
   }
   if (corrupt) { // nobody may resume from bytes that failed their digest
-    co_await ctx.shared->files->abandon(upload.id);
+    co_await ctx.first_loop().files.abandon(upload.id);
     std::rethrow_exception(corrupt);
   }
   if (end == body_end::lost) {
@@ -225,15 +226,8 @@ error_body file_error(const file_failure& why, std::string_view prefix, std::str
   return out;
 }
 
-void require_files(const request_context& ctx, std::string_view prefix, std::string_view path) {
-  const file_failure none{http_status::not_implemented,
-                          "This server does not store files: nothing was stored"};
-  if (ctx.shared->files == nullptr || !ctx.shared->ask_active)
-    throw api_error(file_error(none, prefix, path, ctx.head().method_name));
-}
-
 void require_new_members(const request_context& ctx, std::string_view prefix, std::string_view path) {
-  const auto stand = ctx.shared->routing ? ctx.shared->routing() : nullptr;
+  const auto stand = ctx.first_loop().routing();
   if (!stand || stand->without_files.empty())
     return;
   const file_failure why{
@@ -244,8 +238,7 @@ void require_new_members(const request_context& ctx, std::string_view prefix, st
 }
 
 awaitable<msg::upload_state> find_upload(request_context& ctx, std::string id) {
-  require_files(ctx, "uploads", id);
-  auto state = co_await ctx.shared->files->upload(id);
+  auto state = co_await ctx.first_loop().files.upload(id);
   const bool own = ctx.who->superuser() || state.wish.principal == ctx.who->name();
   if (!state.why && !own)
     state.why = {msg::outcome::not_found, "Not Found"};
@@ -261,11 +254,10 @@ awaitable<net::http_response> commit_on_active(request_context& ctx, const file_
   request.target = "/api/v3/uploads/commit";
   request.body = encode_commit(commit);
   request.idempotency_key = std::move(key);
-  co_return co_await ctx.shared->ask_active(ctx.head(), std::move(request));
+  co_return co_await ctx.first_loop().ask_active(ctx.head(), std::move(request));
 }
 
 awaitable<void> receive_upload(request_context& ctx, received_upload what) {
-  require_files(ctx, what.prefix, what.path);
   require_new_members(ctx, what.prefix, what.path);
   const auto& head = ctx.head();
   static_cast<void>(ctx.scoped_idempotency_key()); // a bad one is refused now, and not when all has arrived
@@ -298,7 +290,7 @@ awaitable<void> receive_upload(request_context& ctx, received_upload what) {
   wish.length = upload.length;
   wish.expected = upload.said.expected;
   wish.resumable = upload.said.complete.has_value();
-  const auto opened = co_await ctx.shared->files->receive(std::move(wish));
+  const auto opened = co_await ctx.first_loop().files.receive(std::move(wish));
   if (opened.why) {
     auto relayed = co_await relay_upload(ctx, std::move(begin));
     if (!relayed)
@@ -345,7 +337,7 @@ awaitable<void> resume_upload(request_context& ctx, std::string id) {
   if (said.expected)
     wish.expected = said.expected;
   wish.length = upload.length;
-  const auto opened = co_await ctx.shared->files->receive(std::move(wish));
+  const auto opened = co_await ctx.first_loop().files.receive(std::move(wish));
   if (opened.why) {
     auto refusal =
         to_response(file_error(opened.why, upload.what.prefix, upload.what.path, head.method_name));

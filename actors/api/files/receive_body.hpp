@@ -39,8 +39,6 @@ struct file_failure {
 /// Why the room of files refused, as the client is told it.
 [[nodiscard]] error_body file_error(const file_failure& why, std::string_view prefix, std::string_view path,
                                     std::string_view method);
-/// Throws 501 when this server keeps no files.
-void require_files(const request_context& ctx, std::string_view prefix, std::string_view path);
 /// Throws 501 while a member is of a version that keeps no files: a name there would show nothing.
 void require_new_members(const request_context& ctx, std::string_view prefix, std::string_view path);
 /// How far an upload of the asker is here. Throws 404 for one of another user, unless a superuser asks.

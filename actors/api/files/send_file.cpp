@@ -50,8 +50,8 @@ std::optional<msg::file_record> record_in(const net::http_response& answer) {
 }
 
 /// A current view on the active node; null elsewhere, and when this node is active no more.
-awaitable<msg::view_ptr> read_as_active(services& shared) {
-  if (!shared.routing()->active)
+awaitable<msg::view_ptr> read_as_active(first_loop_services& shared) {
+  if (shared.node.role() != serving::role::active)
     co_return nullptr;
   auto now = co_await shared.store.read(msg::consistency::linear);
   co_return std::move(now.view);
@@ -59,10 +59,10 @@ awaitable<msg::view_ptr> read_as_active(services& shared) {
 
 awaitable<msg::file_record> find_name(request_context& ctx, const std::string& prefix,
                                       const std::string& path) {
-  const bool alone = stands_alone(*ctx.shared);
+  const bool alone = stands_alone(ctx.first_loop());
   const bool local = ctx.head().query_value("consistency") == "local";
   if (!alone && !local && ctx.head().method == net::http_method::get) {
-    const auto now = co_await read_as_active(*ctx.shared);
+    const auto now = co_await read_as_active(ctx.first_loop());
     if (!now)
       co_return co_await ask_for_name(ctx, prefix, path);
     const auto known = find_file(*now, prefix, path);
@@ -72,9 +72,9 @@ awaitable<msg::file_record> find_name(request_context& ctx, const std::string& p
   }
   auto view = co_await ctx.view();
   auto found = find_file(*view, prefix, path);
-  if (!found && alone && ctx.shared->files != nullptr) {
+  if (!found && alone) {
     // Somebody may have put it into the tree by hand.
-    co_await ctx.shared->files->control(msg::file_operation::look, prefix + '/' + path);
+    co_await ctx.first_loop().files.control(msg::file_operation::look, prefix + '/' + path);
     view = co_await ctx.view();
     found = find_file(*view, prefix, path);
   }
@@ -86,14 +86,14 @@ awaitable<msg::file_record> find_name(request_context& ctx, const std::string& p
 awaitable<std::optional<std::string>> find_small_body(request_context& ctx, const msg::blob& content) {
   if (content.size > msg::small_body)
     co_return std::nullopt;
-  const auto now = co_await ctx.shared->store.read(msg::consistency::local);
+  const auto now = co_await ctx.shared.store.read(msg::consistency::local);
   co_return now.view ? small_body_in(*now.view, content) : std::nullopt;
 }
 
 /// False: the first piece could not be read, and nothing was sent.
 awaitable<bool> stream_file(request_context& ctx, download_plan plan, msg::source_ptr from) {
   const auto end = plan.from + plan.length;
-  auto* const shared = ctx.shared;
+  auto* const shared = &ctx.first_loop().memory;
   ++shared->downloads;
   const std::shared_ptr<void> over(nullptr, [shared](void*) { --shared->downloads; });
   const auto wanted = std::min<std::uint64_t>(plan.length, piece_of_download(shared->downloads));
@@ -142,7 +142,7 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
   request.target = net::encode_path("/api/v3/" + prefix + '/' + path + (provider ? "/binary" : ""));
   if (const auto signature = link_signature(ctx.head()))
     request.target += "?signature=" + net::encode_query(*signature);
-  const auto answer = co_await ctx.shared->ask_active(ctx.head(), std::move(request));
+  const auto answer = co_await ctx.first_loop().ask_active(ctx.head(), std::move(request));
   const auto found = record_in(answer);
   if (found)
     co_return *found;
@@ -157,8 +157,8 @@ awaitable<msg::file_record> ask_for_name(request_context& ctx, const std::string
   throw api_error(file_error(silent, prefix, path, ctx.head().method_name));
 }
 
-bool stands_alone(const services& shared) {
-  const auto stand = shared.routing ? shared.routing() : nullptr;
+bool stands_alone(const first_loop_services& shared) {
+  const auto stand = shared.routing();
   return !stand || !stand->clustered;
 }
 
@@ -179,7 +179,7 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
     co_return msg::file_refusal{};
   }
   if (ctx.head().method == net::http_method::head) {
-    const auto now = co_await ctx.shared->store.read(msg::consistency::local);
+    const auto now = co_await ctx.shared.store.read(msg::consistency::local);
     if (const auto stored =
             now.view ? now.view->get(msg::store_prefix(prefix), path) : nullptr) // for `ha diverged --apply`
       plan.head.headers.emplace_back("X-Holdfast-Revision", std::to_string(stored->rev.value));
@@ -195,8 +195,7 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
     co_await ctx.exchange->respond(std::move(plan.head));
     co_return msg::file_refusal{};
   }
-  require_files(ctx, prefix, path);
-  const auto opened = co_await ctx.shared->files->open(file.content, false);
+  const auto opened = co_await ctx.first_loop().files.open(file.content, false);
   if (opened.why) {
     if (opened.why.status == msg::outcome::not_found)
       co_return opened.why;
@@ -213,8 +212,8 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
 /// A copy that turns out corrupt is quarantined, so the second attempt reads from another member or finds an edited file.
 awaitable<void> send_file(request_context& ctx, std::string prefix, std::string path) {
   auto why = co_await try_send_file(ctx, prefix, path);
-  if (why && stands_alone(*ctx.shared))
-    co_await ctx.shared->files->control(msg::file_operation::reload, prefix + '/' + path);
+  if (why && stands_alone(ctx.first_loop()))
+    co_await ctx.first_loop().files.control(msg::file_operation::reload, prefix + '/' + path);
   if (why)
     why = co_await try_send_file(ctx, prefix, path);
   if (why)

@@ -2,6 +2,7 @@
 // disk, or through from a member that has it. Event loop only.
 #pragma once
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "store/file_records.hpp"
 
@@ -10,7 +11,7 @@
 namespace holdfast::api {
 
 /// True when this node is no member of a cluster.
-[[nodiscard]] bool stands_alone(const services& shared);
+[[nodiscard]] bool stands_alone(const first_loop_services& shared);
 
 /// Answers GET and HEAD of a file. `prefix`: msg::public_name. The right was checked before. Throws api_error before
 /// anything was sent.

@@ -1,6 +1,7 @@
 #include "actors/api/files/upload_relay.hpp"
 
 #include "actors/api/forward/request_forwarder.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/serving/file_client.hpp"
 
 #include <algorithm>
@@ -100,11 +101,10 @@ awaitable<std::optional<net::http_response>> relay_upload(request_context& ctx) 
 }
 
 awaitable<std::optional<net::http_response>> relay_upload(request_context& ctx, std::string first_bytes) {
-  const auto view = ctx.shared->routing ? ctx.shared->routing() : nullptr;
-  if (!view || !view->clustered || !view->credentials || ctx.shared->files == nullptr ||
-      !ctx.head().peer_node.empty())
+  const auto view = ctx.first_loop().routing();
+  if (!view || !view->clustered || !view->credentials || !ctx.head().peer_node.empty())
     co_return std::nullopt;
-  const auto status = co_await ctx.shared->files->status();
+  const auto status = co_await ctx.first_loop().files.status();
   if (!status || status->root_trouble.empty())
     co_return std::nullopt;
   std::unique_ptr<net::http_client> client;

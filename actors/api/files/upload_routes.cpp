@@ -2,6 +2,7 @@
 #include "actors/api/files/receive_body.hpp"
 #include "actors/api/files/send_file.hpp"
 #include "actors/api/files/upload_relay.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/protocol/outcome_status.hpp"
@@ -46,13 +47,11 @@ std::string digest_of_commit(file_commit commit) {
 /// would never end.
 awaitable<void> require_room_in_store(request_context& ctx, const file_commit& commit) {
   constexpr std::uint64_t most_waiting = std::uint64_t{512} << 20;
-  const auto now = co_await ctx.shared->store.read(msg::consistency::local);
+  const auto now = co_await ctx.shared.store.read(msg::consistency::local);
   const std::uint64_t waiting = now.view ? now.view->count(msg::bodies_prefix) : 0;
   if (waiting * commit.body->size() <= most_waiting)
     co_return;
-  msg::files_status_ptr room;
-  if (ctx.shared->files != nullptr)
-    room = co_await ctx.shared->files->status();
+  const auto room = co_await ctx.first_loop().files.status();
   const bool full = room && room->own.full;
   const file_failure why{full ? http_status::insufficient_storage : http_status::service_unavailable,
                          std::to_string(waiting) +
@@ -64,15 +63,15 @@ awaitable<void> require_room_in_store(request_context& ctx, const file_commit& c
 /// Votes change while a majority of the voters has what was named before the last change, because what was named later was
 /// held by a majority of these. So content that gets a new name has to be, like that of an upload.
 awaitable<void> require_spread(request_context& ctx, const file_commit& commit) {
-  if (commit.from.empty() || ctx.shared->files == nullptr || stands_alone(*ctx.shared))
+  if (commit.from.empty() || stands_alone(ctx.first_loop()))
     co_return;
-  const auto now = co_await ctx.shared->store.read(msg::consistency::local);
+  const auto now = co_await ctx.shared.store.read(msg::consistency::local);
   const auto source = now.view ? find_file(*now.view, commit.prefix, commit.from) : std::nullopt;
   // Without a source the plan refuses; a small body in the store is on all members.
   if (!source || now.view->get(msg::bodies_prefix, to_string(source->content.id)))
     co_return;
   const auto why =
-      co_await ctx.shared->files->control(msg::file_operation::held, to_string(source->content.id));
+      co_await ctx.first_loop().files.control(msg::file_operation::held, to_string(source->content.id));
   if (why.empty())
     co_return;
   const file_failure refusal{http_status::service_unavailable, why};
@@ -81,12 +80,12 @@ awaitable<void> require_spread(request_context& ctx, const file_commit& commit) 
 
 /// Content is on the standbys before its name is in the log, so that no other write waits for a large file.
 awaitable<void> spread_to_standbys(request_context& ctx, const file_commit& commit) {
-  if (!ctx.shared->spread || commit.body || !commit.from.empty())
+  if (commit.body || !commit.from.empty())
     co_return;
   for (const auto& one : commit.names) {
     if (one.path.ends_with('/'))
       continue;
-    const auto copies = co_await ctx.shared->spread(one.content);
+    const auto copies = co_await ctx.first_loop().spread(one.content);
     ctx.content_alone = ctx.content_alone || copies == msg::content_copies::alone;
     if (copies != msg::content_copies::refused)
       continue;
@@ -111,16 +110,16 @@ awaitable<http_response> post_commit(request_context& ctx) {
   ctx.body_digest = co_await ctx.made(std::move(digest));
   constexpr std::size_t most_operations = 65'536; // msg::transaction_limits::operations
   ctx.most_changes = most_operations;
-  const auto known = ctx.shared->routing ? ctx.shared->routing() : nullptr;
+  const auto known = ctx.first_loop().routing();
   const auto members = known ? known : std::make_shared<const msg::routing_view>();
   require_majority(commit, *members);
   if (commit.body)
     co_await require_room_in_store(ctx, commit);
   co_await require_spread(ctx, commit);
   co_await spread_to_standbys(ctx, commit);
-  const auto now = ctx.shared->now();
+  const auto now = ctx.shared.now();
   planner plan = [&ctx, &commit, &members, now](const msg::view_ptr& view) {
-    return plan_commit(view, commit, *members, now, &ctx.shared->deleted_files);
+    return plan_commit(view, commit, *members, now, &ctx.first_loop().deleted_files);
   };
   auto answer = co_await run_write(ctx, std::move(plan));
   if (!http_status::is_success(answer.status))
@@ -128,8 +127,8 @@ awaitable<http_response> post_commit(request_context& ctx) {
   if (commit.from.empty())
     answer.headers.emplace_back("ETag", file_etag(commit.names.front().content.id));
   // Whoever is answered finds the file in the tree: a machine may ask for it by TFTP at once.
-  if (ctx.shared->files != nullptr && ctx.written_at != 0)
-    co_await ctx.shared->files->drawn(ctx.written_at);
+  if (ctx.written_at != 0)
+    co_await ctx.first_loop().files.drawn(ctx.written_at);
   co_return answer;
 }
 
@@ -146,7 +145,7 @@ awaitable<http_response> get_upload(request_context& ctx) {
     if (!file || file->content != state.whole)
       state.whole.reset();
   }
-  const auto room = co_await ctx.shared->files->status();
+  const auto room = co_await ctx.first_loop().files.status();
   auto answer = empty_response();
   answer.headers = describe_upload(state, room ? state.offset + room->own.free_bytes : 0);
   answer.headers.emplace_back("Cache-Control", "no-store");
@@ -159,8 +158,7 @@ awaitable<http_response> get_copies(request_context& ctx) {
   if (relayed)
     co_return std::move(*relayed);
   const std::string id(ctx.param("id"));
-  require_files(ctx, "uploads", id);
-  const auto status = co_await ctx.shared->files->status();
+  const auto status = co_await ctx.first_loop().files.status();
   if (!status)
     throw api_error(unavailable(ctx.head().method_name, "The file service of this node does not respond"));
   const auto found = std::ranges::find(status->receiving, id, &msg::upload_copies::id);
@@ -176,7 +174,7 @@ awaitable<http_response> delete_upload(request_context& ctx) {
     co_return std::move(*relayed);
   const std::string id(ctx.param("id"));
   co_await find_upload(ctx, id);
-  const auto why = co_await ctx.shared->files->abandon(id);
+  const auto why = co_await ctx.first_loop().files.abandon(id);
   if (why)
     throw api_error({"uploads", id, ctx.head().method_name, {why.text}, protocol::to_status(why.status)});
   co_return empty_response();

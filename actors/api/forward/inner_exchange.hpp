@@ -2,6 +2,7 @@
 // answered here or by another member like a client's. Event loop only.
 #pragma once
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 
 #include <boost/asio/any_io_executor.hpp>

@@ -1,5 +1,6 @@
 #include "actors/api/http/request_context.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/write_book.hpp"
@@ -59,6 +60,10 @@ void request_context::require(std::string_view scope, std::string_view action,
     throw api_error(claim_missing(head().target, scope, action, specific.empty() ? "*" : specific));
 }
 
+bool request_context::rights_changed() const {
+  return first_loop().rights_changes != admitted_at;
+}
+
 boost::asio::awaitable<void> request_context::still_admitted() {
   while (admission && rights_changed())
     co_await admission();
@@ -96,7 +101,7 @@ boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
   const bool counts = who && announced >= counted;
   bool refused = false;
   if (counts) {
-    held = net::byte_budget::share(shared->bodies, who->name());
+    held = net::byte_budget::share(first_loop().memory.bodies, who->name());
     exchange->guard_body([this, &refused](std::size_t bytes) {
       refused = bytes >= counted && !held.resize(bytes);
       return !refused;
@@ -128,8 +133,8 @@ std::string request_context::kind() const {
 }
 
 bool request_context::lately_costly() {
-  if (shared->costly.size() != 0)
-    costly_ = shared->costly.expects(kind(), runtime::clock::now());
+  if (shared.costly.size() != 0)
+    costly_ = shared.costly.expects(kind(), runtime::clock::now());
   return costly_;
 }
 
@@ -138,14 +143,14 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
     throw needs_first_loop();
   const auto& user = who ? who->name() : head().peer;
   try {
-    co_await shared->workers->run(user, exchange, spent_, std::move(work), long_poll);
+    co_await first_loop().workers.run(user, exchange, spent_, std::move(work), long_poll);
     // The next request of this kind starts where this one would have fitted.
-    if (spent_ > std::chrono::microseconds(msg::limit_of::loop_work))
-      shared->costly.note_costly(kind(), runtime::clock::now());
+    if (spent_ > shared.work_budget)
+      shared.costly.note_costly(kind(), runtime::clock::now());
     else
-      shared->costly.forget(kind());
+      shared.costly.forget(kind());
   } catch (const msg::work_exceeded&) {
-    shared->costly.note_costly(kind(), runtime::clock::now());
+    shared.costly.note_costly(kind(), runtime::clock::now());
     throw api_error(too_costly(head().method_name, msg::limit_of::worker_work));
   } catch (const std::bad_alloc&) {
     throw api_error({"",
@@ -159,27 +164,21 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
   }
 }
 
-error_body naming_active(const services& shared, const net::http_head& head, error_body refusal) {
-  const auto place = shared.place ? shared.place() : nullptr;
-  if (!place || !place->paired || place->serves || place->active_url.empty())
-    return refusal;
-  auto url = place->active_url;
-  while (url.ends_with('/'))
-    url.pop_back();
-  refusal.messages.push_back("The active node is " + place->active_id +
-                             (place->active_id.empty() ? "at " : " at ") + url);
-  refusal.location = url + head.target;
-  return refusal;
+// A request of the fast path that has changed nothing is repeated on the first loop, which knows the active node.
+void request_context::refuse_naming_active(error_body refusal) const {
+  if (!fast_body)
+    refusal = naming_active(first_loop().node, head(), std::move(refusal));
+  throw api_error(std::move(refusal));
 }
 
 void request_context::tell_copies(net::http_response& answer) const {
-  if (told_at != 0 && (content_alone || (shared->gate && shared->gate->rests_here_alone(told_at))))
+  if (told_at != 0 && (content_alone || shared.gate.rests_here_alone(told_at)))
     answer.headers.emplace_back("X-Holdfast-Copies", "1");
 }
 
 msg::view_ptr request_context::view_at_once(msg::consistency how) const {
-  const bool barred = shared->gate && shared->gate->bar() == msg::write_bar::waiting;
-  return barred || !head().query.empty() ? nullptr : shared->store.at_once(how);
+  const bool barred = shared.gate.bar() == msg::write_bar::waiting;
+  return barred || !head().query.empty() ? nullptr : shared.store.at_once(how);
 }
 
 boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how) {
@@ -193,18 +192,17 @@ boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how
     if (*wish == "local")
       how = msg::consistency::local;
   }
-  if (shared->gate &&
-      shared->gate->bar() == msg::write_bar::waiting) { // what it has is not the pair's (SYN-04)
+  if (shared.gate.bar() == msg::write_bar::waiting) { // what it has is not the pair's (SYN-04)
     auto refusal =
         unavailable(head().method_name, "Not serving: " + std::string(to_string(msg::write_bar::waiting)));
     refusal.not_done = true;
-    throw api_error(naming_active(*shared, head(), std::move(refusal)));
+    refuse_naming_active(std::move(refusal));
   }
-  auto result = co_await shared->store.read(how);
+  auto result = co_await shared.store.read(how);
   if (!result.view) {
     auto refusal = unavailable(head().method_name, "Not serving: " + result.reason);
     refusal.not_done = !wrote;
-    throw api_error(naming_active(*shared, head(), std::move(refusal)));
+    refuse_naming_active(std::move(refusal));
   }
   co_return std::move(result.view);
 }
@@ -278,7 +276,7 @@ void request_context::stamp(msg::transaction& tx) const {
   if (tx.principal.empty() && who)
     tx.principal = who->name();
   if (tx.time.ms == 0)
-    tx.time = shared->now();
+    tx.time = shared.now();
   if (tx.idempotency_key.empty())
     tx.idempotency_key = scoped_idempotency_key();
   if (tx.idempotency_key.empty())
@@ -290,7 +288,7 @@ void request_context::stamp(msg::transaction& tx) const {
 
 boost::asio::awaitable<msg::write_result> request_context::propose(msg::transaction_ptr tx) {
   proposed_ns_ = runtime::recording() ? steady_ns() : 0;
-  return shared->store.write(std::move(tx));
+  return shared.store.write(std::move(tx));
 }
 
 void request_context::take_result(msg::write_result& result) {
@@ -300,7 +298,7 @@ void request_context::take_result(msg::write_result& result) {
     auto refusal = unavailable(head().method_name, "Nothing was changed: " + result.reason);
     // A request that has written before cannot be repeated as a whole.
     refusal.not_done = !wrote && result.status == msg::write_status::not_done;
-    throw api_error(naming_active(*shared, head(), std::move(refusal)));
+    refuse_naming_active(std::move(refusal));
   }
   case msg::write_status::unknown:
     throw api_error(outcome_unknown(head().method_name));

@@ -2,122 +2,22 @@
 // API. One per request, on the event loop of its connection; a handler may keep it across co_await.
 #pragma once
 
-#include "actors/api/http/costly_kinds.hpp"
-#include "actors/api/http/deleted_files.hpp"
 #include "actors/api/http/path_params.hpp"
 #include "actors/api/http/responses.hpp"
-#include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/api/http/services.hpp"
 #include "actors/runtime/tasks.hpp"
-#include "actors/serving/change_hub.hpp"
-#include "actors/serving/metered_work.hpp"
-#include "actors/serving/store_client.hpp"
-#include "messages/read.hpp"
-#include "messages/routing_view.hpp"
 #include "net/http/byte_budget.hpp"
-#include "net/http/http_exchange.hpp"
 #include "objects/model/caller.hpp"
 #include "objects/model/write_size.hpp"
-#include "store/file_records.hpp"
-#include "store/object_view.hpp"
-#include "store/standby_records.hpp"
-#include "store/transaction.hpp"
-#include "util/http_status.hpp"
-#include "util/limit_values.hpp"
-#include "util/work_meter.hpp"
-
-#include <array>
-#include <atomic>
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <string_view>
-#include <type_traits>
-#include <utility>
-#include <vector>
 
 namespace holdfast::api {
 
-class work_pool;
-class file_client;
-class node_client;
-class write_book;
-class proposed_writes;
-class value_indexes;
-
-/// A request that the API makes itself, for a client that it is serving.
-struct inner_request {
-  std::string method = "POST";
-  std::string target; ///< as it goes on the wire, from /api/v3 on
-  std::string body;   ///< JSON
-  std::string idempotency_key;
-};
-
-/// Ends a request on the fast path that has changed nothing and needs the first loop; it is then done again there.
-class needs_first_loop : public std::exception {};
-
-/// What the handlers of one request loop share. Outlives every request that refers to it.
-struct services {
-  store_client& store;
-  change_hub& changes;
-  std::function<msg::log_time()> now; ///< wall clock for log time and token life
-  /// For work that does not fit into a turn of the event loop. Null: everything is done in place.
-  work_pool* workers = nullptr;
-  costly_kinds costly{}; ///< of requests that start on a worker at once
-  /// Tells watchers of an event of a user that changes no object: login, token. Empty: nobody watches.
-  std::function<void(std::string_view action, std::string_view user, std::string_view principal)> announce{};
-  std::string instance{}; ///< names this life of the API; every other life has another name
-  /// Bytes of large bodies that requests hold, by user.
-  net::byte_budget bodies{msg::limit_of::large_bodies_user, msg::limit_of::large_bodies};
-  /// Bytes that streamed answers hold until their clients took them, by user.
-  net::byte_budget streamed{msg::limit_of::unread_answers_user, msg::limit_of::unread_answers};
-  file_client* files = nullptr; ///< null: this server keeps no files
-  std::size_t downloads = 0;    ///< of files, under way
-  /// Has the active node answer, be it this one or another, and whoever it is meanwhile; waits and repeats as for a
-  /// client's request. `for_whom` lends its Authorization and address. Its answer is whole; the error is an answer, too.
-  std::function<boost::asio::awaitable<net::http_response>(const net::http_head& for_whom, inner_request)>
-      ask_active{};
-  /// How this node stands in its cluster; empty or null: it is alone.
-  std::function<msg::routing_view_ptr()> routing{};
-  /// Says whether a write rests on this node's disk alone, and why none is taken. Null: as on a node without a pair.
-  msg::apply_gate_ptr gate{};
-  /// This node's place in its synchronous pair; empty or null: it is in none.
-  std::function<msg::standby_place_ptr()> place{};
-  bool remote_default_password = true; ///< false: it is accepted only from loopback
-
-  /// Has every standby that is in sync hold content before it gets a name. Null: as on a node without a pair.
-  std::function<boost::asio::awaitable<msg::content_copies>(msg::blob)> spread{};
-  write_book* writes = nullptr; ///< null: nobody keeps their times
-  /// Grows whenever somebody's rights may have changed, before that write is answered. Any loop reads that of the first.
-  std::atomic<std::uint64_t> rights_changes{0};
-  /// The writes that are under way, for plans to be made over them. run_write() makes it when it is null.
-  std::shared_ptr<proposed_writes> proposed{};
-  /// Hears of a write that has lost against others more than once, and whether its plan is costly. May be empty.
-  std::function<void(const msg::transaction&, bool costly)> lost_again{};
-  /// Whether this loop may propose a transaction made over that view. Empty on the first loop, which proposes all.
-  std::function<bool(const msg::transaction&, const msg::object_view&)> may_propose{};
-  deleted_file_times deleted_files{};
-  std::shared_ptr<runtime::task_scope> tasks{}; ///< of the actor; null without one
-  /// Whether an event stream of this member is falling behind. Empty except on the first loop.
-  std::function<bool()> events_congested{};
-  const node_client* node = nullptr; ///< null except on the first loop
-  std::shared_ptr<value_indexes> indexes{}; ///< of list filters; made at the first use
-
-  /// The actor is suspended, or has yet to handle the changes that were applied meanwhile. Any thread.
-  [[nodiscard]] bool held() const { return tasks && tasks->held(); }
-};
-
-/// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the
-/// request (SYN-19). On every other node, and when that one is not known, it is returned as it is.
-[[nodiscard]] error_body naming_active(const services& shared, const net::http_head& head,
-                                       error_body refusal);
-
 struct request_context {
+  request_context(services& loop, std::shared_ptr<net::http_exchange> request)
+      : exchange(std::move(request)), shared(loop) {}
+
   std::shared_ptr<net::http_exchange> exchange;
-  services* shared = nullptr;
+  services& shared;
   std::string_view path; ///< below /api/v3/, decoded, without a leading or trailing slash
   path_params params;
   identity_ptr who;        ///< null on routes that need no authentication
@@ -126,12 +26,14 @@ struct request_context {
   /// told from a different request. body() sets it when there is such a key. A route whose body is a secret
   /// must store a slow digest instead.
   std::string body_digest;
-  net::byte_budget::share held; ///< of services::bodies, as long as the request lives
+  net::byte_budget::share held; ///< of client_memory::bodies, as long as the request lives
   /// Authenticates the asker and checks his right to this route, or throws. Set by the router; see
   /// still_admitted().
   std::function<boost::asio::awaitable<void>()> admission;
-  std::uint64_t admitted_at = 0; ///< services::rights_changes when the router began to ask
+  std::uint64_t admitted_at = 0; ///< first_loop_services::rights_changes when the router began to ask
 
+  /// See services::first_loop(). A handler on the fast path must not call it after a write.
+  [[nodiscard]] first_loop_services& first_loop() const { return shared.first_loop(); }
   [[nodiscard]] const net::http_head& head() const { return exchange->head(); }
   [[nodiscard]] std::string_view param(std::string_view name) const { return params.get(name); }
   /// `?NAME=true` in any spelling of util::parse_bool. Absent or `NAME=` is false; anything else is api_error 400,
@@ -153,7 +55,7 @@ struct request_context {
   }
   /// Throws the AUTH error of the contract unless may() holds.
   void require(std::string_view scope, std::string_view action, std::string_view specific) const;
-  [[nodiscard]] bool rights_changed() const { return shared->rights_changes != admitted_at; }
+  [[nodiscard]] bool rights_changed() const;
   /// Call it after waiting for the client or for an event. When rights changed meanwhile, it authenticates
   /// the asker and checks his right again, and throws the refusal. `who` is then another identity.
   boost::asio::awaitable<void> still_admitted();
@@ -201,11 +103,7 @@ struct request_context {
   /// half-way: do_elsewhere() then does it again from the beginning.
   template <class Work>
   [[nodiscard]] bool done_here(Work&& work) {
-    if (shared->workers == nullptr) {
-      work();
-      return true;
-    }
-    costly_ = costly_ || lately_costly() || !serving::completes_within(serving::loop_budget(), work);
+    costly_ = costly_ || lately_costly() || !serving::completes_within(shared.work_budget, work);
     return !costly_;
   }
   /// The same on a worker: api_error 422 when the request needs more than the limit worker-work in all.
@@ -223,6 +121,7 @@ struct request_context {
   }
 
 private:
+  [[noreturn]] void refuse_naming_active(error_body refusal) const;
   [[nodiscard]] bool lately_costly();
   [[nodiscard]] std::string kind() const;
 

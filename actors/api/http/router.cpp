@@ -1,6 +1,7 @@
 #include "actors/api/http/router.hpp"
 
 #include "actors/api/http/agent_proxy.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/tasks.hpp"
@@ -31,10 +32,10 @@ bool asked_by_script(const net::http_head& head) {
 
 /// A member that passed the request on learns where it was written, so that it can keep its own times.
 void note_if_written(const request_context& ctx, std::int64_t received_ns, net::http_response& answer) {
-  if (!ctx.wrote || ctx.shared->writes == nullptr || received_ns == 0)
+  if (!ctx.wrote || received_ns == 0)
     return;
   const auto& head = ctx.head();
-  ctx.shared->writes->note({ctx.written_at, received_ns, ctx.planned_ns, steady_ns()}, head.method_name,
+  ctx.first_loop().writes.note({ctx.written_at, received_ns, ctx.planned_ns, steady_ns()}, head.method_name,
                            ctx.path, ctx.who ? std::string_view(ctx.who->name()) : std::string_view());
   if (!head.peer_node.empty())
     answer.headers.emplace_back(written_at_header, std::to_string(ctx.written_at));
@@ -76,7 +77,7 @@ std::string_view path_params::get(std::string_view name) const {
   return {};
 }
 
-router::router(services& shared, authenticator& auth, key_finder find_key)
+router::router(first_loop_services& shared, authenticator& auth, key_finder find_key)
     : shared_(shared), auth_(auth), find_key_(find_key) {}
 
 std::vector<router::segment> router::compile(std::string_view pattern) {
@@ -242,7 +243,7 @@ boost::asio::awaitable<void> router::check_right(const admit& who, const request
   const auto scope = who.scope().empty() ? ctx.param("prefix") : std::string_view(who.scope());
   std::string key;
   if (!who.key().empty())
-    key = co_await find_key_(*ctx.shared, scope, ctx.param(who.key()));
+    key = co_await find_key_(ctx.shared, scope, ctx.param(who.key()));
   if (who.what() == admit::rule::right)
     ctx.require(scope, who.action(), key);
   else if (!ctx.who || !ctx.who->may_in_part(scope, who.action(), key))
@@ -278,12 +279,10 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
   bool answering = false; // a raw handler has the exchange
   const bool reads = head.method == net::http_method::get || head.method == net::http_method::head;
   const auto received_ns = reads || !runtime::recording() ? 0 : steady_ns();
-  if (reads && shared_.writes != nullptr)
-    shared_.writes->count_read();
+  if (reads)
+    shared_.writes.count_read();
   try {
-    request_context ctx;
-    ctx.exchange = exchange;
-    ctx.shared = &shared_;
+    request_context ctx(shared_, exchange);
     const auto hit = find(ctx);
     ctx.admission = [this, &ctx, found = hit.found] { return let_in(found, ctx); };
     co_await ctx.admission();

@@ -104,7 +104,7 @@ using key_finder = boost::asio::awaitable<std::string> (*)(services& shared, std
 class router {
 public:
   /// `shared` and `auth` are borrowed and outlive the router.
-  router(services& shared, authenticator& auth, key_finder find_key);
+  router(first_loop_services& shared, authenticator& auth, key_finder find_key);
 
   /// Throws std::invalid_argument on a malformed pattern (start-up only).
   void add(route entry);
@@ -154,7 +154,7 @@ private:
     std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }
   };
 
-  services& shared_;
+  first_loop_services& shared_;
   authenticator& auth_;
   key_finder find_key_;
   std::vector<std::unique_ptr<compiled>> routes_;

@@ -1,6 +1,7 @@
 #include "actors/api/keys/key_routes.hpp"
 
 #include "actors/api/access/sealing_secret.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/preconditions.hpp"
 #include "actors/api/keys/key_expiry.hpp"
 #include "actors/api/objects/run_write.hpp"
@@ -43,12 +44,11 @@ std::string requested_key(const request_context& ctx, std::string_view action) {
   return key;
 }
 
-/// An older active would neither renew nor expire keys. Only the first request loop creates keys, so only it checks.
+/// An older active would neither renew nor expire keys.
 void require_keys_format(const request_context& ctx, const msg::object_view& view) {
-  const auto place = ctx.shared->place ? ctx.shared->place() : nullptr;
-  if (!ctx.shared->routing || view.count(msg::keys_prefix) > 0 || (place && place->paired))
+  if (view.count(msg::keys_prefix) > 0 || ctx.first_loop().node.is_paired())
     return;
-  const auto routing = ctx.shared->routing();
+  const auto routing = ctx.first_loop().routing();
   const auto stored = view.get(msg::cluster_prefix, msg::global_key);
   msg::global_record global;
   if (routing && routing->clustered && stored && msg::parse_record(stored->json, global) &&
@@ -236,8 +236,8 @@ key_response get_keys(request_context& ctx) {
   const auto wake = [woken] { woken->set(true); };
   ctx.exchange->on_gone(wake);
   ctx.long_poll = preference.wait && !query.after.empty();
-  const auto subscription = ctx.shared->changes.subscribe_below(msg::keys_prefix, query.prefix, wake);
-  while (!ctx.shared->changes.ended()) {
+  const auto subscription = ctx.first_loop().changes.subscribe_below(msg::keys_prefix, query.prefix, wake);
+  while (!ctx.first_loop().changes.ended()) {
     const auto seen = woken->version();
     auto view = co_await ctx.view();
     co_await ctx.still_admitted();

@@ -1,5 +1,6 @@
 #include "actors/api/objects/long_poll.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/runtime/clock.hpp"
 #include "objects/etag.hpp"
 #include "objects/name_rules.hpp"
@@ -77,7 +78,7 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
   const auto alarm = std::make_shared<bell>(ctx.exchange->executor());
   ctx.exchange->on_gone([alarm] { alarm->ring(); });
   const auto follow = [&](std::string_view prefix, std::string_view key) {
-    return ctx.shared->changes.subscribe_to(prefix, key, [alarm] { alarm->ring(); });
+    return ctx.first_loop().changes.subscribe_to(prefix, key, [alarm] { alarm->ring(); });
   };
   // Subscriptions come before the view that they belong to, so no change falls in between.
   auto followed = stored_key(desc, asked);
@@ -86,7 +87,7 @@ asio::awaitable<object_state> await_change(request_context& ctx, const kind& des
   const auto index_entry = row ? follow(row->prefix, row->key) : nullptr;
   change_hub::subscription found_object;
   for (;;) {
-    if (ctx.shared->changes.ended())
+    if (ctx.first_loop().changes.ended())
       throw api_error(unavailable(ctx.head().method_name, "The API is restarting; try again"));
     alarm->rung = ctx.exchange->gone();
     {

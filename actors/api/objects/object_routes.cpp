@@ -1,6 +1,7 @@
 #include "actors/api/objects/object_routes.hpp"
 
 #include "actors/api/http/client_address.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/objects/long_poll.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "objects/access/ownership.hpp"
@@ -81,8 +82,6 @@ std::function<bool(std::string_view)> blanked(const request_context& ctx, const 
 awaitable<list_answer> make_list(request_context& ctx, bool head, std::vector<std::string>& warnings) {
   const auto& desc = kind_of(ctx);
   const auto view = co_await ctx.view();
-  if (!ctx.shared->indexes)
-    ctx.shared->indexes = std::make_shared<value_indexes>();
   auto make = [&] {
     auto query = decode_query(ctx, desc, *view);
     warnings = query.warnings;
@@ -91,7 +90,7 @@ awaitable<list_answer> make_list(request_context& ctx, bool head, std::vector<st
     list_sight sight{visibility(ctx, desc), blanked(ctx, desc)};
     if (sight.visible && ctx.who)
       sight.among = ctx.who->tenant_keys(desc.name);
-    list_maker maker(view, desc, std::move(query), std::move(sight), head, ctx.shared->indexes.get());
+    list_maker maker(view, desc, std::move(query), std::move(sight), head, ctx.first_loop().indexes.get());
     while (!maker.step(objects_a_step)) {
     }
     return maker.take();
@@ -128,7 +127,7 @@ awaitable<void> list_objects(request_context& ctx) {
     co_return;
   }
   // All of it counts: when the objects are replaced meanwhile, this list alone keeps them in memory.
-  net::byte_budget::share held(ctx.shared->streamed, ctx.who ? ctx.who->name() : std::string());
+  net::byte_budget::share held(ctx.first_loop().memory.streamed, ctx.who ? ctx.who->name() : std::string());
   if (!held.resize(size))
     throw api_error(unavailable("GET", "Too many list responses are waiting for slow clients; read them or "
                                        "close those connections, then try again"));
@@ -275,7 +274,7 @@ write_request write_request_of(request_context& ctx, const kind& desc, std::stri
   request.body = std::move(body);
   request.force = ctx.force();
   request.strict = ctx.query_flag("strict");
-  request.now = ctx.shared->now();
+  request.now = ctx.shared.now();
   if (request.key.empty()) // only a creation needs them
     request.fresh = draw_fresh_values();
   request.asker = ctx.who.get();

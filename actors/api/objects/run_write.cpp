@@ -119,7 +119,7 @@ struct write_under_way {
 class write_run {
 public:
   write_run(request_context& ctx, const planner& plan)
-      : ctx_(ctx), plan_(plan), proposed_(ctx.shared->proposed), idempotency_(ctx.scoped_idempotency_key()) {}
+      : ctx_(ctx), plan_(plan), proposed_(ctx.shared.proposed), idempotency_(ctx.scoped_idempotency_key()) {}
 
   /// Nothing: it is to be called again.
   boost::asio::awaitable<std::optional<net::http_response>> try_once();
@@ -259,8 +259,7 @@ boost::asio::awaitable<std::optional<net::http_response>> write_run::submit(writ
 }
 
 bool write_run::fits_this_loop(const msg::transaction& tx) const {
-  const auto& may = ctx_.shared->may_propose;
-  return !may || (losses_ < losses_before_contest && !basis_.view->searched() && may(tx, *basis_.view));
+  return ctx_.shared.may_propose(tx, *basis_.view, losses_ >= losses_before_contest || basis_.view->searched());
 }
 
 bool write_run::must_yield(const msg::transaction& tx) const {
@@ -270,8 +269,8 @@ bool write_run::must_yield(const msg::transaction& tx) const {
 }
 
 void write_run::note_loss(const msg::transaction& tx) {
-  if (++losses_ >= losses_before_contest && ctx_.shared->lost_again)
-    ctx_.shared->lost_again(tx, costly_);
+  if (++losses_ >= losses_before_contest)
+    ctx_.shared.note_contention(tx, costly_);
   basis_ = {};
   lost_on_ = object_turns::places_of(tx);
   proven_ = false;
@@ -316,8 +315,6 @@ boost::asio::awaitable<void> write_run::wait(completion_ptr what, time_point unt
 } // namespace
 
 boost::asio::awaitable<net::http_response> run_write(request_context& ctx, planner plan) {
-  if (!ctx.shared->proposed)
-    ctx.shared->proposed = std::make_shared<proposed_writes>();
   write_run run(ctx, plan);
   for (int n = 0; n < most_write_attempts; ++n) {
     try {

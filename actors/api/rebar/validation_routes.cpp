@@ -1,5 +1,6 @@
 #include "actors/api/rebar/validation_routes.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/system/node_client.hpp"
 #include "objects/kind_rules.hpp"
@@ -121,7 +122,7 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from, bool se
 
 boost::asio::awaitable<net::http_response> get_validation(request_context& ctx) {
   const auto view = co_await ctx.view();
-  const bool boots = ctx.shared->node != nullptr && ctx.shared->node->facts().boot_port != 0;
+  const bool boots = ctx.first_loop().node.server.boot_port != 0;
   auto audit = [&] { return audit_page(view, ctx.head().query_value("from").value_or(""), boots); };
   co_return json_response(co_await ctx.made(std::move(audit)));
 }

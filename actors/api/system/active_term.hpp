@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/api/access/auth.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/runtime/watched_value.hpp"
 
@@ -18,7 +19,7 @@ inline boost::asio::awaitable<bool> write_as_system(services& shared, msg::trans
 class active_term {
 public:
   std::shared_ptr<void> owner; ///< keeps `shared` and `auth` alive
-  services& shared;
+  first_loop_services& shared;
   api_auth& auth;
   boost::asio::any_io_executor executor;
   std::chrono::milliseconds purge_interval;

@@ -44,7 +44,7 @@ std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair
 
 awaitable<net::http_response> get_backup_position(request_context& ctx, system_services& with) {
   const bool local = ctx.head().query_value("consistency") == "local";
-  const auto place = with.shared.place ? with.shared.place() : nullptr;
+  const auto place = with.shared.node.place->get();
   const bool paired = place && place->paired && !with.node.ha_state()->consensus_enabled;
   msg::log_position pair;
   if (paired && !local) {

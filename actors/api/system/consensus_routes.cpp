@@ -104,7 +104,7 @@ awaitable<net::http_response> get_consensus_active(request_context&, system_serv
 awaitable<net::http_response> get_peers(request_context&, system_services& with) {
   auto status = co_await status_of(with);
   // While consensus does not respond here, clients need the other members most. Their state is unknown.
-  const auto view = with.shared.routing ? with.shared.routing() : nullptr;
+  const auto view = with.shared.routing();
   if (status.members.empty() && status.rows.empty() && view && view->clustered) {
     for (const auto& member : view->known) {
       auto& row = status.rows.emplace_back();
@@ -390,7 +390,7 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
                       (status.active_id.empty() ? std::string("none now") : status.active_id)},
                      http_status::conflict});
   }
-  if (const auto place = with.shared.place ? with.shared.place() : nullptr; place && place->paired)
+  if (with.shared.node.is_paired())
     co_return co_await switch_pair(ctx, with, !to_passive);
   throw api_error({"system",
                    std::string(ctx.path.substr(ctx.path.rfind('/') + 1)),

@@ -87,7 +87,7 @@ public:
   }
   /// Null: the room does not answer.
   virtual boost::asio::awaitable<msg::standby_status_ptr> standby_status() { co_return nullptr; }
-  /// See services::spread.
+  /// See first_loop_services::spread.
   virtual boost::asio::awaitable<msg::content_copies> spread(msg::blob /*what*/) {
     co_return msg::content_copies::enough;
   }

@@ -10,17 +10,6 @@
 
 namespace holdfast::api {
 
-namespace {
-
-/// Other nodes get their data from the active one, and must report their state before they have any.
-bool creates_builtins(const services& shared) {
-  const auto routing = shared.routing ? shared.routing() : nullptr;
-  const auto place = shared.place ? shared.place() : nullptr;
-  return (!routing || !routing->clustered || routing->active) && (!place || !place->paired || place->serves);
-}
-
-} // namespace
-
 // The request that asks disproves a fault of the listener. A faulty `cluster` matters once its published routes are outdated.
 bool serves_requests(const std::optional<msg::consensus_status>& status,
                      const msg::routing_view_ptr& routing) {
@@ -40,7 +29,7 @@ bool is_ready(const readiness_facts& facts) {
   // A standby has no leader. Its local reads are useful while it is in sync.
   if (facts.pair && facts.pair->role != msg::standby_role::active)
     return facts.pair->state == msg::sync_state::in_sync;
-  if (facts.place && facts.place->paired && !facts.place->serves)
+  if (serving::follows_in_pair(facts.role))
     return false;
   // A leader becomes active a moment after its election, and takes no writes before.
   const auto& status = *facts.status;
@@ -50,13 +39,14 @@ bool is_ready(const readiness_facts& facts) {
   return status.members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
 }
 
-boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head,
+boost::asio::awaitable<bool> await_builtins(first_loop_services& shared, const net::http_head& head,
                                             const boost::asio::any_io_executor& loop) {
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/"))
     co_return true;
   const auto deadline = runtime::clock::now() + std::chrono::seconds(2);
   runtime::timer pause(loop);
-  while (creates_builtins(shared)) {
+  // Other nodes get their data from the active one, and must report their state before they have any.
+  while (serving::takes_writes(shared.node.role())) {
     const auto read = co_await shared.store.read(msg::consistency::local);
     if (!read.view || installed_model().has_builtins(*read.view)) // the route reports a store that is down
       break;

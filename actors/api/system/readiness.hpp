@@ -1,6 +1,7 @@
 // The one definition of "ready", for /health/ready and for the service manager.
 #pragma once
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/api/system/node_client.hpp"
 
@@ -11,7 +12,7 @@ struct readiness_facts {
   msg::view_ptr view; ///< what this node has applied
   std::optional<msg::consensus_status> status;
   msg::routing_view_ptr routing;
-  msg::standby_place_ptr place;
+  serving::role role = serving::role::standalone;
   msg::standby_status_ptr pair;
 };
 
@@ -24,7 +25,8 @@ struct readiness_facts {
 
 /// While this node creates the built-in objects at its first start, holds a request back for up to 2 s. False if it must be
 /// refused, because it is a write and they are still missing.
-[[nodiscard]] boost::asio::awaitable<bool> await_builtins(services& shared, const net::http_head& head,
+[[nodiscard]] boost::asio::awaitable<bool> await_builtins(first_loop_services& shared,
+                                                          const net::http_head& head,
                                                           const boost::asio::any_io_executor& loop);
 
 } // namespace holdfast::api

@@ -49,7 +49,7 @@ awaitable<net::http_response> post_init(request_context& ctx, system_services& w
   auto answer = co_await with.node.cluster(std::move(call));
   if (auto* report = std::get_if<msg::setup_report>(&answer.body); report != nullptr && has_default)
     report->needs_password =
-        !with.shared.remote_default_password && !net::is_loopback(net::without_port(report->bind_addr));
+        !with.node.facts().remote_default_password && !net::is_loopback(net::without_port(report->bind_addr));
   co_return render(ctx, "init", answer);
 }
 

@@ -2,6 +2,7 @@
 // itself. Requirements: PRE-03, SYN-05.
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/events/object_stream.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/system/actor_calls.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/protocol/standby_json.hpp"
@@ -44,7 +45,7 @@ awaitable<net::http_response> ask_standby(request_context& ctx, system_services&
 
 awaitable<net::http_response> post_fence(request_context& ctx, system_services& with) {
   auto call = parse_call<msg::ask_epoch>(ctx, co_await ctx.json_body(standby_body));
-  if (const auto place = with.shared.place ? with.shared.place() : nullptr; place && place->paired)
+  if (with.shared.node.is_paired())
     call.fingerprint = net::pem_fingerprint(with.node.certificate().cert);
   co_return co_await ask_standby(ctx, with, std::move(call));
 }
@@ -57,7 +58,7 @@ awaitable<net::http_response> post_contact(request_context& ctx, system_services
 
 /// Finds out who asks, as the router does for other routes.
 awaitable<void> log_in(request_context& ctx, system_services& with) {
-  ctx.admitted_at = ctx.shared->rights_changes;
+  ctx.admitted_at = ctx.first_loop().rights_changes;
   const auto& head = ctx.head();
   auto who = with.auth.cached(head);
   if (!who)
@@ -71,8 +72,7 @@ awaitable<void> log_in(request_context& ctx, system_services& with) {
 
 /// A passive node that waits for its first copy has no users yet: there whoever sets the pair up sees why it waits.
 awaitable<net::http_response> get_standby(request_context& ctx, system_services& with) {
-  const auto& gate = ctx.shared->gate;
-  const bool waits = gate && gate->bar() == msg::write_bar::waiting;
+  const bool waits = with.shared.node.role() == serving::role::pair_empty;
   if (!waits)
     co_await log_in(ctx, with);
   if (!waits && !ctx.who->superuser())
@@ -85,7 +85,7 @@ awaitable<net::http_response> get_standby(request_context& ctx, system_services&
 
 /// Lets in whoever may have the whole log: a registered standby, a superuser, or who holds `system backup`. Throws the refusal.
 awaitable<void> admit_to_log(request_context& ctx, system_services& with) {
-  ctx.admitted_at = ctx.shared->rights_changes;
+  ctx.admitted_at = ctx.first_loop().rights_changes;
   const bool standby = co_await comes_from_standby(ctx);
   if (standby)
     co_return;
@@ -116,10 +116,10 @@ void refuse_plain_request(const request_context& ctx) {
 
 /// Ends the stream when whoever has it may not have it any more, and when the API restarts: it would wait for this request.
 awaitable<void> watch_rights(request_context& ctx, system_services& with, net::websocket& socket, bool due) {
-  if (ctx.shared->changes.ended())
+  if (ctx.first_loop().changes.ended())
     socket.close_with(connect_again, "the API is restarting: reconnect");
   const bool changed = ctx.rights_changed();
-  if (ctx.shared->changes.ended() || !(changed || due))
+  if (ctx.first_loop().changes.ended() || !(changed || due))
     co_return;
   bool still = true;
   try {
@@ -140,11 +140,11 @@ awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
     const bool clean = co_await with.node.clean_log();
     if (clean)
       co_return;
-    if (first && ctx.head().wants_websocket && ctx.shared->ask_active) {
+    if (first && ctx.head().wants_websocket) {
       inner_request same;
       same.method = "GET";
       same.target = "/api/v3/system/standby/stream";
-      co_await ctx.shared->ask_active(ctx.head(), std::move(same));
+      co_await ctx.first_loop().ask_active(ctx.head(), std::move(same));
     }
     pause.expires_after(cleaning_look);
     co_await pause.async_wait(boost::asio::use_awaitable);
@@ -165,7 +165,7 @@ awaitable<void> watch_stream(request_context& ctx, system_services& with, net::w
     boost::system::error_code woken;
     co_await look.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     const auto now = runtime::clock::now();
-    const bool due = now >= next_check || ctx.shared->held();
+    const bool due = now >= next_check || ctx.first_loop().held();
     if (due)
       next_check = now + admission_look;
     co_await watch_rights(ctx, with, socket, due);

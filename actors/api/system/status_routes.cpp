@@ -36,8 +36,8 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   facts.view = co_await local_view(with);
   facts.status = co_await with.node.status();
   facts.pair = co_await pair_status(with);
-  facts.routing = with.shared.routing ? with.shared.routing() : nullptr;
-  facts.place = with.shared.place ? with.shared.place() : nullptr;
+  facts.routing = with.shared.routing();
+  facts.role = with.shared.node.role();
   const bool ready = is_ready(facts);
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);
@@ -48,12 +48,11 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
 /// epoch, or asks for it. Requirement: VIP-13.
 awaitable<net::http_response> get_active(request_context&, system_services& with) {
   const auto status = co_await with.node.status();
-  const auto place = with.shared.place ? with.shared.place() : nullptr;
-  const auto routing = with.shared.routing ? with.shared.routing() : nullptr;
+  const auto routing = with.shared.routing();
   const bool active = serves_requests(status, routing) && !status->active_id.empty() &&
                       status->active_id == status->node_id && !msg::awaits_enrolment(*with.node.ha_state()) &&
                       (!with.node.facts().joins_unattended || with.node.ha_state()->consensus_enabled) &&
-                      (!place || !place->paired || place->serves);
+                      serving::takes_writes(with.shared.node.role());
   co_return json_response(active ? R"({"active":true})" : R"({"active":false})",
                           active ? http_status::ok : http_status::service_unavailable);
 }
@@ -86,8 +85,7 @@ awaitable<std::string> collect_metrics(system_services& with) {
   input.standby = co_await with.node.standby_status();
   input.member_trust = with.node.member_trust();
   input.api_certificate_ends_s = certificate_end(with.node.certificate());
-  if (with.shared.files != nullptr)
-    input.files = co_await with.shared.files->status();
+  input.files = co_await with.shared.files.status();
   const msg::health_query nothing;
   if (const auto seen = co_await with.node.health(nothing))
     input.findings = seen->standing;
@@ -102,8 +100,7 @@ awaitable<std::string> collect_metrics(system_services& with) {
 }
 
 awaitable<msg::standby_status_ptr> pair_status(system_services& with) {
-  const auto place = with.shared.place ? with.shared.place() : nullptr;
-  if (!place || !place->paired)
+  if (!with.shared.node.is_paired())
     co_return nullptr;
   co_return co_await with.node.standby_status();
 }

@@ -61,7 +61,7 @@ awaitable<net::http_response> control_actor(request_context& ctx, system_service
   if (!done_by_verb.contains(verb))
     throw refuse("No such action " + verb + ": kill, stall, suspend, resume or revive", http_status::not_found);
   const auto state = with.node.ha_state();
-  const auto view = with.shared.routing ? with.shared.routing() : nullptr;
+  const auto view = with.shared.routing();
   auto member = with.node.facts().hostname;
   for (const auto& one : view ? view->known : std::vector<msg::routed_member>{})
     member = one.consensus_id == state->consensus_id ? one.name : member;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/api/access/auth.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/system/actor_rates.hpp"
 #include "actors/api/system/node_client.hpp"
@@ -10,7 +11,7 @@
 namespace holdfast::api {
 
 struct system_services {
-  services& shared;
+  first_loop_services& shared;
   api_auth& auth;
   node_client& node;
   actor_rates rates{};

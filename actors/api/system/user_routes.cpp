@@ -1,4 +1,5 @@
 #include "actors/api/access/signed_link.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
@@ -149,8 +150,7 @@ awaitable<net::http_response> get_token(request_context& ctx, system_services& w
     throw api_error(not_found(ctx.head().method_name, users_prefix, name));
   auto limits = wanted_restriction(ctx);
   auto answer = co_await issue(ctx, with, std::move(view), std::move(*user), std::move(limits));
-  if (ctx.shared->announce)
-    ctx.shared->announce("token", name, ctx.who->name());
+  ctx.first_loop().announce("token", name, ctx.who->name());
   co_return answer;
 }
 
@@ -182,7 +182,7 @@ awaitable<net::http_response> get_signed_link(request_context& ctx, std::string 
     throw api_error(claim_missing(ctx.head().target, users_prefix, "token", asker));
   net::token_claims claims;
   claims.user = claims.grantor = asker;
-  claims.issued_s = ctx.shared->now().ms / ms_per_s;
+  claims.issued_s = ctx.shared.now().ms / ms_per_s;
   claims.expires_s = claims.issued_s + std::min(life_seconds(ctx, *view), longest_life_s);
   claims.user_ref = net::secret_reference(secrets, asker, user->secret);
   claims.grantor_ref = net::grantor_reference(secrets, asker, user->secret);

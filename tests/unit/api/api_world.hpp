@@ -8,10 +8,12 @@
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/rebar/provisioning.hpp"
 #include "objects/access/grants.hpp"
+#include "objects/proposed/proposed_writes.hpp"
 #include "rebar/content/builtin_objects.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
 #include "subprojects/objects/tests/parsed_json.hpp"
+#include "tests/unit/api/test_services.hpp"
 #include "util/json_value.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -32,8 +34,6 @@ namespace net = holdfast::net;
 /// Applies transactions one after the other; can be told to let somebody else write first.
 class memory_client final : public store_client {
 public:
-  explicit memory_client(change_hub& hub) : hub_(hub) {}
-
   asio::awaitable<msg::read_result> read(msg::consistency how) override {
     linear_reads += how == msg::consistency::linear;
     co_return msg::read_result{store.view(), {}};
@@ -44,7 +44,7 @@ public:
     if (slowly)
       co_return co_await slowly(std::move(tx));
     if (before_write) {
-      auto known = std::exchange(shared->proposed, nullptr); // neither writer knows of the other
+      auto known = std::exchange(shared->proposed, std::make_shared<proposed_writes>()); // neither writer knows of the other
       std::exchange(before_write, {})();
       shared->proposed = std::move(known);
     }
@@ -59,7 +59,7 @@ public:
                                                                    : msg::write_status::repeated;
     out.answer = std::move(result.answer);
     if (!result.changes.empty())
-      hub_.publish(
+      shared->changes.publish(
           std::make_shared<const std::vector<msg::change>>(result.changes.begin(), result.changes.end()));
     return out;
   }
@@ -67,12 +67,11 @@ public:
   replay::object_store store;
   std::function<void()> before_write;
   std::function<asio::awaitable<msg::write_result>(msg::transaction_ptr)> slowly; ///< takes writes, when set
-  services* shared = nullptr;                                                     ///< for before_write
+  test_services* shared = nullptr;                                                     ///< for before_write
   int linear_reads = 0;
   int writes = 0;
 
 private:
-  change_hub& hub_;
   std::uint64_t index_ = 0;
 };
 
@@ -175,14 +174,14 @@ using headers = std::vector<std::pair<std::string, std::string>>;
 
 struct world {
   asio::io_context loop;
-  change_hub hub;
-  memory_client storage{hub};
-  services shared{storage, hub, [] { return msg::log_time{1'700'000'000'000}; }};
+  memory_client storage;
+  test_services shared;
+  change_hub& hub = shared.changes;
   test_authenticator auth;
   router routes{shared, auth, find_object_key};
   event_hub events{hub};
 
-  world() {
+  explicit world(file_client* files = nullptr) : shared(storage, files) {
     storage.shared = &shared;
     add_rebar_routes(routes);
     add_all_routes(routes, events, nullptr);

@@ -59,7 +59,7 @@ TEST_CASE("whoever logs in for the first time does not wait for costly work, tho
   std::size_t done = 0;
   system_world world;
   world.add_user("late", "late word", "[]");
-  auto& workers = *world.instance->shared().workers;
+  auto& workers = world.instance->shared().workers;
   const auto before = workers.pieces();
   const auto client = std::make_shared<fake_exchange>(world.loop);
   std::promise<void> release;

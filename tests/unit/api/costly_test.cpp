@@ -39,12 +39,9 @@ private:
   std::string name_ = "some user";
 };
 
-struct with_pool {
-  work_pool pool{2}; // outlives the requests
-};
-
-struct costly_world : with_pool, world {
-  costly_world() { shared.workers = &pool; }
+struct costly_world : world {
+  costly_world() { shared.work_budget = holdfast::serving::loop_budget(); }
+  work_pool& pool = shared.workers;
 
   /// Sends a request, runs the loop until it is answered, and notes the CPU time of the longest turn.
   net::http_response timed(net::http_method method, std::string_view name, std::string_view target,

@@ -82,7 +82,7 @@ TEST_CASE("PRE-06 in a cluster content gets another name only while a majority h
   const auto members = std::make_shared<msg::routing_view>();
   members->clustered = members->active = true;
   members->voters = {"raft-me"};
-  w.shared.routing = [members] { return members; };
+  w.shared.node.routing->set(members);
   REQUIRE(w.ask("POST", "isos/small", "content").status == 201);
   REQUIRE(w.ask("POST", "isos/large", std::string(100'000, 'y')).status == 201);
   w.files.not_held = "one of three members has it";

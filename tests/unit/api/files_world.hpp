@@ -124,12 +124,13 @@ private:
   };
 };
 
-struct files_world : world {
+struct with_files {
   memory_files files;
+};
 
-  files_world() {
-    shared.files = &files;
-    shared.ask_active = [this](const net::http_head& whom, inner_request request) {
+struct files_world : with_files, world {
+  files_world() : world(&files) {
+    shared.active = [this](const net::http_head& whom, inner_request request) {
       return answer_own(whom, std::move(request));
     };
   }

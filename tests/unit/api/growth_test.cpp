@@ -291,7 +291,7 @@ TEST_CASE(
     asio::post(w.loop, [&turns] { ++turns; });
     held.reset();
     CHECK(asked.expired());
-    CHECK(w.shared.streamed.bytes() == whole.size());
+    CHECK(w.shared.memory.streamed.bytes() == whole.size());
     msg::transaction tx;
     tx.mutations = {{"tenants", "t399", std::nullopt}};
     w.storage.apply(tx);
@@ -304,9 +304,9 @@ TEST_CASE(
   CHECK(list->announced == whole.size());
   for (const auto* name : {"X-DRP-LIST-COUNT", "X-DRP-LIST-FILTER-COUNT", "X-DRP-LIST-TOTAL-COUNT"})
     CHECK(header_of(*list->answer, name) == "300");
-  CHECK(w.shared.streamed.bytes() == 0);
+  CHECK(w.shared.memory.streamed.bytes() == 0);
 
-  net::byte_budget::share unread(w.shared.streamed, w.auth.who->name());
+  net::byte_budget::share unread(w.shared.memory.streamed, w.auth.who->name());
   REQUIRE(unread.resize(msg::limit("unread-answers-user")));
   CHECK(w.get("tenants").status == 503);
   CHECK(w.get("tenants?limit=5").status == 200);

@@ -211,7 +211,7 @@ TEST_CASE("contract 5.1: what a client sends again after the active died is appe
   CHECK(w.log(job, "line\n").status == 204); // not what came last
   CHECK(text() == "line\nline\nline\nother\nline\n");
   w.shared.instance = "fifth";
-  w.shared.now = [] { return msg::log_time{1'700'000'000'000 + repeat_window.count() + 1}; };
+  w.shared.clock = [] { return msg::log_time{1'700'000'000'000 + repeat_window.count() + 1}; };
   CHECK(w.log(job, "line\n").status == 204); // too late for a repeat
   CHECK(text() == "line\nline\nline\nother\nline\nline\n");
 }
@@ -390,7 +390,7 @@ TEST_CASE("contract 5.1: the purge keeps what the prefs say, and never a current
   CHECK(w.get("jobs/" + ids.back()).status == 200);
   pref("failedJobsPurgedAfter", "1h");
   CHECK(w.del("jobs").body == R"({"Deleted":0,"Remaining":0})");
-  w.shared.now = [] { return msg::log_time{1'700'000'000'000 + 2 * 3'600'000}; };
+  w.shared.clock = [] { return msg::log_time{1'700'000'000'000 + 2 * 3'600'000}; };
   CHECK(w.del("jobs").body == R"({"Deleted":2,"Remaining":0})");
   CHECK(w.get("jobs/" + ids.back()).status == 200);
 }
@@ -407,7 +407,7 @@ TEST_CASE("contract 5.1: when a machine is deleted its job is over, and goes hal
   CHECK(member_of(left, "Current") == "false");
   CHECK(member_of(left, "EndTime") == "\"2023-11-14T22:13:20Z\"");
   CHECK(w.del("jobs").body == R"({"Deleted":0,"Remaining":0})");
-  w.shared.now = [] { return msg::log_time{1'700'000'000'000 + 31 * 60'000}; };
+  w.shared.clock = [] { return msg::log_time{1'700'000'000'000 + 31 * 60'000}; };
   CHECK(w.del("jobs").body == R"({"Deleted":1,"Remaining":0})");
   CHECK(w.storage.store.view()->count(job_logs_prefix) == 0);
   CHECK(job_log_room(*w.storage.store.view()) == 0);

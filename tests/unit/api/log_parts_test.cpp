@@ -17,7 +17,7 @@ namespace {
 struct log_world : world {
   std::string job;
   std::string sent;
-  kept_files files;
+  kept_files& files = shared.own_files;
 
   log_world() {
     const std::string machine = "11111111-2222-3333-4444-555555555555";
@@ -180,6 +180,5 @@ TEST_CASE("a log with a part that cannot be read is refused before anything of i
   REQUIRE(w.append(lines_of(long_log, 'a')) == 204);
   REQUIRE(w.move());
   w.files.content.clear();
-  w.shared.files = &w.files;
   CHECK(w.get("jobs/" + w.job + "/log").status == 503);
 }

@@ -176,8 +176,7 @@ TEST_CASE("a route that asks for no right must stand in the list of those") {
     asio::awaitable<identity_ptr> authenticate(const net::http_head&, bool) override { co_return nullptr; }
   } auth;
   memory_store store;
-  change_hub hub;
-  services shared{store, hub, [] { return msg::log_time{1}; }};
+  test::test_services shared{store};
   router routes(shared, auth, find_object_key);
   const auto answer = [](request_context&) -> asio::awaitable<net::http_response> {
     co_return empty_response();

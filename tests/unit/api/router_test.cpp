@@ -30,8 +30,7 @@ struct open_auth final : authenticator {
 
 struct bare_router {
   memory_store store;
-  change_hub hub;
-  services shared{store, hub, [] { return msg::log_time{1}; }};
+  test::test_services shared{store};
   open_auth auth;
   router routes{shared, auth, find_object_key};
 

@@ -153,7 +153,7 @@ TEST_CASE("SYN-19 a node that follows refuses, names the active one, and answers
   world.node->pair = pair;
   const auto place = std::make_shared<const msg::standby_place>(
       msg::standby_place{.paired = true, .active_id = "node-a", .active_url = "https://10.0.0.2:8092/"});
-  world.instance->shared().place = [place] { return place; };
+  world.instance->shared().node.place->set(place);
 
   const auto refused = world.call("POST", "profiles", R"({"Name":"one"})");
   CHECK(refused.status == 503);
@@ -172,17 +172,15 @@ TEST_CASE("SYN-19 a node that follows refuses, names the active one, and answers
 
 TEST_CASE("SYN-04 a node without a copy of the active's data shows none of its own") {
   system_world world;
-  const auto gate = std::make_shared<msg::apply_gate>();
+  const auto gate = world.instance->shared().node.gate;
   gate->set_bar(msg::write_bar::waiting);
-  world.instance->shared().gate = gate;
   CHECK(world.get("profiles?consistency=local").status == 503);
   CHECK(world.get("info").status == 200);
 }
 
 TEST_CASE("D-13 an answer says when what was written rests on one disk") {
   system_world world;
-  const auto gate = std::make_shared<msg::apply_gate>();
-  world.instance->shared().gate = gate;
+  const auto gate = world.instance->shared().node.gate;
   const auto copies = [&](const char* name) {
     const auto made = world.call("POST", "profiles", std::string(R"({"Name":")") + name + "\"}");
     CHECK(made.status == 201);

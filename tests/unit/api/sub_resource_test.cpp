@@ -224,14 +224,14 @@ TEST_CASE("large bodies are bounded by user, and their share is given back") {
   world w;
   constexpr std::size_t large_body = std::size_t{128} << 10;
   const std::string large = R"({"ID":"tt","Contents":")" + std::string(large_body, 'x') + "\"}";
-  auto others = std::make_unique<net::byte_budget::share>(w.shared.bodies, "rocketskates");
+  auto others = std::make_unique<net::byte_budget::share>(w.shared.memory.bodies, "rocketskates");
   CHECK(others->resize(msg::limit("large-bodies-user") - large_body));
   check_error(w.post("templates", large), "", "", "POST", {"Too many large bodies at once; try again"}, 503);
-  others = std::make_unique<net::byte_budget::share>(w.shared.bodies, "somebody else");
+  others = std::make_unique<net::byte_budget::share>(w.shared.memory.bodies, "somebody else");
   CHECK(others->resize(msg::limit("large-bodies-user") - large_body));
   CHECK(w.post("templates", large).status == 201);
   others.reset();
-  CHECK(w.shared.bodies.bytes() == 0);
+  CHECK(w.shared.memory.bodies.bytes() == 0);
 }
 
 TEST_CASE("strangers take no room for large bodies from users") {
@@ -239,7 +239,7 @@ TEST_CASE("strangers take no room for large bodies from users") {
   std::size_t held = 0;
   const auto read = [&held](request_context& ctx) -> asio::awaitable<net::http_response> {
     const auto body = co_await ctx.body(std::size_t{64} << 10);
-    held = ctx.shared->bodies.bytes();
+    held = ctx.first_loop().memory.bodies.bytes();
     co_return json_response(std::to_string(body.size()));
   };
   w.routes.add(net::http_method::post, "open", admit::anybody(), read);

@@ -5,9 +5,10 @@
 #include "actors/api/api_instance.hpp"
 #include "actors/api/etcd/admin_routes.hpp"
 #include "actors/api/rebar/provisioning.hpp"
-#include "subprojects/objects/tests/parsed_json.hpp"
 #include "store/object_store.hpp"
 #include "store/transaction_codec.hpp"
+#include "subprojects/objects/tests/parsed_json.hpp"
+#include "tests/unit/api/test_services.hpp"
 #include "tests/unit/timing.hpp"
 #include "util/base64.hpp"
 #include "util/json_value.hpp"
@@ -226,8 +227,11 @@ struct system_world {
   explicit system_world(std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing = nullptr,
                         std::shared_ptr<file_client> files = nullptr) {
     instance_parts parts;
-    parts.files = std::move(files);
-    parts.forwarding.routing = std::move(routing);
+    parts.files = files ? std::move(files) : std::make_shared<test::kept_files>();
+    parts.state = test::standalone_node();
+    if (routing)
+      parts.state.routing = std::move(routing);
+    parts.tasks = std::make_shared<runtime::task_scope>(loop.get_executor(), parts.directory->open("api", "node"));
     parts.store = store;
     parts.add_routes = [](router& routes, system_services& with) {
       add_etcd_routes(routes, nullptr);

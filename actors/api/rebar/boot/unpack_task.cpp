@@ -1,5 +1,6 @@
 // The active member unpacks the ISOs of bootenvs, and removes the files of those that none needs. Its progress is
 // not stored: a successor starts over, and skips the names that exist.
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/rebar/boot/unpack_plans.hpp"
 #include "actors/api/rebar/maintenance.hpp"
 #include "actors/api/system/node_client.hpp"
@@ -60,11 +61,11 @@ private:
     std::chrono::seconds pause{1};
   };
 
-  [[nodiscard]] bool serves_boot_files() const { return shared_.node->facts().boot_port != 0; }
+  [[nodiscard]] bool serves_boot_files() const { return shared_.node.server.boot_port != 0; }
 
   runtime::task find_damaged() {
     const auto folder = "isos/" + std::string(msg::unpacked_directory);
-    const auto status = co_await shared_.files->status();
+    const auto status = co_await shared_.files.status();
     next_damage_check_ = runtime::clock::now() + std::chrono::seconds(2);
     std::set<std::string> lacking;
     for (const auto& name : status ? status->missing : std::vector<std::string>())
@@ -79,8 +80,7 @@ private:
   }
 
   bool needs_survey(const msg::object_view& view) {
-    const auto place = shared_.place ? shared_.place() : nullptr;
-    if ((place && place->paired && !place->serves) ||
+    if (!serving::takes_writes(shared_.node.role()) ||
         (!serves_boot_files() && view.count(unpacked_prefix) == 0 &&
          !view.get(msg::isos_prefix, msg::unpacked_directory)))
       return false;
@@ -145,7 +145,7 @@ private:
 
   /// Reading verifies the digest of a copy that has not been checked lately.
   runtime::task verify(msg::blob content) {
-    const auto opened = co_await shared_.files->open(content, true);
+    const auto opened = co_await shared_.files.open(content, true);
     if (opened.why)
       throw std::runtime_error(opened.why.text);
     const auto first = co_await read_piece(*opened.from, 0, 1);
@@ -157,7 +157,7 @@ private:
     co_await verify(iso.content);
     const auto& name = *iso.names.begin();
     msg::unpack_wish wish{iso.content, name};
-    const auto content = co_await shared_.files->unpack(std::move(wish));
+    const auto content = co_await shared_.files.unpack(std::move(wish));
     const auto& why = content->why;
     const bool lacks_space = why.status == msg::outcome::no_space;
     if (why && !lacks_space && why.status != msg::outcome::invalid && why.status != msg::outcome::unsupported)
@@ -201,7 +201,7 @@ private:
   }
 
   std::shared_ptr<active_term> term_;
-  services& shared_;
+  first_loop_services& shared_;
   std::array<msg::revision, 3> surveyed_{};
   std::set<std::string> lacking_; ///< digests of which this member lacked a file at the last check
   std::set<std::string> damaged_; ///< and at the one before
@@ -212,9 +212,7 @@ private:
 } // namespace
 
 runtime::task unpack_isos(std::shared_ptr<active_term> term) {
-  if (term->shared.files == nullptr || term->shared.node == nullptr)
-    co_return;
-  const auto interval = std::chrono::milliseconds(term->shared.node->facts().boot_port != 0 ? 200 : 5000);
+  const auto interval = std::chrono::milliseconds(term->shared.node.server.boot_port != 0 ? 200 : 5000);
   iso_unpacker unpacker(term);
   while (!term->ended.get()) {
     try {

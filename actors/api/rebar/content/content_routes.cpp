@@ -61,7 +61,7 @@ content_request request_of(request_context& ctx) {
   out.name = ctx.param("name");
   out.method = ctx.head().method_name;
   out.asker = ctx.who.get();
-  out.now = ctx.shared->now();
+  out.now = ctx.shared.now();
   out.check = [&ctx](std::string_view prefix, std::string_view action, std::string_view key) {
     ctx.require(prefix, action, key);
   };

@@ -54,7 +54,7 @@ boost::asio::awaitable<log_step> move_next_log(std::shared_ptr<active_term> term
   wish.prefix = job_logs_prefix;
   wish.key = log_parts_key(due->job);
   wish.length = due->text.size();
-  const auto kept = co_await keep_text(*term->shared.files, std::move(wish), due->text);
+  const auto kept = co_await keep_text(term->shared.files, std::move(wish), due->text);
   if (kept.why) {
     if (kept.why.status != msg::outcome::unsupported)
       msg::log_line("job_log_stays").with("job", due->job).with("reason", kept.why.text).warn();
@@ -90,7 +90,7 @@ boost::asio::awaitable<void> move_job_logs(std::shared_ptr<active_term> term) {
   constexpr int share = 20; // looking takes at most a twentieth of the time
   log_round round;
   std::chrono::milliseconds pause = calm;
-  while (term->shared.files && !term->ended.get()) {
+  while (!term->ended.get()) {
     co_await term->rest(pause);
     if (term->ended.get())
       co_return;

@@ -2,6 +2,7 @@
 
 #include "actors/api/files/upload_body.hpp"
 #include "actors/api/http/agent_proxy.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
@@ -68,19 +69,13 @@ awaitable<void> get_log(request_context& ctx) {
     co_await ctx.exchange->respond(std::move(answer));
     co_return;
   }
-  if (ctx.shared->files == nullptr)
-    throw api_error({"jobs",
-                     key,
-                     "GET",
-                     {"The job's log is kept as a file, and this server does not store files"},
-                     http_status::not_implemented});
   // The end of the log stays in memory until a client has read all before it, however slowly.
   constexpr std::size_t piece_of_part = std::size_t{256} << 10;
-  net::byte_budget::share held(ctx.shared->streamed, ctx.who->name());
+  net::byte_budget::share held(ctx.first_loop().memory.streamed, ctx.who->name());
   if (!held.resize(pieces.size() + piece_of_part))
     throw api_error(unavailable("GET", "Too many log responses are waiting for slow clients; read them or "
                                        "close those connections, then try again"));
-  const auto reader = std::make_shared<log_reader>(*ctx.shared->files, key, job_log_heading(key),
+  const auto reader = std::make_shared<log_reader>(ctx.first_loop().files, key, job_log_heading(key),
                                                    std::move(parts), std::move(pieces));
   answer.headers.emplace_back(log_size_header, std::to_string(reader->size()));
   reader->skip(log_offset(ctx, reader->size()));
@@ -93,7 +88,7 @@ awaitable<void> wait_for_log_room(request_context& ctx, const std::string& key, 
   constexpr int most_looks = 50;
   constexpr std::chrono::milliseconds pause{100};
   runtime::timer alarm(ctx.exchange->executor());
-  for (int look = 0; ctx.shared->files != nullptr && look < most_looks; ++look) {
+  for (int look = 0; look < most_looks; ++look) {
     const auto view = co_await ctx.view(msg::consistency::local);
     if (!is_log_full(*view, key, bytes))
       co_return;
@@ -135,7 +130,7 @@ awaitable<http_response> put_log(request_context& ctx) {
   auto bytes = co_await ctx.body(most_appended);
   body.decode(bytes, true);
   co_await wait_for_log_room(ctx, key, bytes.size());
-  const log_writer by{ctx.shared->instance, ctx.shared->now()};
+  const log_writer by{ctx.first_loop().instance, ctx.shared.now()};
   planner plan = [&](const msg::view_ptr& view) {
     return plan_log_append(view, key, head.method_name, bytes, by);
   };
@@ -160,7 +155,7 @@ std::string with_job_token(const request_context& ctx, const msg::object_view& v
   const auto machine = json::text_at(*job, "Machine");
   if (!read_agent(view, machine) || !can_act_as_machine(view, *ctx.who, machine))
     return body;
-  const machine_token_signer signer(view, *ctx.who, machine, ctx.shared->now());
+  const machine_token_signer signer(view, *ctx.who, machine, ctx.shared.now());
   json::set_text(*job, "Token", signer.for_job(json::text_at(*job, "Uuid")), job->GetAllocator());
   return json::compact(*job);
 }
@@ -194,7 +189,7 @@ awaitable<http_response> purge(request_context& ctx) {
     return ctx.may("jobs", "delete", key) && !ctx.who->hidden("jobs", key);
   };
   planner plan = [&](const msg::view_ptr& view) {
-    return plan_job_purge(view, ctx.shared->now(), may_delete).plan;
+    return plan_job_purge(view, ctx.shared.now(), may_delete).plan;
   };
   auto answer = co_await run_write(ctx, std::move(plan));
   co_return answer;

@@ -1,5 +1,6 @@
 #include "actors/api/rebar/machines/machine_routes.hpp"
 
+#include "actors/api/http/first_loop.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/objects/run_write.hpp"
 #include "actors/api/rebar/machines/pool_steps.hpp"
@@ -64,7 +65,7 @@ awaitable<void> await_workflows(request_context& ctx, http_response& answer, std
   constexpr std::chrono::milliseconds pause{250};
   const auto end = runtime::clock::now() + span;
   runtime::timer alarm(ctx.exchange->executor());
-  while (runtime::clock::now() < end && !ctx.exchange->gone() && !ctx.shared->changes.ended() &&
+  while (runtime::clock::now() < end && !ctx.exchange->gone() && !ctx.first_loop().changes.ended() &&
          !ctx.rights_changed()) {
     ctx.begin_next_step();
     pool_progress progress;

@@ -60,7 +60,7 @@ boost::asio::awaitable<net::http_response> run_pool_move(request_context& ctx, p
         order.named_keys = co_await ctx.made(resolve);
       }
       if (runtime::clock::now() < paced_until)
-        co_await wait_for_subscribers(*ctx.shared);
+        co_await wait_for_subscribers(ctx.first_loop());
       co_await ctx.still_admitted();
       response = co_await write_pool_step(ctx, order);
       if (response.body.starts_with("[{")) {

@@ -1,12 +1,9 @@
 #include "actors/api/rebar/render/render_routes.hpp"
 
-#include "actors/api/system/node_client.hpp"
-#include "actors/api/system/system_json.hpp"
-#include "actors/serving/node_state.hpp"
+#include "actors/api/http/first_loop.hpp"
 #include "objects/object_records.hpp"
 #include "objects/text/stored_json.hpp"
 #include "rebar/render/render.hpp"
-#include "store/virtual_ip.hpp"
 #include "util/limit_values.hpp"
 
 namespace holdfast::api {
@@ -18,8 +15,8 @@ using net::http_response;
 rendering::request request_of(const request_context& ctx, const msg::object_view& view, object_name subject) {
   return {.view = view,
           .caller = *ctx.who,
-          .server = ctx.shared->node ? server_facts_of(*ctx.shared->node, ctx.head()) : server_facts(),
-          .now = ctx.shared->now(),
+          .server = ctx.first_loop().node.facts_for(ctx.head()),
+          .now = ctx.shared.now(),
           .machine = {},
           .os = std::string(ctx.head().query_value("os").value_or("")),
           .subject = std::move(subject)};
@@ -77,23 +74,6 @@ awaitable<http_response> preview_body(request_context& ctx) {
 }
 
 } // namespace
-
-server_facts server_facts_of(const node_client& node, const net::http_head& head) {
-  server_facts out;
-  const auto facts = as_reached(node.facts(), head);
-  const auto state = node.ha_state();
-  out.id = facts.id;
-  out.ha_id = state->ha_id.empty() ? facts.id : state->ha_id;
-  out.version = "v" + facts.version;
-  out.hostname = serving::configured_hostname(*state);
-  out.reached_at = facts.address;
-  out.api_port = facts.api_port;
-  out.boot_port = facts.boot_port;
-  if (state->enabled)
-    for (const auto& text : msg::all_virt_addrs(*state))
-      out.virtual_ips.push_back(msg::virtual_ip::parse(text).cidr);
-  return out;
-}
 
 awaitable<http_response> respond_with_actions(request_context& ctx, msg::view_ptr view, std::string job) {
   auto asked = request_of(ctx, *view, {"jobs", std::move(job)});

@@ -7,8 +7,6 @@
 namespace holdfast::api {
 
 /// The previews, which create no job.
-[[nodiscard]] server_facts server_facts_of(const node_client& node, const net::http_head& head);
-
 void add_render_routes(router& routes);
 
 /// The response to GET jobs/KEY/actions, for a job that exists and that the caller may get.

@@ -1,0 +1,33 @@
+#include "actors/api/http/first_loop.hpp"
+
+#include "crypto/random.hpp"
+#include "objects/proposed/proposed_writes.hpp"
+#include "objects/query/value_index.hpp"
+
+namespace holdfast::api {
+
+services::services(store_client& loop_store, const msg::apply_gate& pair_gate,
+                   std::function<msg::log_time()> clock)
+    : store(loop_store), gate(pair_gate), now(std::move(clock)),
+      proposed(std::make_shared<proposed_writes>()) {}
+
+first_loop_services::first_loop_services(store_client& loop_store, file_client& file_store,
+                                         const serving::node_state& state, runtime::directory_ptr actors,
+                                         std::function<msg::log_time()> clock)
+    : services(loop_store, *state.gate, std::move(clock)), node(state), files(file_store),
+      instance(net::random_text(16)), writes(std::move(actors)), indexes(std::make_shared<value_indexes>()) {}
+
+error_body naming_active(const serving::node_state& node, const net::http_head& head, error_body refusal) {
+  const auto place = node.place->get();
+  if (!place || !serving::follows_in_pair(node.role()) || place->active_url.empty())
+    return refusal;
+  auto url = place->active_url;
+  while (url.ends_with('/'))
+    url.pop_back();
+  refusal.messages.push_back("The active node is " + place->active_id +
+                             (place->active_id.empty() ? "at " : " at ") + url);
+  refusal.location = url + head.target;
+  return refusal;
+}
+
+} // namespace holdfast::api
