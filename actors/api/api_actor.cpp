@@ -27,7 +27,9 @@ api_impl::behavior_type api_impl::make_behavior() {
   instance_ = std::make_shared<api_instance>(std::move(parts));
   // Subscribed before the first request, so that no cached right outlives a change.
   this->send(config_.replay, msg::changes_atom::value, caf::actor_cast<caf::actor>(this));
-  config_.listener->set_instance(instance_);
+  if (const auto previous = config_.listener->port().current())
+    previous->close();
+  config_.listener->port().attach(instance_, tasks());
   instance_->open(tasks()->executor());
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
@@ -37,10 +39,8 @@ api_impl::behavior_type api_impl::make_behavior() {
 }
 
 void api_impl::abandon() {
-  // The next life may have put its own instance there already.
-  if (config_.listener->instance() == instance_)
-    config_.listener->set_instance(nullptr);
-  else if (instance_)
+  config_.listener->port().detach(instance_);
+  if (instance_)
     instance_->close();
   instance_.reset();
 }

@@ -86,7 +86,6 @@ public:
 
   [[nodiscard]] bool filled() const { return filled_; }
   [[nodiscard]] first_loop_services& shared() { return shared_; }
-  [[nodiscard]] runtime::task_scope& tasks() { return *parts_.tasks; }
   [[nodiscard]] api_auth& auth() { return auth_; }
   [[nodiscard]] const router& routes() const { return router_; }
 

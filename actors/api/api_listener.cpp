@@ -27,7 +27,15 @@ bool opens_session(const net::http_head& head) {
           (head.path.starts_with("/api/v3/users/") && head.path.ends_with("/token")));
 }
 
-runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_exchange> exchange) {
+net::http_response interrupted_response(const net::http_head& head) {
+  auto response = to_response(only_reads(head) ? unavailable(head.method_name, "The API is restarting; try again")
+                                               : outcome_unknown(head.method_name));
+  return connected_to_agent_proxy(head) ? retried_by_agent(head, std::move(response)) : response;
+}
+
+/// The caller keeps `instance` and `exchange`.
+runtime::task serve_as_actor(const api_port& port, api_instance& instance,
+                             const std::shared_ptr<net::http_exchange>& exchange) {
   const auto& head = exchange->head();
   const bool held = instance.shared().held();
   if (held && !controls_actors(head) && !opens_session(head)) {
@@ -35,26 +43,12 @@ runtime::task serve_as_actor(api_instance& instance, std::shared_ptr<net::http_e
         unavailable(head.method_name,
                     "The api actor is suspended: try another member, or run holdfast actors resume api");
     error.not_done = true;
-    auto response = to_response(error);
-    co_return co_await exchange->respond(std::move(response));
+    return exchange->respond(to_response(error));
   }
-  auto work = instance.handle(exchange);
   // A join restarts the actor, and its client must still get the response.
   if (held || controls_actors(head) || head.path.starts_with("/api/v3/system/consensus/enroll"))
-    co_return co_await std::move(work);
-  try {
-    const auto executor = instance.tasks().executor();
-    co_await runtime::run_on(executor, std::move(work));
-  } catch (const std::exception& error) {
-    if (!runtime::is_cancellation(error))
-      throw;
-    auto response =
-        to_response(only_reads(head) ? unavailable(head.method_name, "The API is restarting; try again")
-                                     : outcome_unknown(head.method_name));
-    if (connected_to_agent_proxy(head))
-      response = retried_by_agent(head, std::move(response));
-    throw net::request_cancelled{std::move(response)};
-  }
+    return instance.handle(exchange);
+  return port.run(instance.handle(exchange), [&head] { return interrupted_response(head); });
 }
 
 /// Runs `work` on all servers at once, so that their time limits do not add up.
@@ -74,7 +68,7 @@ bool can_fail_over(api_instance* instance) {
   return instance == nullptr || instance->shared().node.role() != serving::role::standalone;
 }
 
-net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> slot,
+net::http_handler make_handler(std::shared_ptr<api_port> slot,
                                std::shared_ptr<listener_extensions> extensions, browser_options browsers) {
   return [slot = std::move(slot), extensions = std::move(extensions), browsers = std::move(browsers)](
              std::shared_ptr<net::http_exchange> exchange) -> boost::asio::awaitable<void> {
@@ -84,7 +78,7 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
       if (exchange->head().path.starts_with(folder) && only_reads(exchange->head()))
         co_return co_await handler(std::move(exchange));
     if (connected_to_agent_proxy(exchange->head()))
-      exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->get()));
+      exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->current().get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;
     if (!own && comes_from_portal(exchange->head(), browsers.portal)) {
       own = preflight_answer(exchange->head());
@@ -95,9 +89,9 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
       co_return;
     }
     // Copied: the slot may be emptied while this request is on its way.
-    const auto instance = *slot;
+    const auto instance = slot->current();
     if (instance) {
-      co_await serve_as_actor(*instance, std::move(exchange));
+      co_await serve_as_actor(*slot, *instance, exchange);
       co_return;
     }
     auto refusal = to_response(unavailable(exchange->head().method_name, "The API is restarting; try again"));
@@ -106,9 +100,10 @@ net::http_handler make_handler(std::shared_ptr<std::shared_ptr<api_instance>> sl
 }
 
 net::http_server_options completed(net::http_server_options options,
-                                   std::shared_ptr<std::shared_ptr<api_instance>> slot) {
+                                   std::shared_ptr<api_port> slot) {
   options.fast_path = [slot = std::move(slot)](const net::http_head& last, bool steady) {
-    return *slot ? (*slot)->offer_fast_path(last, steady) : nullptr;
+    const auto instance = slot->current();
+    return instance ? instance->offer_fast_path(last, steady) : nullptr;
   };
   options.make_error = server_error;
   return options;
@@ -127,8 +122,8 @@ net::http_response server_error(unsigned status, std::string_view message, const
 api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
                            net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
-      server_(std::move(executor), std::move(tls), make_handler(instance_, extensions_, std::move(browsers)),
-              completed(std::move(options), instance_)) {}
+      server_(std::move(executor), std::move(tls), make_handler(port_, extensions_, std::move(browsers)),
+              completed(std::move(options), port_)) {}
 
 net::net_address api_listener::listen(const net::net_address& where) {
   return server_.listen(where);
@@ -169,12 +164,6 @@ boost::asio::awaitable<void> api_listener::vacate() {
   };
   if (!virtual_ips_.empty())
     co_await on_each(server_, others_, std::move(work));
-}
-
-void api_listener::set_instance(std::shared_ptr<api_instance> instance) {
-  if (*instance_)
-    (*instance_)->close();
-  *instance_ = std::move(instance);
 }
 
 } // namespace holdfast::api

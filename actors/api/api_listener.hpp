@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/api/api_instance.hpp"
+#include "actors/serving/actor_port.hpp"
 #include "net/http/http_server.hpp"
 
 #include <map>
@@ -23,6 +24,8 @@ struct listener_extensions {
   std::map<std::string, net::http_handler> folders; ///< for GET and HEAD
   std::map<std::string, net::http_handler> paths;
 };
+
+using api_port = serving::actor_port<api_instance>;
 
 class api_listener {
 public:
@@ -58,17 +61,14 @@ public:
   /// May be empty.
   [[nodiscard]] const certificate_source& certificates() const { return certificates_; }
 
-  /// Null takes the instance away.
-  void set_instance(std::shared_ptr<api_instance> instance);
-  [[nodiscard]] const std::shared_ptr<api_instance>& instance() const { return *instance_; }
+  [[nodiscard]] api_port& port() const { return *port_; }
   [[nodiscard]] net::http_server_stats stats() const { return server_.stats(); }
   [[nodiscard]] boost::asio::any_io_executor executor() const { return executor_; }
   [[nodiscard]] const std::shared_ptr<net::tls_slot>& tls() const { return tls_; }
 
 private:
   /// Shared with the server's coroutines, which may outlive this object by a turn of the loop.
-  std::shared_ptr<std::shared_ptr<api_instance>> instance_ =
-      std::make_shared<std::shared_ptr<api_instance>>();
+  std::shared_ptr<api_port> port_ = std::make_shared<api_port>();
   std::shared_ptr<listener_extensions> extensions_ = std::make_shared<listener_extensions>();
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;

@@ -46,7 +46,7 @@ void service::offer_metrics(const std::string& ip) {
   const net::net_address where{ip.empty() ? net::any_address() : ip, settings_.metrics_port};
   const auto bound = net::offer_text(loop_.context().get_executor(), where,
                                      {"/metrics", std::string(api::metrics_content_type),
-                                      [this] { return metrics_of(listener_->instance()); }});
+                                      [this] { return metrics_of(listener_->port().current()); }});
   metrics_ips_.insert(ip);
   msg::log_line("metrics_offered").with("address", bound.text()).info();
 }

@@ -59,7 +59,7 @@ etcd_response post_etcd_import(request_context& ctx, std::shared_ptr<etcd_listen
       return true;
     };
     co_await ctx.made(parse);
-    const auto server = listener->running_server();
+    const auto server = listener->actor.running();
     if (!server)
       throw etcd::status(etcd::code::unavailable, "the etcd actor is not running: try again");
     co_await server->run_as_system(std::move(request));

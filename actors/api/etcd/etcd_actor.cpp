@@ -27,14 +27,13 @@ public:
             caf::anon_send_exit(alive, caf::exit_reason::unhandled_exception);
         });
     server_->open();
-    listener_->current = server_;
+    listener_->actor.attach(server_, tasks());
     return {[this](msg::changes_atom, const msg::changes_ptr&) { server_->note_change(); }};
   }
 
 protected:
   void abandon() override {
-    if (listener_->current == server_)
-      listener_->current.reset();
+    listener_->actor.detach(server_);
     server_.reset();
   }
 
@@ -59,18 +58,13 @@ net::http_response etcd_http_error(unsigned number, std::string_view message,
   return out;
 }
 
-runtime::task serve_forwarded(std::shared_ptr<etcd::server> server,
+runtime::task serve_forwarded(std::shared_ptr<etcd_listener> listener,
                               std::shared_ptr<net::http_exchange> exchange) {
-  net::http_response refusal;
-  refusal.status = http_status::service_unavailable;
-  if (!server)
-    co_return co_await exchange->respond(std::move(refusal));
-  try {
-    co_await server->receive_forwarded(exchange);
-  } catch (const std::exception&) {
-    refusal.status = http_status::gateway_timeout;
-    throw net::request_cancelled{std::move(refusal)};
-  }
+  const auto interrupted = [] { return etcd::forward_refusal(http_status::gateway_timeout); };
+  const auto server = listener->actor.running();
+  auto work = server ? listener->actor.run(server->receive_forwarded(exchange), interrupted)
+                     : exchange->respond(etcd::forward_refusal(http_status::service_unavailable));
+  co_await std::move(work);
 }
 
 } // namespace
@@ -78,10 +72,6 @@ runtime::task serve_forwarded(std::shared_ptr<etcd::server> server,
 etcd_listener::etcd_listener(boost::asio::any_io_executor loop, std::uint16_t tls_port)
     : executor(std::move(loop)), port(tls_port), budgets(std::make_shared<etcd::client_budgets>()) {
   google::protobuf::SetLogHandler(nullptr); // it would write a line for each malformed request
-}
-
-std::shared_ptr<etcd::server> etcd_listener::running_server() const {
-  return current && !current->is_held() ? current : nullptr;
 }
 
 std::shared_ptr<net::http_server> etcd_listener::make_port(std::shared_ptr<net::tls_slot> tls,
@@ -92,7 +82,7 @@ std::shared_ptr<net::http_server> etcd_listener::make_port(std::shared_ptr<net::
   state->local_port = local_port;
   state->start = [self = shared_from_this()](const etcd::rpc_ptr& call) {
     ++self->requests;
-    if (const auto server = self->running_server())
+    if (const auto server = self->actor.running())
       server->start(call);
     else
       call->finish(
@@ -130,7 +120,7 @@ std::shared_ptr<net::http_server> etcd_listener::make_local_server(net::http_lim
 
 net::http_handler etcd_listener::forward_handler() {
   return [self = shared_from_this()](std::shared_ptr<net::http_exchange> exchange) {
-    return serve_forwarded(self->running_server(), std::move(exchange));
+    return serve_forwarded(self, std::move(exchange));
   };
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/api/etcd/etcd_parts.hpp"
 #include "actors/runtime/actor_directory.hpp"
+#include "actors/serving/actor_port.hpp"
 #include "net/http/http_server.hpp"
 
 namespace holdfast::etcd {
@@ -32,13 +33,10 @@ public:
   /// The handler of etcd_forward_path.
   [[nodiscard]] net::http_handler forward_handler();
 
-  /// Null while the actor is restarting or suspended.
-  [[nodiscard]] std::shared_ptr<etcd::server> running_server() const;
-
   const boost::asio::any_io_executor executor;
   const std::uint16_t port;
   const std::shared_ptr<etcd::client_budgets> budgets;
-  std::shared_ptr<etcd::server> current; ///< set by the actor
+  serving::actor_port<etcd::server> actor;
   std::uint64_t requests = 0;
 
 private:

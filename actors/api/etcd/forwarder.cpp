@@ -23,12 +23,6 @@ constexpr auto handover_grace = 1s;
 /// No user can have this name.
 const std::string forwarder_name = "etcd/forwarder";
 
-net::http_response forward_refusal(unsigned number) {
-  net::http_response out;
-  out.status = number;
-  return out;
-}
-
 void parse_batch(const std::string& bytes, std::size_t units, google::protobuf::Message& into) {
   msg::work_meter::spend(units);
   if (!into.ParseFromString(bytes))
@@ -36,6 +30,12 @@ void parse_batch(const std::string& bytes, std::size_t units, google::protobuf::
 }
 
 } // namespace
+
+net::http_response forward_refusal(unsigned number) {
+  net::http_response out;
+  out.status = number;
+  return out;
+}
 
 const std::string& forwarder::key_in(const store_state& state) {
   if (std::exchange(key_valid_for_, state.accounts) != state.accounts || key_.empty()) {

@@ -13,6 +13,8 @@
 
 namespace holdfast::etcd {
 
+[[nodiscard]] net::http_response forward_refusal(unsigned number);
+
 class forwarder {
 public:
   forwarder(context& shared, call_queue& queue, boost::asio::any_io_executor loop)

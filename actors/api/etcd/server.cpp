@@ -140,10 +140,4 @@ runtime::task server::run_as_system(pb::Request request) {
   co_await runtime::run_on(executor_, std::move(work));
 }
 
-runtime::task server::receive_forwarded(std::shared_ptr<net::http_exchange> exchange) {
-  const auto self = shared_from_this();
-  auto work = forwarder_.receive(std::move(exchange));
-  co_await runtime::run_on(executor_, std::move(work));
-}
-
 } // namespace holdfast::etcd

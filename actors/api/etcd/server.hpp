@@ -17,12 +17,11 @@ public:
   /// Starts the background tasks. Called once.
   void open();
   void note_change() { shared_.source.note_change(); }
-  /// The actor is suspended.
-  [[nodiscard]] bool is_held() const { return tasks_->held(); }
 
   void start(const rpc_ptr& call);
-  /// These two may be awaited outside the actor, and throw if it ends.
-  runtime::task receive_forwarded(std::shared_ptr<net::http_exchange> exchange);
+  runtime::task receive_forwarded(std::shared_ptr<net::http_exchange> exchange) {
+    return forwarder_.receive(std::move(exchange));
+  }
   /// Runs a request of Holdfast's own. Throws status.
   runtime::task run_as_system(pb::Request request);
 

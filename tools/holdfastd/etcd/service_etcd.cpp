@@ -61,16 +61,17 @@ node::child_group service::etcd_child() {
   child.name = "etcd";
   child.members = {"etcd"};
   child.start = [this] {
-    etcd::etcd_parts parts{
-        .store = store_for(loop_.context()),
-        .node = serving_,
-        .log_in =
-            [this](net::http_head head) { return check_etcd_login(listener_->instance(), std::move(head)); },
-        .name = node_name(settings_, with_.host),
-        .port = settings_.etcd_port,
-        .quota = settings_.etcd_quota,
-        .history = settings_.etcd_history,
-        .life = instances_};
+    etcd::etcd_parts parts{.store = store_for(loop_.context()),
+                           .node = serving_,
+                           .log_in =
+                               [this](net::http_head head) {
+                                 return check_etcd_login(listener_->port().current(), std::move(head));
+                               },
+                           .name = node_name(settings_, with_.host),
+                           .port = settings_.etcd_port,
+                           .quota = settings_.etcd_quota,
+                           .history = settings_.etcd_history,
+                           .life = instances_};
     const auto made =
         api::start_etcd(host_.system(), directory_->open("etcd", "node"), etcd_listener_, std::move(parts));
     feed_->subscribe(made.address());

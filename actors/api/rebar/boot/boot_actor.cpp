@@ -9,7 +9,6 @@ namespace holdfast::api {
 namespace {
 
 using boot_handle = caf::typed_actor<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>;
-using boot_life_ptr = std::shared_ptr<boot_listener::current_life>;
 
 void log_index_failure(const std::exception_ptr& thrown) {
   try {
@@ -24,12 +23,12 @@ void log_index_failure(const std::exception_ptr& thrown) {
 class boot_impl final : public runtime::task_actor<boot_handle::base> {
 public:
   boot_impl(caf::actor_config& cfg, const runtime::card_ptr& card, const boost::asio::any_io_executor& loop,
-            boot_life_ptr life, boot_parts parts)
-      : task_actor(cfg, card, loop), life_(std::move(life)),
+            std::shared_ptr<boot_port> port, boot_parts parts)
+      : task_actor(cfg, card, loop), port_(std::move(port)),
         server_(std::make_shared<boot_server>(std::move(parts))) {}
 
   behavior_type make_behavior() override {
-    *life_ = {server_, tasks()};
+    port_->attach(server_, tasks());
     // A failure ends the actor, so that the supervisor starts one with a new index.
     runtime::spawn(
         tasks()->executor(), server_->follow_store(),
@@ -45,34 +44,27 @@ public:
 
 protected:
   void abandon() override {
-    if (life_->server == server_)
-      *life_ = {};
+    port_->detach(server_);
     if (server_)
       std::exchange(server_, nullptr)->close();
   }
 
 private:
-  boot_life_ptr life_;
+  std::shared_ptr<boot_port> port_;
   std::shared_ptr<boot_server> server_;
 };
 
-/// `life` is a copy, which keeps the server until the request has ended.
-runtime::task serve_boot_request(boot_listener::current_life life,
+net::http_response boot_not_running() {
+  return boot_error(http_status::service_unavailable,
+                    "The boot actor of this member is not running; try again, or run holdfast doctor");
+}
+
+runtime::task serve_boot_request(std::shared_ptr<boot_port> port,
                                  std::shared_ptr<net::http_exchange> exchange, bool on_api_port) {
-  auto refusal =
-      boot_error(http_status::service_unavailable,
-                 "The boot actor of this member is not running; try again, or run holdfast doctor");
-  if (!life.server || life.tasks->held())
-    co_return co_await exchange->respond(std::move(refusal));
-  try {
-    const auto executor = life.tasks->executor();
-    auto work = life.server->handle(exchange, on_api_port);
-    co_await runtime::run_on(executor, std::move(work));
-  } catch (const std::exception& error) {
-    if (!runtime::is_cancellation(error))
-      throw;
-    throw net::request_cancelled{std::move(refusal)};
-  }
+  const auto server = port->running();
+  auto work = server ? port->run(server->handle(exchange, on_api_port), boot_not_running)
+                     : exchange->respond(boot_not_running());
+  co_await std::move(work);
 }
 
 } // namespace
@@ -86,22 +78,22 @@ boot_listener::boot_listener(const boost::asio::any_io_executor& loop, net::http
   options.make_error = [](unsigned status, std::string_view message, const net::http_head*) {
     return boot_error(status, message);
   };
-  const auto handler = [current = life](std::shared_ptr<net::http_exchange> exchange) {
-    return serve_boot_request(*current, std::move(exchange), false);
+  const auto handler = [current = port](std::shared_ptr<net::http_exchange> exchange) {
+    return serve_boot_request(current, std::move(exchange), false);
   };
   http = std::make_shared<net::http_server>(loop, nullptr, handler, std::move(options));
 }
 
 net::http_handler boot_listener::api_port_handler() const {
-  return [current = life](std::shared_ptr<net::http_exchange> exchange) {
-    return serve_boot_request(*current, std::move(exchange), true);
+  return [current = port](std::shared_ptr<net::http_exchange> exchange) {
+    return serve_boot_request(current, std::move(exchange), true);
   };
 }
 
 caf::actor start_boot(caf::actor_system& system, const runtime::card_ptr& card, const boot_listener& listener,
                       boot_parts parts) {
   return caf::actor_cast<caf::actor>(
-      system.spawn<boot_impl>(card, listener.executor, listener.life, std::move(parts)));
+      system.spawn<boot_impl>(card, listener.executor, listener.port, std::move(parts)));
 }
 
 } // namespace holdfast::api

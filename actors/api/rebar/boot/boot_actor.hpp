@@ -4,24 +4,22 @@
 
 #include "actors/api/rebar/boot/boot_server.hpp"
 #include "actors/runtime/actor_directory.hpp"
+#include "actors/serving/actor_port.hpp"
 #include "net/http/http_server.hpp"
 
 namespace holdfast::api {
 
+using boot_port = serving::actor_port<boot_server>;
+
 /// Event loop only.
 struct boot_listener {
-  struct current_life {
-    std::shared_ptr<boot_server> server;
-    std::shared_ptr<runtime::task_scope> tasks;
-  };
-
   boot_listener(const boost::asio::any_io_executor& loop, net::http_limits limits);
 
   /// Digital Rebar also serves boot files on its API port, and its discovery scripts fetch them there.
   [[nodiscard]] net::http_handler api_port_handler() const;
 
   boost::asio::any_io_executor executor;
-  std::shared_ptr<current_life> life = std::make_shared<current_life>(); ///< empty between two lives
+  std::shared_ptr<boot_port> port = std::make_shared<boot_port>();
   std::shared_ptr<net::http_server> http;
 };
 
