@@ -15,6 +15,11 @@ constexpr std::chrono::milliseconds file_look_limit = 4s;
 /// The longest that clients wait for any answer.
 constexpr std::chrono::milliseconds file_order_limit = std::chrono::minutes(10);
 
+/// What control() answers when the work takes longer than anybody waits for it.
+constexpr std::string_view still_at_work =
+    "The operation is taking longer than 10 minutes and continues in the background; see holdfast ha doctor "
+    "for the result";
+
 msg::file_refusal no_room_of_files(const std::string& error) {
   return {msg::outcome::unavailable, "the file service of this node is unavailable: " + error};
 }
@@ -72,14 +77,15 @@ awaitable<msg::files_status_ptr> actor_file_client::status() {
   co_return answer ? *answer.value : nullptr;
 }
 
-awaitable<std::string> actor_file_client::control(msg::file_operation verb, std::string path) {
+awaitable<msg::file_refusal> actor_file_client::control(msg::file_operation verb, std::string path) {
   // Somebody waits for a list meanwhile. What is found later is in the next one.
   const std::chrono::milliseconds limit =
       verb == msg::file_operation::look ? file_look_limit : file_order_limit;
   const auto answer = co_await ask_.ask(files_, limit, msg::control_atom::value, verb, path);
   if (verb != msg::file_operation::look && answer.status == runtime::ask_status::timed_out)
-    co_return std::string(still_at_work);
-  co_return answer ? *answer.value : answer.error;
+    co_return msg::file_refusal{msg::outcome::pending, std::string(still_at_work)};
+  auto why = answer.value.value_or(answer.error);
+  co_return msg::file_refusal{why.empty() ? msg::outcome::done : msg::outcome::conflict, std::move(why)};
 }
 
 } // namespace holdfast::api

@@ -19,7 +19,7 @@ public:
   boost::asio::awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish wish) override;
   boost::asio::awaitable<bool> drawn(std::uint64_t index) override;
   boost::asio::awaitable<msg::files_status_ptr> status() override;
-  boost::asio::awaitable<std::string> control(msg::file_operation verb, std::string path) override;
+  boost::asio::awaitable<msg::file_refusal> control(msg::file_operation verb, std::string path) override;
 
 private:
   runtime::asker& ask_;

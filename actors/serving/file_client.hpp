@@ -12,11 +12,6 @@
 
 namespace holdfast::api {
 
-/// What control() answers when the work takes longer than anybody waits for it.
-inline constexpr std::string_view still_at_work =
-    "The operation is taking longer than 10 minutes and continues in the background; see holdfast ha doctor "
-    "for the result";
-
 class file_client {
 public:
   virtual ~file_client() = default;
@@ -31,7 +26,8 @@ public:
   virtual boost::asio::awaitable<bool> drawn(std::uint64_t index) = 0;
   /// Null: the room does not answer.
   virtual boost::asio::awaitable<msg::files_status_ptr> status() = 0;
-  virtual boost::asio::awaitable<std::string> control(msg::file_operation verb, std::string path) = 0;
+  /// `pending` if the work takes longer than any client waits.
+  virtual boost::asio::awaitable<msg::file_refusal> control(msg::file_operation verb, std::string path) = 0;
 };
 
 // The calls of landing and source as coroutines; they come back to the caller's executor.

@@ -82,6 +82,7 @@ msg::installed_program ask_program(const std::string& path) {
     out.version = line.substr(name.size());
   else
     out.trouble = path + " does not run: " + (line.empty() ? no_output : line);
+  out.silent = line.empty();
   return out;
 }
 
@@ -117,8 +118,7 @@ msg::installed_program program_watch::look() {
     return this_program();
   const std::lock_guard lock(guard_);
   if (now == asked_ && !asking_) {
-    if (answer_.trouble.ends_with(
-            no_output)) // a busy host may have been too slow, so the next call asks again
+    if (answer_.silent) // a busy host may have been too slow, so the next call asks again
       asked_ = running_;
     return answer_;
   }

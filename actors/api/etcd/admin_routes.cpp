@@ -30,12 +30,12 @@ etcd_response get_etcd(request_context& ctx, std::shared_ptr<etcd_listener> list
 }
 
 error_body import_error(const etcd::status& error) {
-  if (error.message == etcd::errors::timed_out.text)
+  if (error.kind == etcd::error_kind::outcome_unknown)
     return outcome_unknown("POST");
   auto message = error.message;
   if (constexpr std::string_view own = "holdfast: "; message.starts_with(own))
     message.erase(0, own.size());
-  if (message == etcd::errors::no_space.text)
+  if (error.kind == etcd::error_kind::no_space)
     message = "the keys exceed the quota: raise --etcd-quota on every member";
   if (error.number == etcd::code::unavailable)
     return unavailable("POST", message);

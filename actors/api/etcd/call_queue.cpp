@@ -9,6 +9,7 @@ void queued_call::set_error(const status& error) {
   result.Clear();
   result.set_code(static_cast<std::uint32_t>(error.number));
   result.set_message(error.message);
+  kind = error.kind;
   response_memory = {};
 }
 
@@ -18,6 +19,7 @@ void queued_call::require_success() const {
   status error;
   error.number = static_cast<code>(result.code());
   error.message = result.message();
+  error.kind = kind;
   throw status(error);
 }
 

@@ -16,6 +16,7 @@ struct queued_call {
   rpc_ptr client;         ///< may be null. If it has left, the call is dropped
   bool forwarded = false; ///< it came from another member, and goes no further
   pb::Result result;
+  error_kind kind = error_kind::other; ///< of an error in `result`
   share response_memory;
   status obstacle = errors::no_leader; ///< why it has not been done so far
   stage progress = stage::queued;

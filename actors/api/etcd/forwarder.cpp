@@ -162,6 +162,8 @@ awaitable<bool> forwarder::take_results(const std::vector<call_ptr>& batch, cons
   auto result = results.mutable_results()->begin();
   for (const auto& call : batch) {
     call->result = std::move(*result++);
+    const bool unavailable = static_cast<code>(call->result.code()) == code::unavailable;
+    call->kind = unavailable ? error_kind::outcome_unknown : error_kind::other; // kinds are not transmitted
     try {
       call->response_memory = shared_.budgets->reserve_response(call->user, call->result.response().size());
     } catch (const status&) { // it has been done, but its response is lost

@@ -101,7 +101,7 @@ runtime::task server::announce() {
         announced_to = active;
       }
     } catch (const status& error) {
-      if (error.message == errors::not_served.text)
+      if (error.kind == error_kind::not_served)
         trouble = "the active member " + role.active_name() + " does not serve etcd, so etcd clients fail";
     }
     if (trouble.empty())

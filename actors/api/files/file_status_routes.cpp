@@ -90,10 +90,10 @@ awaitable<net::http_response> post_file_order(request_context& ctx) {
     refuse_file_order(ctx, "Verb must be verify or adopt, not '" + verb + "'", http_status::bad_request);
   auto why = co_await files.control(
       verb == "verify" ? msg::file_operation::verify : msg::file_operation::adopt, path);
-  if (why == still_at_work)
-    co_return json_response(msg::json_string(why), http_status::accepted);
-  if (!why.empty())
-    refuse_file_order(ctx, std::move(why), http_status::conflict);
+  if (why.status == msg::outcome::pending)
+    co_return json_response(msg::json_string(why.text), http_status::accepted);
+  if (why)
+    refuse_file_order(ctx, std::move(why.text), http_status::conflict);
   co_return empty_response(http_status::no_content);
 }
 

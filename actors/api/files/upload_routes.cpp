@@ -72,9 +72,9 @@ awaitable<void> require_spread(request_context& ctx, const file_commit& commit) 
     co_return;
   const auto why =
       co_await ctx.first_loop().files.control(msg::file_operation::held, to_string(source->content.id));
-  if (why.empty())
+  if (!why)
     co_return;
-  const file_failure refusal{http_status::service_unavailable, why};
+  const file_failure refusal{http_status::service_unavailable, why.text};
   throw api_error(file_error(refusal, commit.prefix, commit.names.front().path, ctx.head().method_name));
 }
 

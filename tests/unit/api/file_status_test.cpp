@@ -19,7 +19,7 @@ public:
   asio::awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish) override { co_return nullptr; }
   asio::awaitable<bool> drawn(std::uint64_t) override { co_return true; }
   asio::awaitable<msg::files_status_ptr> status() override { co_return says; }
-  asio::awaitable<std::string> control(msg::file_operation verb, std::string path) override {
+  asio::awaitable<msg::file_refusal> control(msg::file_operation verb, std::string path) override {
     orders.push_back(std::string(std::array{"verify", "adopt", "look", "reload", "held"}.at(
                          static_cast<std::size_t>(verb))) +
                      " " + path);
@@ -27,7 +27,7 @@ public:
   }
   msg::files_status_ptr says;
   std::vector<std::string> orders;
-  std::string refusal;
+  msg::file_refusal refusal;
 };
 
 } // namespace
@@ -65,12 +65,12 @@ TEST_CASE("a superuser has content hashed and strangers adopted, and hears why n
   const auto files = std::make_shared<told_files>();
   system_world world(nullptr, files);
   CHECK(world.call("POST", "system/consensus/files", R"({"Verb":"verify"})").status == 204);
-  files->refusal = "only the active node gives names";
+  files->refusal = {msg::outcome::conflict, "only the active node gives names"};
   const auto refused = world.call("POST", "system/consensus/files", R"({"Verb":"adopt","Path":"files/a"})");
   CHECK(refused.status == 409);
-  CHECK(refused.body.find(files->refusal) != std::string::npos);
+  CHECK(refused.body.find(files->refusal.text) != std::string::npos);
   CHECK(files->orders == std::vector<std::string>{"verify ", "adopt files/a"});
-  files->refusal = still_at_work; // that is no error
+  files->refusal = {msg::outcome::pending, "it continues"}; // that is no error
   CHECK(world.call("POST", "system/consensus/files", R"({"Verb":"verify"})").status == 202);
   files->orders.pop_back();
   for (const char* bad : {"", "[]", "{}", R"({"Verb":"look"})"})

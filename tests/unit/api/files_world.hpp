@@ -86,11 +86,12 @@ public:
   }
   asio::awaitable<msg::files_status_ptr> status() override { co_return told; }
   msg::files_status_ptr told;
-  asio::awaitable<std::string> control(msg::file_operation verb, std::string path) override {
+  asio::awaitable<msg::file_refusal> control(msg::file_operation verb, std::string path) override {
     controls.push_back(std::string(std::array{"verify", "adopt", "look", "reload", "held"}.at(
                            static_cast<std::size_t>(verb))) +
                        ' ' + path);
-    co_return verb == msg::file_operation::held ? not_held : "";
+    const bool refused = verb == msg::file_operation::held && !not_held.empty();
+    co_return msg::file_refusal{refused ? msg::outcome::conflict : msg::outcome::done, not_held};
   }
 
 private:

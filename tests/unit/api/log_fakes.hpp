@@ -42,7 +42,7 @@ public:
   awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish) override { co_return nullptr; }
   awaitable<bool> drawn(std::uint64_t) override { co_return true; }
   awaitable<msg::files_status_ptr> status() override { co_return nullptr; }
-  awaitable<std::string> control(msg::file_operation, std::string) override { co_return std::string(); }
+  awaitable<msg::file_refusal> control(msg::file_operation, std::string) override { co_return msg::file_refusal(); }
 
 private:
   struct text_source final : msg::source {

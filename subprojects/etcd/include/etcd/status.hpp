@@ -23,9 +23,13 @@ enum class code : std::uint8_t {
   unauthenticated = 16,
 };
 
+/// Tells apart errors that share a code, where the server itself must.
+enum class error_kind : std::uint8_t { other, outcome_unknown, no_space, not_served };
+
 struct known_error {
   code what;
   std::string_view text;
+  error_kind kind = error_kind::other;
 };
 
 namespace errors {
@@ -43,7 +47,8 @@ inline constexpr known_error compacted{code::out_of_range,
                                        "etcdserver: mvcc: required revision has been compacted"};
 inline constexpr known_error future_revision{code::out_of_range,
                                              "etcdserver: mvcc: required revision is a future revision"};
-inline constexpr known_error no_space{code::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
+inline constexpr known_error no_space{code::resource_exhausted, "etcdserver: mvcc: database space exceeded",
+                                      error_kind::no_space};
 inline constexpr known_error too_many_requests{code::resource_exhausted, "etcdserver: too many requests"};
 inline constexpr known_error lease_not_found{code::not_found, "etcdserver: requested lease not found"};
 inline constexpr known_error lease_exists{code::failed_precondition, "etcdserver: lease already exists"};
@@ -56,18 +61,20 @@ inline constexpr known_error permission_denied{code::permission_denied, "etcdser
 inline constexpr known_error no_leader{code::unavailable, "etcdserver: no leader"};
 inline constexpr known_error stopped{code::unavailable, "etcdserver: server stopped"};
 inline constexpr known_error not_served{
-    code::unavailable, "holdfast: the active member does not serve etcd: set --etcd-port on every member"};
+    code::unavailable, "holdfast: the active member does not serve etcd: set --etcd-port on every member",
+    error_kind::not_served};
 inline constexpr known_error disk_full{
     code::unavailable,
     "holdfast: no space left on a disk, so only deletions are accepted: run holdfast doctor"};
 /// The only error after which a write may or may not have taken effect.
-inline constexpr known_error timed_out{code::unavailable, "etcdserver: request timed out"};
+inline constexpr known_error timed_out{code::unavailable, "etcdserver: request timed out",
+                                       error_kind::outcome_unknown};
 } // namespace errors
 
 /// How a call ends. Errors are thrown.
 struct status : std::exception {
   status() = default;
-  status(known_error known) : number(known.what), message(known.text) {}
+  status(known_error known) : number(known.what), message(known.text), kind(known.kind) {}
   /// For errors that etcd does not have.
   status(code what, const std::string& text) : number(what), message("holdfast: " + text) {}
 
@@ -76,6 +83,7 @@ struct status : std::exception {
 
   code number = code::ok;
   std::string message;
+  error_kind kind = error_kind::other;
 };
 
 } // namespace holdfast::etcd
