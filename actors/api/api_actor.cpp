@@ -1,6 +1,7 @@
 #include "actors/api/api_actor.hpp"
 
 #include "actors/runtime/tasks.hpp"
+#include "util/base64.hpp"
 
 namespace holdfast::api {
 
@@ -12,6 +13,24 @@ constexpr auto request_grace = std::chrono::seconds(1);
 boost::asio::awaitable<bool> vacate_address(api_listener& listener) {
   co_await listener.vacate();
   co_return true;
+}
+
+boost::asio::awaitable<msg::login_result> check_login(api_auth& auth, msg::login_request_ptr login) {
+  net::http_head head;
+  head.peer = login->peer;
+  head.headers.emplace_back("authorization", "Basic " + net::to_base64(login->user + ':' + login->password));
+  msg::login_result out{msg::outcome::done};
+  try {
+    co_await auth.authenticate(head, false);
+  } catch (const api_error& refusal) {
+    const auto& error = refusal.body();
+    out.status = error.code == http_status::too_many_requests     ? msg::outcome::throttled
+                 : error.code == http_status::service_unavailable ? msg::outcome::unavailable
+                                                                  : msg::outcome::unauthenticated;
+    if (out.status != msg::outcome::unauthenticated || auth.refuses_default_password(head, {login->user, login->password}))
+      out.advice = error.messages.back();
+  }
+  co_return out;
 }
 
 } // namespace
@@ -34,6 +53,9 @@ api_impl::behavior_type api_impl::make_behavior() {
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
           [this](msg::listen_atom, const std::string& ip) { config_.listener->set_virtual_ip(ip); },
+          [this](msg::login_atom, const msg::login_request_ptr& login) {
+            return respond(instance_, check_login(instance_->auth(), login));
+          },
           [this](msg::health_atom) { return respond(instance_, instance_->report()); },
           [this](msg::vacate_atom) { return respond(config_.listener, vacate_address(*config_.listener)); }};
 }

@@ -16,6 +16,7 @@
 #include "actors/transfer/transfer_actor.hpp"
 #include "actors/vip/vip_actor.hpp"
 #include "consensus_group.hpp"
+#include "messages/etcd.hpp"
 #include "net/event_loop.hpp"
 #include "prepare.hpp"
 #include "program_watch.hpp"
@@ -154,6 +155,7 @@ private:
   runtime::relay<msg::following_files_actor> files_;
   runtime::relay<msg::standby_actor> standby_;
   runtime::relay<api::api_handle> api_;
+  runtime::relay<msg::etcd_actor> etcd_;
 
   std::shared_ptr<vip::guard_link> guard_;
   std::shared_ptr<runtime::watched_value<msg::routing_view_ptr>> routing_ =

@@ -1,6 +1,5 @@
 // What the daemon tells those who watch it from outside the API: Prometheus and the service manager.
 #include "actors/api/system/readiness.hpp"
-#include "actors/api/etcd/admin_routes.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
@@ -60,10 +59,6 @@ api::node_figures service::figures() {
   out.format = cluster->format;
   out.elections = cluster->elections;
   out.consensus_ids = cluster->consensus_ids;
-  if (etcd_listener_)
-    out.write_more = [listener = etcd_listener_](api::text_writer& text, const msg::object_view& view) {
-      api::write_etcd_metrics(text, view, *listener);
-    };
   return out;
 }
 

@@ -160,6 +160,14 @@ void api_auth::remember(std::string_view header, entry made) {
   (small ? identities_ : large_identities_).put(cache_key_.sign(header), std::move(made));
 }
 
+bool api_auth::is_local_only(const basic_credential& login) const {
+  return !remote_default_password_ && login.user == default_user && login.password == default_password;
+}
+
+bool api_auth::refuses_default_password(const net::http_head& head, const basic_credential& login) const {
+  return is_local_only(login) && !net::is_loopback(net::without_port(client_of(head)));
+}
+
 boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head& head, bool token_in_query) {
   ++counters_.misses;
   const auto header = head.header("authorization");
@@ -185,9 +193,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
       co_return owner;
   }
   const auto* login = std::get_if<basic_credential>(&*given);
-  const bool local_only = login != nullptr && !remote_default_password_ &&
-                          login->user == default_user && login->password == default_password;
-  if (local_only && !net::is_loopback(net::without_port(client_of(head)))) {
+  if (login != nullptr && refuses_default_password(head, *login)) {
     ++counters_.refused;
     auto error = access_denied();
     error.messages.emplace_back("The default password is not accepted over the network. To set another one, "
@@ -205,7 +211,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
   else
     who = co_await bearer(head, std::get<bearer_credential>(*given), made);
   made.who = who;
-  made.local_only = local_only;
+  made.local_only = login != nullptr && is_local_only(*login);
   if (who->name().starts_with(installed_model().agents.name_prefix)) {
     agents_known_ = true;
     if (uncounted != uncounted_batches_) // it may have been of this machine

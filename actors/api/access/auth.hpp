@@ -58,6 +58,9 @@ public:
   identity_ptr cached(const net::http_head& head) override;
   boost::asio::awaitable<identity_ptr> authenticate(const net::http_head& head, bool token_in_query) override;
 
+  /// Whether this is the default password, from a client that may not use it.
+  [[nodiscard]] bool refuses_default_password(const net::http_head& head, const basic_credential& login) const;
+
   /// Users, roles, tenants, passwords or secrets changed, or changes were missed: what was derived from them
   /// is dropped. Verified passwords stay, since they are kept with the hash they matched.
   void forget();
@@ -108,6 +111,7 @@ private:
   boost::asio::awaitable<std::invoke_result_t<Work>> on_worker(Work work) {
     return runtime::offload(worker_.get_executor(), std::move(work));
   }
+  [[nodiscard]] bool is_local_only(const basic_credential& login) const;
   void remember(std::string_view header, entry made);
 
   first_loop_services& shared_;

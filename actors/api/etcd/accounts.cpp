@@ -2,7 +2,6 @@
 
 #include "etcd/status.hpp"
 #include "objects/access/token_issuer.hpp"
-#include "util/base64.hpp"
 #include "util/limit_values.hpp"
 #include "util/wall_clock.hpp"
 
@@ -14,6 +13,8 @@ constexpr auto never_expires = std::numeric_limits<std::int64_t>::max();
 /// etcd's own tokens last while they are used, so some clients log in only once. Patroni 3 demotes its primary if a
 /// lease renewal is refused.
 constexpr std::chrono::seconds token_lifetime = std::chrono::days(3650);
+/// Longer than a full queue of password checks takes on a busy host.
+constexpr std::chrono::seconds login_patience{30};
 
 account_ptr account_of_token(const msg::object_view& view, const std::string& token) {
   const auto secrets = msg::read_system_secrets(view);
@@ -42,14 +43,13 @@ account_ptr account_of_name(const msg::object_view& view, const std::string& nam
       std::make_shared<const api::user_identity>(view, *user, api::restriction{}), never_expires);
 }
 
-status login_refusal(const api::error_body& error) {
-  if (error.code == http_status::too_many_requests)
+status login_refusal(const msg::login_result& result) {
+  if (result.status == msg::outcome::throttled)
     return errors::too_many_requests;
-  if (error.code == http_status::service_unavailable)
-    return {code::unavailable, error.messages.back()};
-  if (error.messages.size() > api::access_denied().messages.size()) // it says what to do
-    return {code::invalid_argument, error.messages.back()};
-  return errors::authentication_failed;
+  if (result.status == msg::outcome::unavailable)
+    return {code::unavailable, result.advice};
+  return result.advice.empty() ? errors::authentication_failed
+                               : status(code::invalid_argument, result.advice);
 }
 
 } // namespace
@@ -79,29 +79,35 @@ account_ptr account_cache::identify(const store_state& state, const pb::Credenti
   return made;
 }
 
-boost::asio::awaitable<std::string> issue_etcd_token(const etcd_parts& parts, state_ptr state,
-                                                     const pb::AuthenticateRequest& request,
-                                                     std::string peer) {
+boost::asio::awaitable<std::string> account_cache::issue_token(const etcd_parts& parts, state_ptr state,
+                                                               const pb::AuthenticateRequest& request,
+                                                               std::string peer) {
   // The token refers to the user's secret from before the check, so a password that changes meanwhile revokes it.
   const auto& view = state->keys.view();
   const auto user = api::read_user(view, request.name());
   if (request.name().find(':') != std::string::npos)
     throw status(errors::authentication_failed);
-  net::http_head head;
-  head.peer = std::move(peer);
-  head.headers.emplace_back("authorization",
-                            "Basic " + net::to_base64(request.name() + ':' + request.password()));
+  // Requests that have timed out stay in the mailbox of a suspended actor, so they count until they are destroyed.
+  if (std::cmp_greater(pending_logins_.use_count(), msg::limit_of::waiting_work_in_all))
+    throw status(errors::too_many_requests);
+  const auto counted = std::make_shared<std::pair<msg::login_request, std::shared_ptr<void>>>(
+      msg::login_request{request.name(), request.password(), std::move(peer)}, pending_logins_);
+  const msg::login_request_ptr login(counted, &counted->first);
+  const auto asked = co_await parts.ask.ask(parts.logins, login_patience, msg::login_atom::value, login);
+  const auto result = asked.value.value_or(msg::login_result{
+      .advice =
+          "the api actor of this member, which checks passwords, does not respond: try another member"});
+  if (result.status != msg::outcome::done)
+    throw login_refusal(result);
+  if (!user)
+    throw status(errors::authentication_failed);
+  api::token_terms terms{{msg::wall_ms()}, token_lifetime.count()};
+  terms.limits.scope = claim_scope;
+  terms.grants.emplace_back(api::etcd_login_grant);
   try {
-    auto check = parts.log_in(std::move(head));
-    const auto who = co_await std::move(check);
-    if (!user)
-      throw status(errors::authentication_failed);
-    api::token_terms terms{{msg::wall_ms()}, token_lifetime.count()};
-    terms.limits.scope = claim_scope;
-    terms.grants.emplace_back(api::etcd_login_grant);
-    co_return api::sign_token(view, *who, *user, std::move(terms));
+    co_return api::sign_token(view, api::user_identity(view, *user, {}), *user, std::move(terms));
   } catch (const api::api_error& error) {
-    throw login_refusal(error.body());
+    throw status(code::unavailable, error.body().messages.back());
   }
 }
 

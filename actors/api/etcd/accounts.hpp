@@ -3,6 +3,7 @@
 
 #include "actors/api/etcd/keyspace_source.hpp"
 #include "etcd/access.hpp"
+#include "objects/model/caller.hpp"
 
 #include <unordered_map>
 
@@ -33,16 +34,15 @@ class account_cache {
 public:
   /// The account as it is in that state. Throws status.
   [[nodiscard]] account_ptr identify(const store_state& state, const pb::Credentials& credentials);
+  /// Checks a password and returns a token that is good for etcd alone. Throws status.
+  boost::asio::awaitable<std::string> issue_token(const etcd_parts& parts, state_ptr state,
+                                                  const pb::AuthenticateRequest& request, std::string peer);
 
 private:
+  std::shared_ptr<void> pending_logins_ = std::make_shared<int>(); ///< each holds a reference
   std::array<msg::revision, 4> valid_for_{};
   std::unordered_map<std::string, account_ptr> by_token_;
   std::unordered_map<std::string, account_ptr> by_name_;
 };
-
-/// Checks a password and returns a token that is good for etcd alone. Throws status.
-boost::asio::awaitable<std::string> issue_etcd_token(const etcd_parts& parts, state_ptr state,
-                                                     const pb::AuthenticateRequest& request,
-                                                     std::string peer);
 
 } // namespace holdfast::etcd

@@ -1,15 +1,19 @@
 // What Holdfast's own API says about the etcd keyspace: GET etcd, POST etcd/import, and metrics.
 #pragma once
 
-#include "actors/api/http/router.hpp"
-#include "actors/api/system/metrics_writer.hpp"
+#include "actors/api/system/system_services.hpp"
+#include "messages/etcd.hpp"
 
 namespace holdfast::api {
 
-class etcd_listener;
+/// How the API reaches the actor `etcd`.
+struct etcd_link {
+  runtime::asker& ask;
+  msg::etcd_actor actor; ///< outlives restarts
+  std::uint16_t port;    ///< 0: there is only the cleartext port
+};
 
-/// `listener` is null if this node does not serve etcd.
-void add_etcd_routes(router& into, const std::shared_ptr<etcd_listener>& listener);
-void write_etcd_metrics(text_writer& out, const msg::object_view& view, const etcd_listener& listener);
+/// Adds the routes and the metrics. `link` is empty if this node does not serve etcd.
+void add_etcd_routes(router& into, system_services& with, const std::optional<etcd_link>& link);
 
 } // namespace holdfast::api

@@ -3,7 +3,6 @@
 #include "actors/api/etcd/server.hpp"
 #include "actors/api/etcd/transport.hpp"
 #include "actors/runtime/task_actor.hpp"
-#include "messages/actors.hpp"
 
 #include <google/protobuf/stubs/logging.h>
 
@@ -11,9 +10,7 @@ namespace holdfast::api {
 
 namespace {
 
-using etcd_handle = caf::typed_actor<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>;
-
-class etcd_impl final : public runtime::task_actor<etcd_handle::base> {
+class etcd_impl final : public runtime::task_actor<msg::etcd_actor::base> {
 public:
   etcd_impl(caf::actor_config& cfg, const runtime::card_ptr& card, std::shared_ptr<etcd_listener> listener,
             etcd::etcd_parts parts)
@@ -28,7 +25,13 @@ public:
         });
     server_->open();
     listener_->actor.attach(server_, tasks());
-    return {[this](msg::changes_atom, const msg::changes_ptr&) { server_->note_change(); }};
+    return {[this](msg::changes_atom, const msg::changes_ptr&) { server_->note_change(); },
+            [this](msg::status_atom) {
+              return msg::etcd_counters{listener_->budgets->watches.bytes(), listener_->requests};
+            },
+            [this](msg::import_atom, const msg::etcd_request_ptr& step) {
+              return respond(server_, server_->run_as_system(*step));
+            }};
   }
 
 protected:
@@ -69,8 +72,8 @@ runtime::task serve_forwarded(std::shared_ptr<etcd_listener> listener,
 
 } // namespace
 
-etcd_listener::etcd_listener(boost::asio::any_io_executor loop, std::uint16_t tls_port)
-    : executor(std::move(loop)), port(tls_port), budgets(std::make_shared<etcd::client_budgets>()) {
+etcd_listener::etcd_listener(boost::asio::any_io_executor loop)
+    : executor(std::move(loop)), budgets(std::make_shared<etcd::client_budgets>()) {
   google::protobuf::SetLogHandler(nullptr); // it would write a line for each malformed request
 }
 
@@ -124,9 +127,9 @@ net::http_handler etcd_listener::forward_handler() {
   };
 }
 
-caf::actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
-                      std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts) {
-  return caf::actor_cast<caf::actor>(system.spawn<etcd_impl>(card, std::move(listener), std::move(parts)));
+msg::etcd_actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
+                           std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts) {
+  return system.spawn<etcd_impl>(card, std::move(listener), std::move(parts));
 }
 
 } // namespace holdfast::api

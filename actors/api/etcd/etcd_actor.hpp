@@ -5,6 +5,7 @@
 #include "actors/api/etcd/etcd_parts.hpp"
 #include "actors/runtime/actor_directory.hpp"
 #include "actors/serving/actor_port.hpp"
+#include "messages/etcd.hpp"
 #include "net/http/http_server.hpp"
 
 namespace holdfast::etcd {
@@ -20,8 +21,7 @@ inline constexpr std::string_view etcd_forward_path = "/etcd/forward";
 /// Event loop only.
 class etcd_listener : public std::enable_shared_from_this<etcd_listener> {
 public:
-  /// `tls_port` is 0 if there is only the cleartext port.
-  etcd_listener(boost::asio::any_io_executor loop, std::uint16_t tls_port);
+  explicit etcd_listener(boost::asio::any_io_executor loop);
 
   /// For the TLS port. `client_ca` may be null.
   [[nodiscard]] std::shared_ptr<net::http_server>
@@ -34,7 +34,6 @@ public:
   [[nodiscard]] net::http_handler forward_handler();
 
   const boost::asio::any_io_executor executor;
-  const std::uint16_t port;
   const std::shared_ptr<etcd::client_budgets> budgets;
   serving::actor_port<etcd::server> actor;
   std::uint64_t requests = 0;
@@ -46,7 +45,7 @@ private:
 };
 
 /// Starts it on the listener's loop. The caller subscribes it to the change feed.
-[[nodiscard]] caf::actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
-                                    std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts);
+[[nodiscard]] msg::etcd_actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
+                                         std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts);
 
 } // namespace holdfast::api

@@ -1,20 +1,20 @@
 // What the daemon gives to the etcd actor. This header needs no protobuf.
 #pragma once
 
-#include "actors/runtime/tasks.hpp"
+#include "actors/runtime/asker.hpp"
 #include "actors/serving/node_state.hpp"
 #include "actors/serving/store_client.hpp"
-#include "objects/model/caller.hpp"
+#include "messages/login.hpp"
 
 namespace holdfast::etcd {
 
 struct etcd_parts {
   std::shared_ptr<api::store_client> store;
   serving::node_state node;
-  /// The API's check of a password, so that both ports share its limits. Throws api_error.
-  std::function<boost::asio::awaitable<api::identity_ptr>(net::http_head)> log_in;
-  std::string name;       ///< of this node
-  std::uint16_t port = 0; ///< 0: it has only the cleartext port
+  runtime::asker& ask;
+  msg::login_actor logins; ///< outlives restarts
+  std::string name;        ///< of this node
+  std::uint16_t port = 0;  ///< 0: it has only the cleartext port
   std::uint64_t quota = 0;
   std::chrono::seconds history{0};
   std::shared_ptr<void> life{}; ///< held as long as a task may wait for a worker

@@ -92,16 +92,14 @@ runtime::task server::announce() {
   for (std::string announced_to;;) {
     const auto active = role.active_id() + role.routing().self_id;
     std::string trouble;
-    try {
-      if (active != announced_to && role.has_leader() && role.routing().known.size() > 1) {
-        pb::Request request;
-        request.mutable_announce()->set_consensus_id(role.routing().self_id);
-        request.mutable_announce()->set_port(shared_.parts.port);
-        co_await submit_as_system(std::move(request));
+    if (active != announced_to && role.has_leader() && role.routing().known.size() > 1) {
+      pb::Request request;
+      request.mutable_announce()->set_consensus_id(role.routing().self_id);
+      request.mutable_announce()->set_port(shared_.parts.port);
+      const auto result = co_await run_as_system(std::move(request));
+      if (result.ok())
         announced_to = active;
-      }
-    } catch (const status& error) {
-      if (error.kind == error_kind::not_served)
+      else if (result.kind == error_kind::not_served)
         trouble = "the active member " + role.active_name() + " does not serve etcd, so etcd clients fail";
     }
     if (trouble.empty())
@@ -123,21 +121,20 @@ runtime::task server::watch_quota() {
   }
 }
 
-runtime::task server::submit_as_system(pb::Request request) {
-  if (const auto state = co_await shared_.source.applied())
-    state->require_format();
-  const auto queued = std::make_shared<queued_call>();
-  *queued->call.mutable_request() = std::move(request);
-  queued->call.mutable_credentials()->set_system(true);
-  queue_.push(queued);
-  co_await call_queue::wait_for(queued);
-  queued->require_success();
-}
-
-runtime::task server::run_as_system(pb::Request request) {
-  const auto self = shared_from_this();
-  auto work = submit_as_system(std::move(request));
-  co_await runtime::run_on(executor_, std::move(work));
+boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
+  try {
+    if (const auto state = co_await shared_.source.applied())
+      state->require_format();
+    const auto queued = std::make_shared<queued_call>();
+    *queued->call.mutable_request() = std::move(request);
+    queued->call.mutable_credentials()->set_system(true);
+    queue_.push(queued);
+    co_await call_queue::wait_for(queued);
+    queued->require_success();
+  } catch (const status& error) {
+    co_return error;
+  }
+  co_return status();
 }
 
 } // namespace holdfast::etcd

@@ -22,8 +22,8 @@ public:
   runtime::task receive_forwarded(std::shared_ptr<net::http_exchange> exchange) {
     return forwarder_.receive(std::move(exchange));
   }
-  /// Runs a request of Holdfast's own. Throws status.
-  runtime::task run_as_system(pb::Request request);
+  /// Runs a request of Holdfast's own.
+  boost::asio::awaitable<status> run_as_system(pb::Request request);
 
 private:
   void start_background(runtime::task work);
@@ -31,7 +31,6 @@ private:
   runtime::task follow_role(runtime::watched_value<Value>& watched);
   runtime::task announce();
   runtime::task watch_quota();
-  runtime::task submit_as_system(pb::Request request);
 
   runtime::task serve(rpc_ptr call);
   boost::asio::awaitable<account_ptr> log_in(rpc& call);

@@ -185,7 +185,7 @@ runtime::task server::serve_login(rpc& call) {
     co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
   const auto state = co_await shared_.source.read(msg::consistency::local);
   pb::AuthenticateResponse response;
-  auto issuing = issue_etcd_token(shared_.parts, state, request, call.origin->peer);
+  auto issuing = shared_.accounts.issue_token(shared_.parts, state, request, call.origin->peer);
   auto token = co_await std::move(issuing);
   response.set_token(std::move(token));
   set_header(state->keys.head, shared_.role.member_id(), *response.mutable_header());

@@ -332,8 +332,6 @@ std::string metrics_text(const metrics_input& input) {
     write_member_metrics(out, *input.status, labels);
   }
   write_findings(out, input.findings);
-  if (input.figures.write_more && input.view != nullptr)
-    input.figures.write_more(out, *input.view);
   if (input.vip && input.vip->managed)
     write_vip(out, *input.vip);
   if (input.trust && !input.trust->roots.empty())

@@ -23,8 +23,6 @@ struct node_figures {
   std::uint64_t log_lines_lost = 0; ///< that stderr did not take
   runtime::latency_buckets::snapshot syncs;         ///< of the log
   std::map<std::string, std::string> consensus_ids; ///< by raft id
-  /// The metrics of optional actors. May be empty.
-  std::function<void(text_writer&, const msg::object_view&)> write_more{};
 };
 
 /// How long requests took, from their head to the end of their answer.

@@ -96,7 +96,11 @@ awaitable<std::string> collect_metrics(system_services& with) {
   input.resident_bytes = resident_bytes();
   input.figures = with.node.figures();
   input.requests = &with.requests;
-  co_return metrics_text(input);
+  auto text = metrics_text(input);
+  for (const auto& more : with.more_metrics)
+    if (view)
+      text += co_await more(view);
+  co_return text;
 }
 
 awaitable<msg::standby_status_ptr> pair_status(system_services& with) {

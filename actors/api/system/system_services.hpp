@@ -23,6 +23,8 @@ struct system_services {
   bool operator_certificate = false; ///< of certificate_read
   msg::revision params_read{};       ///< the revision of params for which has_secure_params holds
   bool has_secure_params = false;
+  /// Each returns the metrics of an optional capability, in Prometheus's text format.
+  std::vector<std::function<boost::asio::awaitable<std::string>(msg::view_ptr)>> more_metrics{};
 };
 
 /// users/<name>/token and /password (contract §1.2).

@@ -234,7 +234,7 @@ struct system_world {
     parts.tasks = std::make_shared<runtime::task_scope>(loop.get_executor(), parts.directory->open("api", "node"));
     parts.store = store;
     parts.add_routes = [](router& routes, system_services& with) {
-      add_etcd_routes(routes, nullptr);
+      add_etcd_routes(routes, with, std::nullopt);
       add_pref_routes(routes, with);
       add_rebar_routes(routes);
     };

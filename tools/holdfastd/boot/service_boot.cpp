@@ -38,7 +38,7 @@ node::child_group service::boot_child() {
     const auto made =
         api::start_boot(host_.system(), directory_->open("boot", "node"), *boot_listener_, std::move(parts));
     feed_->subscribe(made.address());
-    return std::vector<caf::actor>{made};
+    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
   return child;
 }

@@ -10,13 +10,6 @@ namespace holdfast::daemon {
 
 namespace {
 
-boost::asio::awaitable<api::identity_ptr> check_etcd_login(std::shared_ptr<api::api_instance> instance,
-                                                           net::http_head head) {
-  if (!instance)
-    throw api::api_error(api::unavailable("POST", "the API is restarting: try again"));
-  co_return co_await instance->auth().authenticate(head, false);
-}
-
 void open_etcd_port(net::http_server& server, const net::net_address& where, const char* option) {
   try {
     msg::log_line("etcd_offered").with("address", server.listen(where).text()).info();
@@ -41,7 +34,7 @@ std::shared_ptr<const net::client_authority> load_client_ca(const settings& opti
 void service::listen_for_etcd(const std::string& ip, const net::http_limits& limits) {
   if (!settings_.serves_etcd())
     return;
-  etcd_listener_ = std::make_shared<api::etcd_listener>(loop_.context().get_executor(), settings_.etcd_port);
+  etcd_listener_ = std::make_shared<api::etcd_listener>(loop_.context().get_executor());
   listener_->add_path(std::string(api::etcd_forward_path), etcd_listener_->forward_handler());
   if (settings_.etcd_port != 0) {
     auto server = etcd_listener_->make_server(certificates_->slot(), limits, load_client_ca(settings_));
@@ -63,10 +56,8 @@ node::child_group service::etcd_child() {
   child.start = [this] {
     etcd::etcd_parts parts{.store = store_for(loop_.context()),
                            .node = serving_,
-                           .log_in =
-                               [this](net::http_head head) {
-                                 return check_etcd_login(listener_->port().current(), std::move(head));
-                               },
+                           .ask = host_.ask(),
+                           .logins = api_.handle(),
                            .name = node_name(settings_, with_.host),
                            .port = settings_.etcd_port,
                            .quota = settings_.etcd_quota,
@@ -75,8 +66,10 @@ node::child_group service::etcd_child() {
     const auto made =
         api::start_etcd(host_.system(), directory_->open("etcd", "node"), etcd_listener_, std::move(parts));
     feed_->subscribe(made.address());
-    return std::vector<caf::actor>{made};
+    etcd_.aim(made);
+    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
   };
+  child.stopped = [this] { etcd_.aim(nullptr); };
   return child;
 }
 

@@ -1,14 +1,11 @@
 #include "actors/api/rebar/boot/boot_actor.hpp"
 
 #include "actors/runtime/task_actor.hpp"
-#include "messages/actors.hpp"
 #include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
 namespace holdfast::api {
 namespace {
-
-using boot_handle = caf::typed_actor<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>;
 
 void log_index_failure(const std::exception_ptr& thrown) {
   try {
@@ -20,7 +17,7 @@ void log_index_failure(const std::exception_ptr& thrown) {
   }
 }
 
-class boot_impl final : public runtime::task_actor<boot_handle::base> {
+class boot_impl final : public runtime::task_actor<msg::boot_actor::base> {
 public:
   boot_impl(caf::actor_config& cfg, const runtime::card_ptr& card, const boost::asio::any_io_executor& loop,
             std::shared_ptr<boot_port> port, boot_parts parts)
@@ -90,10 +87,9 @@ net::http_handler boot_listener::api_port_handler() const {
   };
 }
 
-caf::actor start_boot(caf::actor_system& system, const runtime::card_ptr& card, const boot_listener& listener,
-                      boot_parts parts) {
-  return caf::actor_cast<caf::actor>(
-      system.spawn<boot_impl>(card, listener.executor, listener.port, std::move(parts)));
+msg::boot_actor start_boot(caf::actor_system& system, const runtime::card_ptr& card,
+                           const boot_listener& listener, boot_parts parts) {
+  return system.spawn<boot_impl>(card, listener.executor, listener.port, std::move(parts));
 }
 
 } // namespace holdfast::api

@@ -5,6 +5,7 @@
 #include "actors/api/rebar/boot/boot_server.hpp"
 #include "actors/runtime/actor_directory.hpp"
 #include "actors/serving/actor_port.hpp"
+#include "messages/boot.hpp"
 #include "net/http/http_server.hpp"
 
 namespace holdfast::api {
@@ -24,7 +25,7 @@ struct boot_listener {
 };
 
 /// Starts it on the listener's loop. The caller subscribes it to the change feed.
-[[nodiscard]] caf::actor start_boot(caf::actor_system& system, const runtime::card_ptr& card,
-                                    const boot_listener& listener, boot_parts parts);
+[[nodiscard]] msg::boot_actor start_boot(caf::actor_system& system, const runtime::card_ptr& card,
+                                         const boot_listener& listener, boot_parts parts);
 
 } // namespace holdfast::api
