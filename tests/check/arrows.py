@@ -31,6 +31,7 @@ FORBIDDEN = [
                   r'|leases|pools|contents|contexts|plugins)["/]', "provisioning belongs in subprojects/rebar and actors/api/rebar"),
     (r"(actors|messages|net|tools)/|subprojects/(?!util/|store/|\w+/tests/)", r'"(util/limits|store/duties)\.hpp"',
      "include limit_values.hpp or duty_types.hpp, so that a changed table recompiles little"),
+    (r"actors/(api|boot|etcd)/|actors/serving/(?!serving_role)", r"(->|\.)serves\b", "ask serving_role() whether this node serves"),
     (r"(actors|net|tools)/(?!chaos/simulation/preload/)", r"\bposix_spawnp?\(", "use util::spawn_process"),
 ]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
@@ -136,6 +137,10 @@ def self_test():
         "actors/api/system/a.hpp": '#include "actors/api/x.hpp"',
         "actors/api/new/a.hpp": "",
         "runtime/a.hpp": "",
+        "actors/etcd/a.cpp": '#include "actors/api/http/x.hpp"',
+        "actors/boot/a.cpp": '#include "actors/api/rebar/x.hpp"',
+        "actors/api/etcd/a.cpp": '#include "actors/etcd/x.hpp"',
+        "actors/boot/role.cpp": "return place->serves;",
         "actors/serving/a.cpp": '#include "actors/api/x.hpp"',
         "actors/cluster/port.cpp": '#include "actors/serving/x.hpp"',
         "subprojects/objects/src/a.cpp": '#include "rebar/x.hpp"',

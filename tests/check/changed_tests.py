@@ -59,7 +59,7 @@ def main():
         assert areas_of(folder + "/a.cpp") is None, f"{folder} inherits the tests of another component"
     daemon_tests = [daemon_test(script, script) for script in scripts]
     for folder, script in (("actors/transfer/links", "files/files_spread"), ("actors/standby", "pairs/standby_pair"),
-                           ("actors/rotation", "trust/rotation"), ("actors/api/etcd", "etcd/etcdctl"),
+                           ("actors/rotation", "trust/rotation"), ("actors/etcd", "etcd/etcdctl"),
                            ("actors/api/rebar/boot", "boot/boot_isos"), ("tools/holdfast/services/dhcp", "services/runner"),
                            ("tools/holdfast/backup", "recovery/backup_safety")):
         assert f"tests/integration/{script}.py" in choose({folder + "/a.cpp"}, daemon_tests)[0], f"{folder} does not select {script}"

@@ -9,7 +9,7 @@ fuzz_targets = {
   'content_pack': [api_dep, messages_dep],
   'credentials': [api_dep],
   'entitlement': [cluster_dep],
-  'etcd_request': [etcd_dep, declare_dependency(include_directories: root_inc)],
+  'etcd_request': [etcd_rules_dep, declare_dependency(include_directories: root_inc)],
   'event_registration': [api_dep],
   'file_commit': [api_dep],
   'file_path': [messages_dep],

@@ -4,12 +4,12 @@
 
 #include "actors/api/actor_clients.hpp"
 #include "actors/api/api_actor.hpp"
-#include "actors/api/listener_probe.hpp"
 #include "actors/cluster/cluster_actor.hpp"
 #include "actors/health/health_actor.hpp"
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
 #include "actors/runtime/actor_host.hpp"
+#include "actors/serving/listener_probe.hpp"
 #include "actors/serving/node_state.hpp"
 #include "actors/serving/replay_client.hpp"
 #include "actors/standby/standby_impl.hpp"

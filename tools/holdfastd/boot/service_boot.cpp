@@ -1,5 +1,5 @@
 // The boot port and its actor, which exist only with --boot-port.
-#include "actors/api/rebar/boot/boot_actor.hpp"
+#include "actors/boot/boot_actor.hpp"
 #include "actors/serving/actor_file_client.hpp"
 #include "tools/holdfastd/service.hpp"
 #include "util/log_line.hpp"

@@ -1,5 +1,5 @@
 // The etcd ports and their actor, which exist only with --etcd-port or --etcd-local.
-#include "actors/api/etcd/etcd_actor.hpp"
+#include "actors/etcd/etcd_actor.hpp"
 #include "net/tls/client_authority.hpp"
 #include "tools/holdfastd/service.hpp"
 #include "tools/holdfastd/start/node_facts.hpp"

@@ -1,0 +1,56 @@
+// Passes queued calls to the active member in batches, as POST /etcd/forward on its API port, and takes them there.
+//
+// The body is a pb::Calls, and the response a pb::Results. The active member judges each call's credentials. The sender
+// proves that it is a member with a key derived from the replicated token secret, and in a cluster also with its
+// certificate. A call that may have been done is never sent again. Event loop only.
+#pragma once
+
+#include "actors/etcd/call_queue.hpp"
+#include "actors/etcd/context.hpp"
+#include "net/http/http_client.hpp"
+
+#include <list>
+
+namespace holdfast::etcd {
+
+[[nodiscard]] net::http_response forward_refusal(unsigned number);
+
+class forwarder {
+public:
+  forwarder(context& shared, call_queue& queue, boost::asio::any_io_executor loop)
+      : shared_(shared), queue_(queue), loop_(std::move(loop)) {}
+
+  /// These two run as long as the actor. Each send_batches() has one batch in flight.
+  runtime::task send_batches();
+  runtime::task cancel_late_batches();
+
+  /// On the active member.
+  runtime::task receive(std::shared_ptr<net::http_exchange> exchange);
+
+private:
+  struct flight {
+    std::string target; ///< ConsensusID
+    std::shared_ptr<net::client_cancel> cancel;
+    bool fell_silent = false;
+    std::optional<runtime::clock::time_point> replaced_at{};
+  };
+
+  [[nodiscard]] std::vector<call_ptr> take_batch();
+  [[nodiscard]] std::optional<net::http_url> prepare();
+  /// False if the calls should wait before they are sent again.
+  boost::asio::awaitable<bool> send(std::vector<call_ptr> batch);
+  boost::asio::awaitable<bool> take_results(const std::vector<call_ptr>& batch, const std::string& body);
+  [[nodiscard]] const std::string& key_in(const store_state& state);
+
+  context& shared_;
+  call_queue& queue_;
+  boost::asio::any_io_executor loop_;
+  std::unique_ptr<net::http_client> client_;
+  std::shared_ptr<const net::peer_credentials> credentials_; ///< what client_ trusts in a cluster
+  std::string fingerprint_;                                  ///< and in a pair
+  std::list<flight> flights_;
+  std::string key_;
+  std::array<msg::revision, 4> key_valid_for_{};
+};
+
+} // namespace holdfast::etcd

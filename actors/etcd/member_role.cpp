@@ -1,0 +1,41 @@
+#include "actors/etcd/member_role.hpp"
+
+#include "etcd/timeline.hpp"
+
+namespace holdfast::etcd {
+
+void member_role::update() {
+  const auto& node = parts_.node;
+  routing_ = node.routing->get() ? node.routing->get() : std::make_shared<const msg::routing_view>();
+  const auto place = node.place->get();
+  const auto own = node.role();
+  paired_ = own == serving::role::pair_active || serving::follows_in_pair(own);
+  active_ = serving::takes_writes(own) && routing_->active; // a node that votes alone is elected too
+  member_id_ = stable_id(routing_->self_id);
+  bool heard = !routing_->active_silent;
+  if (active_) {
+    active_id_ = routing_->self_id;
+  } else if (paired_) {
+    active_id_ = place->active_id;
+    heard = std::ranges::any_of(place->others,
+                                [this](const auto& one) { return one.id == active_id_ && one.reachable; });
+  } else {
+    active_id_ = routing_->active_id;
+  }
+  if (active_ || (heard && !active_id_.empty() && active_id_ != routing_->self_id))
+    leaderless_since_.reset();
+  else if (!leaderless_since_)
+    leaderless_since_ = runtime::clock::now();
+  changes.set(true);
+}
+
+std::string member_role::active_name() const {
+  const auto found = std::ranges::find(routing_->known, active_id_, &msg::routed_member::consensus_id);
+  return found == routing_->known.end() ? active_id_ : found->name;
+}
+
+bool member_role::has_lost_leader() const {
+  return leaderless_since_ && runtime::clock::now() - *leaderless_since_ >= std::chrono::seconds(2);
+}
+
+} // namespace holdfast::etcd

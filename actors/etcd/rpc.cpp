@@ -1,0 +1,155 @@
+#include "actors/etcd/rpc.hpp"
+
+#include "net/address.hpp"
+#include "util/ip_text.hpp"
+#include "util/json_text.hpp"
+
+namespace holdfast::etcd {
+
+share take_share(net::byte_budget& of, const std::string& user, std::size_t amount) {
+  share out(of, user);
+  if (!out.resize(amount))
+    throw status(errors::too_many_requests);
+  return out;
+}
+
+void rpc::route() {
+  what = &find_method(headers.verb, headers.path, headers.how);
+  if (!headers.token.empty())
+    return credentials.set_token(std::move(headers.token));
+  const auto& user = origin->local_user.empty() ? origin->certificate.name : origin->local_user;
+  // Any web page can make a browser send a request, with its certificate or to its loopback address.
+  if (headers.from_browser && !user.empty())
+    throw status(code::permission_denied, "a request from a web browser needs a token");
+  if (!what->needs_login())
+    return;
+  if (!origin->certificate.error.empty())
+    throw status(code::unauthenticated, "the client certificate is not accepted under --etcd-client-ca: " +
+                                            origin->certificate.error);
+  if (user.empty())
+    throw status(errors::user_empty);
+  credentials.set_user(user);
+}
+
+void rpc::admit(client_budgets& budgets, const std::string& user) {
+  if (user.empty()) {
+    call_share_ = take_share(budgets.anonymous_calls, net::address_owner(net::without_port(origin->peer)), 1);
+    return;
+  }
+  if (!closed_ && !belongs_to(user))
+    throw status(errors::too_many_requests);
+  call_share_ = take_share(budgets.calls, user, 1);
+  input_share_.emplace(budgets.requests, user);
+}
+
+std::size_t rpc::input_limit() const {
+  if (!input_share_)
+    return limits::anonymous_request;
+  return headers.how == encoding::json ? limits::json_body : limits::grpc_message;
+}
+
+bool rpc::reserve_input(std::size_t bytes) {
+  if (input_share_ && !input_share_->resize(bytes <= client_budgets::free_bytes ? 0 : bytes))
+    finish(errors::too_many_requests);
+  return !is_over();
+}
+
+void rpc::add_input(std::string_view bytes) {
+  if (input_ended_ || !reserve_input(input_.size() + bytes.size()))
+    return;
+  input_.append(bytes);
+  wake();
+}
+
+void rpc::end_input() {
+  input_ended_ = true;
+  wake();
+}
+
+std::optional<std::string_view> rpc::take_message() {
+  const auto rest = std::string_view(input_).substr(taken_);
+  if (const auto span = find_message(rest, input_ended_, headers.how, input_limit())) {
+    taken_ += span->end;
+    return rest.substr(span->begin, span->end - span->begin);
+  }
+  if (taken_ > 0 || input_ended_) {
+    input_ = input_ended_ ? std::string() : std::string(rest);
+    input_.shrink_to_fit();
+    taken_ = 0;
+    reserve_input(input_.size());
+  }
+  if (!input_ended_ && !closed_)
+    request_input();
+  return std::nullopt;
+}
+
+boost::asio::awaitable<std::string> rpc::sole_message() {
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(input_share_ ? 60 : 10);
+  for (;;) {
+    const auto seen = version();
+    if (is_over())
+      throw status(errors::stopped);
+    if (const auto message = take_message()) {
+      std::string out(*message);
+      input_ended_ = true;
+      std::string().swap(input_);
+      co_return out;
+    }
+    if (input_ended_ && headers.how == encoding::json)
+      co_return "{}";
+    if (input_ended_)
+      throw status(code::internal, "the request has no message");
+    if (runtime::clock::now() >= deadline)
+      throw status(code::deadline_exceeded, "the request did not arrive in time");
+    co_await changed(seen, deadline);
+  }
+}
+
+void rpc::send(std::string bytes, share memory) {
+  if (is_over())
+    return;
+  responded_ = true;
+  if (bytes.size() > client_budgets::free_bytes)
+    output_share_ = std::move(memory);
+  if (output_.empty())
+    output_ = std::move(bytes);
+  else
+    output_.erase(0, std::exchange(sent_, 0)).append(bytes);
+  flush();
+}
+
+void rpc::mark_sent(std::size_t bytes) {
+  const bool was_congested = is_congested();
+  sent_ += bytes;
+  if (sent_ == output_.size()) {
+    std::string().swap(output_);
+    sent_ = 0;
+    output_share_ = {};
+  }
+  if (was_congested && !is_congested())
+    wake();
+}
+
+void rpc::finish(const status& result) {
+  if (is_over())
+    return;
+  result_ = result;
+  if (!result.ok() && what != nullptr && what->handler == service::health)
+    output_ = msg::json_object().text("health", "false").text("reason", result.message).take();
+  else if (!result.ok() && headers.how == encoding::json)
+    output_ += json_error(result, what != nullptr && what->streams());
+  flush();
+  wake();
+}
+
+void rpc::close() {
+  closed_ = true;
+  wake();
+}
+
+void rpc::drain() {
+  if (what != nullptr && what->streams())
+    finish(errors::stopped);
+}
+
+} // namespace holdfast::etcd

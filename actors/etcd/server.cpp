@@ -1,0 +1,140 @@
+// The server's life and background tasks. server_calls.cpp has the calls.
+#include "actors/etcd/server.hpp"
+
+#include "util/error_table.hpp"
+#include "util/log_line.hpp"
+
+#include <fmt/format.h>
+
+namespace holdfast::etcd {
+
+namespace {
+
+constexpr int batches_in_flight = 2;
+
+/// True if it was not the actor's end.
+bool log_task_failure(const std::exception_ptr& thrown) {
+  try {
+    std::rethrow_exception(thrown);
+  } catch (const std::exception& error) {
+    if (runtime::is_cancellation(error))
+      return false;
+    msg::log_line("etcd_task_failed").with("reason", error.what()).error();
+    return true;
+  }
+}
+
+void report_quota(const head_record& head) {
+  const auto report = [&head](const char* event, quota_level level) {
+    if (quota_level_of(head) != level)
+      return msg::resolve_error(event);
+    // Steps of 5 %, so that ordinary writes do not fill the log.
+    const auto reason = fmt::format("etcd keys use at least {} % of their quota of {:g} MiB",
+                                    head.live_bytes * 20 / head.quota * 5,
+                                    static_cast<double>(head.quota) / static_cast<double>(limits::mib));
+    if (msg::logged_errors().raise(
+            {event, reason, "delete etcd keys, or raise --etcd-quota on every member"}))
+      msg::log_line(event).with("reason", reason).warn();
+  };
+  report("etcd_quota_low", quota_level::low);
+  report("etcd_quota_full", quota_level::full);
+}
+
+} // namespace
+
+server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
+               std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure)
+    : tasks_(std::move(tasks)), executor_(tasks_->executor()), on_failure_(std::move(on_failure)),
+      shared_(std::move(parts), std::move(budgets),
+              [this](runtime::task work) { start_background(std::move(work)); }) {}
+
+void server::open() {
+  start_background(follow_role(*shared_.parts.node.routing));
+  start_background(follow_role(*shared_.parts.node.place));
+  start_background(sequencer_.run());
+  for (int flight = 0; flight < batches_in_flight; ++flight)
+    start_background(forwarder_.send_batches());
+  start_background(forwarder_.cancel_late_batches());
+  start_background(watches_.follow_store());
+  start_background(announce());
+  start_background(watch_quota());
+}
+
+void server::start_background(runtime::task work) {
+  runtime::spawn(executor_, std::move(work), [self = shared_from_this()](const std::exception_ptr& thrown) {
+    if (thrown && log_task_failure(thrown))
+      self->on_failure_();
+  });
+}
+
+void server::start(const rpc_ptr& call) {
+  runtime::spawn(executor_, serve(call), [self = shared_from_this(), call](const std::exception_ptr& thrown) {
+    if (!thrown)
+      return;
+    log_task_failure(thrown);
+    call->finish(call->what->handler == service::keyspace ? errors::timed_out : errors::stopped);
+  });
+}
+
+template <class Value>
+runtime::task server::follow_role(runtime::watched_value<Value>& watched) {
+  for (;;) {
+    const auto seen = watched.version();
+    shared_.role.update();
+    queue_.changes.set(true);
+    co_await watched.changed(seen, runtime::clock::time_point::max());
+  }
+}
+
+/// Publishes this member's port. It does so with each new active member, which shows whether that one serves etcd.
+runtime::task server::announce() {
+  const auto& role = shared_.role;
+  for (std::string announced_to;;) {
+    const auto active = role.active_id() + role.routing().self_id;
+    std::string trouble;
+    if (active != announced_to && role.has_leader() && role.routing().known.size() > 1) {
+      pb::Request request;
+      request.mutable_announce()->set_consensus_id(role.routing().self_id);
+      request.mutable_announce()->set_port(shared_.parts.port);
+      const auto result = co_await run_as_system(std::move(request));
+      if (result.ok())
+        announced_to = active;
+      else if (result.kind == error_kind::not_served)
+        trouble = "the active member " + role.active_name() + " does not serve etcd, so etcd clients fail";
+    }
+    if (trouble.empty())
+      msg::resolve_error("etcd_not_served");
+    else if (msg::logged_errors().raise({"etcd_not_served", trouble, "set --etcd-port on every member"}))
+      msg::log_line("etcd_not_served").with("reason", trouble).warn();
+    if (!role.has_leader()) // it may return with other options
+      announced_to.clear();
+    co_await shared_.role.changes.changed(role.changes.version(),
+                                          runtime::clock::now() + std::chrono::seconds(1));
+  }
+}
+
+runtime::task server::watch_quota() {
+  for (;;) {
+    if (const auto state = co_await shared_.source.applied())
+      report_quota(state->keys.head);
+    co_await runtime::sleep_for(std::chrono::seconds(1));
+  }
+}
+
+boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
+  try {
+    if (const auto state = co_await shared_.source.applied())
+      state->require_format();
+    const auto queued = std::make_shared<queued_call>();
+    *queued->call.mutable_request() = std::move(request);
+    queued->call.mutable_credentials()->set_system(true);
+    queue_.push(queued);
+    co_await call_queue::wait_for(queued);
+    queued->require_success();
+  } catch (const status& error) {
+    co_return error;
+  }
+  co_return status();
+}
+
+} // namespace holdfast::etcd

@@ -1,0 +1,206 @@
+// How the server answers each kind of call.
+#include "actors/etcd/server.hpp"
+
+#include "actors/etcd/member_info.hpp"
+#include "actors/etcd/plantable.hpp"
+#include "etcd/execute.hpp"
+#include "etcd/import.hpp"
+
+namespace holdfast::etcd {
+
+namespace {
+
+using boost::asio::awaitable;
+using namespace std::chrono_literals;
+
+/// For an account that has just been created or changed to reach this member.
+constexpr auto account_delay = 1s;
+constexpr std::size_t renewals_at_once = 256;
+
+void send_message(rpc& call, const google::protobuf::Message& message) {
+  call.send(encode(message, call.headers.how, false));
+}
+
+} // namespace
+
+runtime::task server::serve(rpc_ptr call) {
+  status result;
+  account_ptr who;
+  try {
+    const auto& node = shared_.parts.node;
+    if (node.decide(serving::need::local_data) == serving::decision::refuse)
+      throw status(code::unavailable,
+                   node.role() == serving::role::removed
+                       ? "this node has been removed from its cluster: use another endpoint"
+                       : "this standby has no copy of the data yet: use another endpoint");
+    if (call->headers.requires_leader && shared_.role.has_lost_leader())
+      throw status(errors::no_leader);
+    if (call->what->needs_login())
+      who = co_await log_in(*call);
+    call->admit(*shared_.budgets, who ? who->name() : std::string());
+    const auto handler = call->what->handler;
+    if (handler == service::keyspace)
+      co_await serve_keyspace(call, *who);
+    else if (handler == service::keep_alive)
+      co_await serve_keep_alive(call, *who);
+    else if (handler == service::watch)
+      co_await watches_.serve(call, who);
+    else if (handler == service::authenticate)
+      co_await serve_login(*call);
+    else if (handler == service::health)
+      co_await serve_health(*call);
+    else if (handler == service::version)
+      call->send(std::string(version_document));
+    else
+      co_await serve_information(*call);
+  } catch (const status& error) {
+    result = error;
+    if (who)
+      shared_.log_if_denied(who->name(), error);
+  }
+  call->finish(result);
+}
+
+awaitable<account_ptr> server::log_in(rpc& call) {
+  auto state = co_await shared_.source.applied();
+  status refusal = errors::no_leader;
+  if (state) {
+    state->require_format();
+    try {
+      co_return shared_.accounts.identify(*state, call.credentials);
+    } catch (const status& error) {
+      refusal = error;
+    }
+  }
+  call.admit(*shared_.budgets, {});
+  state = co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
+  if (!state)
+    throw status(refusal);
+  co_return shared_.accounts.identify(*state, call.credentials);
+}
+
+awaitable<call_ptr> server::parse(const rpc_ptr& call, const account& who, std::string bytes) {
+  auto queued = std::make_shared<queued_call>();
+  auto& request = *queued->call.mutable_request();
+  auto& target = *pb::Request::GetReflection()->MutableMessage(
+      &request, pb::Request::descriptor()->FindFieldByNumber(call->what->request_field));
+  const auto how = call->headers.how;
+  const std::function<void()> work = [&] {
+    decode(bytes, how, target);
+    validate(request);
+  };
+  co_await shared_.compute(who.name(), work);
+  *queued->call.mutable_credentials() = call->credentials;
+  queued->call.set_json(how == encoding::json);
+  queued->call.set_member_id(shared_.role.member_id());
+  queued->user = who.name();
+  queued->client = call;
+  co_return queued;
+}
+
+runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
+  auto bytes = co_await call->sole_message();
+  const auto queued = co_await parse(call, who, std::move(bytes));
+  const auto kind = classify(queued->call.request());
+  if (kind == request_class::serializable_read ||
+      (kind == request_class::linearizable_read && !shared_.role.follows_in_pair()))
+    co_return co_await serve_read(*call, queued->call.request(), kind);
+  queue_.push(queued);
+  co_await send_result(*call, queued);
+}
+
+runtime::task server::serve_read(rpc& call, const pb::Request& request, request_class kind) {
+  // A standby applies a write before the active node does, so its clients may know of it already.
+  if (kind == request_class::linearizable_read && shared_.role.is_paired())
+    co_await sequencer_.await_write();
+  const auto state = co_await shared_.source.read(consistency_for(kind));
+  const auto who = shared_.accounts.identify(*state, call.credentials);
+  const caller from{*who, shared_.role.member_id()};
+  const auto how = call.headers.how;
+  std::string bytes;
+  const std::function<void()> work = [&] {
+    auto keys = state->keys;
+    bytes = encode(*execute(keys, request, from), how, false);
+  };
+  co_await shared_.compute(who->name(), work);
+  auto memory = shared_.budgets->reserve_response(who->name(), bytes.size());
+  call.send(std::move(bytes), std::move(memory));
+}
+
+runtime::task server::send_result(rpc& call, call_ptr queued) {
+  co_await call_queue::wait_for(queued);
+  auto& result = queued->result;
+  if (result.cluster_id() != 0)
+    shared_.source.note_revision(result.cluster_id(), result.revision());
+  queued->require_success();
+  call.send(std::move(*result.mutable_response()), std::move(queued->response_memory));
+}
+
+// A client renews all its leases on one stream, so those that have arrived are confirmed together.
+runtime::task server::serve_keep_alive(const rpc_ptr& call, const account& who) {
+  while (!call->is_over() && !call->input_is_over()) {
+    const auto seen = call->version();
+    std::vector<call_ptr> renewals;
+    while (renewals.size() < renewals_at_once && !call->is_congested()) {
+      const auto message = call->take_message();
+      if (!message)
+        break;
+      std::string bytes(*message);
+      auto renewal = co_await parse(call, who, std::move(bytes));
+      renewal->call.mutable_request()->DiscardUnknownFields(); // the queue holds only the ID
+      queue_.push(renewals.emplace_back(std::move(renewal)));
+    }
+    for (const auto& renewal : renewals)
+      co_await send_result(*call, renewal);
+    if (renewals.empty() && !call->input_is_over())
+      co_await call->changed(seen, runtime::clock::time_point::max());
+  }
+}
+
+runtime::task server::serve_information(rpc& call) {
+  const auto bytes = co_await call.sole_message();
+  if (bytes.size() > limits::anonymous_request)
+    throw status(errors::request_too_large);
+  pb::AlarmRequest alarm;
+  if (call.what->handler == service::alarm)
+    decode(bytes, call.headers.how, alarm);
+  if (alarm.action() != pb::AlarmRequest::GET)
+    throw status(code::unimplemented,
+                 "there are no alarms: writes resume as soon as the keys fit their quota");
+  const auto state = co_await shared_.source.read(msg::consistency::local);
+  if (call.what->handler == service::member_list)
+    co_return send_message(call, list_members(shared_, state->keys, *call.origin));
+  if (call.what->handler == service::member_status)
+    co_return send_message(call, member_status(shared_.role, state->keys));
+  pb::EmptyResponse no_alarms; // `etcdctl endpoint health` asks
+  set_header(state->keys.head, shared_.role.member_id(), *no_alarms.mutable_header());
+  send_message(call, no_alarms);
+}
+
+runtime::task server::serve_login(rpc& call) {
+  const auto bytes = co_await call.sole_message();
+  pb::AuthenticateRequest request;
+  decode(bytes, call.headers.how, request);
+  if (shared_.role.has_leader() && !shared_.role.follows_in_pair())
+    co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
+  const auto state = co_await shared_.source.read(msg::consistency::local);
+  pb::AuthenticateResponse response;
+  auto issuing = shared_.accounts.issue_token(shared_.parts, state, request, call.origin->peer);
+  auto token = co_await std::move(issuing);
+  response.set_token(std::move(token));
+  set_header(state->keys.head, shared_.role.member_id(), *response.mutable_header());
+  send_message(call, response);
+}
+
+runtime::task server::serve_health(rpc& call) {
+  const auto how = shared_.role.follows_in_pair() ? msg::consistency::local : msg::consistency::linear;
+  const auto state = co_await shared_.source.read(how, 1s);
+  if (!shared_.role.has_leader())
+    throw status(errors::no_leader);
+  require_no_import(state->keys.head);
+  if (shared_.role.routing().disk_full)
+    throw status(errors::disk_full);
+  call.send(R"({"health":"true","reason":""})");
+}
+
+} // namespace holdfast::etcd

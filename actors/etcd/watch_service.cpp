@@ -1,0 +1,219 @@
+#include "actors/etcd/watch_service.hpp"
+
+#include "actors/etcd/plantable.hpp"
+
+namespace holdfast::etcd {
+
+namespace {
+
+using boost::asio::awaitable;
+using namespace std::chrono_literals;
+
+constexpr std::size_t indexed_events_per_turn = 1024;
+constexpr auto stream_turn = 500us;
+constexpr auto check_interval =
+    500ms; ///< of the leader, the token's lifetime and the memory for a large response
+constexpr auto progress_interval = 5s;
+
+} // namespace
+
+class watch_service::stream {
+public:
+  stream(watch_service& service, rpc& call, account_ptr who)
+      : service_(service), shared_(service.shared_), call_(call), who_(std::move(who)),
+        watches_(service.index_, shared_.role.member_id(), [&call] { call.wake(); }),
+        watch_share_(shared_.budgets->watches, who_->name()),
+        entry_(service.streams_.insert(service.streams_.end(), &call)) {}
+  ~stream() { service_.streams_.erase(entry_); }
+  stream(const stream&) = delete;
+  stream& operator=(const stream&) = delete;
+
+  runtime::task run() {
+    co_await service_.refresh();
+    auto turn_began = runtime::clock::now();
+    while (!call_.is_over()) {
+      const auto seen = call_.version();
+      check_conditions();
+      bool worked = false;
+      if (!call_.is_congested()) {
+        worked = co_await take_request();
+        const bool sent = co_await send_events();
+        worked = worked || sent;
+      }
+      const auto now = runtime::clock::now();
+      if (!call_.is_congested())
+        send_progress(now);
+      if (worked && now - turn_began < stream_turn)
+        continue;
+      if (worked)
+        co_await yield();
+      else
+        co_await call_.changed(seen, now + check_interval);
+      turn_began = runtime::clock::now();
+    }
+  }
+
+private:
+  void send(const pb::WatchResponse& response) { call_.send(encode(response, call_.headers.how, true)); }
+  void count_watches() { static_cast<void>(watch_share_.resize(watches_.size())); }
+
+  void log_denial(const pb::WatchCreateRequest& request) {
+    try {
+      require_read(*who_, range_of(request));
+    } catch (const denial& error) {
+      shared_.log_if_denied(who_->name(), error);
+    }
+  }
+
+  void check_conditions() const {
+    if (shared_.parts.node.decide(serving::need::local_data) == serving::decision::refuse ||
+        (call_.headers.requires_leader && shared_.role.has_lost_leader()))
+      throw status(errors::no_leader);
+    if (who_->has_expired()) // with this code, clients log in again and resume
+      throw status(code::unavailable, "the token of this stream has expired");
+  }
+
+  /// The state that events are read from. The permissions are those of the same state.
+  state_ptr authorized_state() {
+    auto state = service_.state_;
+    if (std::exchange(authorized_for_, state->accounts) != state->accounts) {
+      try {
+        who_ = shared_.accounts.identify(*state, call_.credentials);
+      } catch (const status&) { // a client whose password still works logs in again and resumes
+        throw status(code::unavailable, "the credentials of this stream have been revoked");
+      }
+      for (const auto& response : watches_.reauthorize(state->keys, *who_))
+        send(response);
+      count_watches();
+    }
+    return state;
+  }
+
+  awaitable<bool> take_request() {
+    const auto message = call_.take_message();
+    if (!message)
+      co_return false;
+    if (message->size() > limits::anonymous_request)
+      throw status(code::invalid_argument, "a watch request may have at most 16 KiB");
+    pb::WatchRequest request;
+    decode(*message, call_.headers.how, request);
+    co_await service_
+        .refresh(); // a watch "from now" begins after everything that this member has acknowledged
+    const auto state = authorized_state();
+    if (request.has_create_request()) {
+      auto& wanted = *request.mutable_create_request();
+      wanted.set_start_revision(watch_start(wanted.start_revision(), state->keys.head));
+      log_denial(wanted);
+      const bool fits = watch_share_.resize(watches_.size() + 1);
+      send(watches_.create(state->keys, wanted, *who_,
+                           fits ? "" : std::string(errors::too_many_requests.text)));
+    } else if (request.has_cancel_request()) {
+      if (const auto response = watches_.cancel(state->keys, request.cancel_request().watch_id()))
+        send(*response);
+    } else if (request.has_progress_request()) {
+      progress_wanted_at_ = state->keys.head.revision;
+    }
+    count_watches();
+    co_return true;
+  }
+
+  awaitable<bool> send_events() {
+    const auto state = authorized_state();
+    const auto* next = watches_.next_behind();
+    if (next == nullptr || runtime::clock::now() < retry_at_)
+      co_return false;
+    event_batch batch;
+    std::string bytes;
+    const auto limit = service_.index_.revision();
+    const auto member_id = shared_.role.member_id();
+    const std::function<void()> read = [&] {
+      batch = read_events(state->keys, *next, limit, member_id);
+      bytes.clear();
+      for (const auto& response : batch.responses)
+        bytes += encode(response, call_.headers.how, true);
+    };
+    co_await shared_.compute(who_->name(), read);
+    share memory;
+    try {
+      memory = shared_.budgets->reserve_response(who_->name(), bytes.size());
+    } catch (const status&) {
+      retry_at_ = runtime::clock::now() + check_interval;
+      co_return false;
+    }
+    if (!bytes.empty())
+      call_.send(std::move(bytes), std::move(memory));
+    watches_.advance(batch);
+    if (batch.cancelled)
+      count_watches();
+    co_return true;
+  }
+
+  void send_progress(runtime::clock::time_point now) {
+    const auto& keys = service_.state_->keys;
+    if (progress_wanted_at_ &&
+        service_.index_.revision() >= std::min(*progress_wanted_at_, keys.head.revision)) {
+      if (const auto response = watches_.progress(keys)) {
+        send(*response);
+        progress_wanted_at_.reset();
+      }
+    }
+    if (now < next_notices_)
+      return;
+    next_notices_ = now + progress_interval;
+    for (const auto& response : watches_.progress_notices(keys))
+      send(response);
+  }
+
+  watch_service& service_;
+  context& shared_;
+  rpc& call_;
+  account_ptr who_;
+  watch_set watches_;
+  share watch_share_;
+  std::list<rpc*>::iterator entry_;
+  std::array<msg::revision, 4> authorized_for_{};
+  std::optional<std::int64_t> progress_wanted_at_; ///< the revision when the client asked
+  runtime::clock::time_point retry_at_{};
+  runtime::clock::time_point next_notices_ = runtime::clock::now() + progress_interval;
+};
+
+awaitable<bool> watch_service::refresh() {
+  auto state = co_await shared_.source.read(msg::consistency::local);
+  // Of two concurrent reads, the older may return last.
+  const auto age = [](const store_state& one) {
+    return std::pair(one.keys.head.revision, one.keys.view().applied_index());
+  };
+  if (state_ && state_->keys.head.cluster_id == state->keys.head.cluster_id && age(*state) < age(*state_))
+    state = state_;
+  if (state_ && state_->accounts != state->accounts)
+    std::ranges::for_each(streams_, &rpc::wake);
+  state_ = std::move(state);
+  co_return index_.advance(state_->keys, indexed_events_per_turn);
+}
+
+runtime::task watch_service::follow_store() {
+  for (;;) {
+    const auto seen = shared_.source.changes.version();
+    bool arrived = true;
+    if (streams_.empty()) {
+      state_.reset();
+    } else {
+      try {
+        arrived = co_await refresh();
+      } catch (const status&) {
+        arrived = false; // the streams wait until the keyspace can be read again
+      }
+    }
+    if (arrived)
+      co_await shared_.source.changes.changed(seen, runtime::clock::now() + 1s);
+    else
+      co_await runtime::sleep_for(1ms);
+  }
+}
+
+runtime::task watch_service::serve(rpc_ptr call, account_ptr who) {
+  stream served(*this, *call, std::move(who));
+  co_await served.run();
+}
+
+} // namespace holdfast::etcd

@@ -1,0 +1,30 @@
+// Serves Watch streams from this member's own copy. The change feed only wakes it: events are read from the history,
+// so none is lost when a snapshot replaces the state. Event loop only.
+#pragma once
+
+#include "actors/etcd/context.hpp"
+#include "etcd/watch_set.hpp"
+
+namespace holdfast::etcd {
+
+class watch_service {
+public:
+  explicit watch_service(context& shared) : shared_(shared) {}
+
+  /// Runs as long as the actor.
+  runtime::task follow_store();
+  /// Returns when the client has left. Throws status.
+  runtime::task serve(rpc_ptr call, account_ptr who);
+
+private:
+  class stream;
+  /// Brings state_ up to date, and moves the index by one step. True if that has arrived. Throws status.
+  boost::asio::awaitable<bool> refresh();
+
+  context& shared_;
+  watch_index index_;
+  state_ptr state_; ///< at or after the index's revision; null without streams
+  std::list<rpc*> streams_;
+};
+
+} // namespace holdfast::etcd
