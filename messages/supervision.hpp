@@ -14,6 +14,7 @@
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::actor_health)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::host_vitals)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::listener_faults)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::watch_order)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(holdfast::msg::remote_down)
 
@@ -34,6 +35,8 @@ using supervised_actor = lease_source_actor::extend<
     caf::reacts_to<pulse_atom, actor_health>, caf::reacts_to<vitals_atom, host_vitals>,
     /// How many calls in a row this member's own listener has not answered.
     caf::reacts_to<listener_atom, std::uint32_t>,
+    /// All other faults of listeners. Replaces the previous list.
+    caf::reacts_to<listener_atom, listener_faults>,
     /// The active member (raft id) to which this member's calls fail; empty: none. Holds for three seconds.
     caf::reacts_to<unreached_atom, std::string>, caf::reacts_to<prefer_atom, role_preferences>,
     /// From links: a member's raft id and its digest (store/member_digest.hpp).

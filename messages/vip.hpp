@@ -137,7 +137,7 @@ using listen_atom = caf::atom_constant<caf::atom("listen")>;
 using vacate_atom = caf::atom_constant<caf::atom("vacate")>;
 /// The longest that clients delay a planned move of the virtual IP. Those who ask wait twice as long.
 inline constexpr std::chrono::milliseconds vacate_limit{250};
-/// The API as it serves the virtual IP. `listen` names the addresses, separated by spaces; `vacate` ends the connections to them.
+/// The listeners as they serve the virtual IP. `listen` names the addresses, separated by spaces; `vacate` ends the connections to them.
 using vip_clients_actor =
     caf::typed_actor<caf::reacts_to<listen_atom, std::string>, caf::replies_to<vacate_atom>::with<bool>>;
 

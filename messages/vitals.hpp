@@ -19,6 +19,8 @@ struct actor_health {
   bool operator==(const actor_health&) const = default;
 };
 
+using listener_faults = std::vector<part_fault>;
+
 struct host_vitals {
   std::uint32_t sync_p99_us = 0; ///< of the log's syncs in the last ten seconds; 0: there were none
   /// The same, but no longer than the third longest of them: a disk is not slow for two syncs that were.

@@ -10,11 +10,6 @@ namespace {
 /// Lets writes in progress report their outcome, and streams send their close frame.
 constexpr auto request_grace = std::chrono::seconds(1);
 
-boost::asio::awaitable<bool> vacate_address(api_listener& listener) {
-  co_await listener.vacate();
-  co_return true;
-}
-
 boost::asio::awaitable<msg::login_result> check_login(api_auth& auth, msg::login_request_ptr login) {
   net::http_head head;
   head.peer = login->peer;
@@ -52,12 +47,10 @@ api_impl::behavior_type api_impl::make_behavior() {
   instance_->open(tasks()->executor());
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
-          [this](msg::listen_atom, const std::string& ip) { config_.listener->set_virtual_ip(ip); },
           [this](msg::login_atom, const msg::login_request_ptr& login) {
             return respond(instance_, check_login(instance_->auth(), login));
           },
-          [this](msg::health_atom) { return respond(instance_, instance_->report()); },
-          [this](msg::vacate_atom) { return respond(config_.listener, vacate_address(*config_.listener)); }};
+          [this](msg::health_atom) { return respond(instance_, instance_->report()); }};
 }
 
 void api_impl::abandon() {

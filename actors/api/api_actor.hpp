@@ -9,7 +9,6 @@
 #include "messages/console_actor.hpp"
 #include "messages/login.hpp"
 #include "messages/notice.hpp"
-#include "messages/vip.hpp"
 
 #include <functional>
 #include <memory>
@@ -18,7 +17,7 @@ namespace holdfast::api {
 
 using api_handle =
     msg::notice_sink_actor::extend<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>::extend_with<
-        msg::vip_clients_actor, msg::api_reporter_actor, msg::login_actor>;
+        msg::api_reporter_actor, msg::login_actor>;
 
 /// What every life of the actor starts with. Borrowed and shared things outlive the actor.
 struct api_config {

@@ -5,11 +5,6 @@
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
-#include "messages/vip.hpp"
-#include "util/log_line.hpp"
-
-#include <iterator>
-#include <sstream>
 
 namespace holdfast::api {
 
@@ -49,18 +44,6 @@ runtime::task serve_as_actor(const api_port& port, api_instance& instance,
   if (held || controls_actors(head) || head.path.starts_with("/api/v3/system/consensus/enroll"))
     return instance.handle(exchange);
   return port.run(instance.handle(exchange), [&head] { return interrupted_response(head); });
-}
-
-/// Runs `work` on all servers at once, so that their time limits do not add up.
-runtime::task on_each(net::http_server& first, std::vector<std::shared_ptr<net::http_server>> others,
-                      std::function<runtime::task(net::http_server&)> work) {
-  const auto executor = co_await boost::asio::this_coro::executor;
-  const auto running = std::make_shared<std::size_t>(others.size());
-  for (const auto& server : others)
-    runtime::spawn(executor, work(*server), [server, running](const std::exception_ptr&) { --*running; });
-  co_await work(first);
-  while (*running > 0)
-    co_await runtime::sleep_for(std::chrono::milliseconds(1));
 }
 
 /// True in a cluster or pair, and while there is no instance to ask.
@@ -122,48 +105,8 @@ net::http_response server_error(unsigned status, std::string_view message, const
 api_listener::api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
                            net::http_server_options options, browser_options browsers)
     : executor_(executor), tls_(tls),
-      server_(std::move(executor), std::move(tls), make_handler(port_, extensions_, std::move(browsers)),
-              completed(std::move(options), port_)) {}
-
-net::net_address api_listener::listen(const net::net_address& where) {
-  return server_.listen(where);
-}
-
-boost::asio::awaitable<void> api_listener::stop(std::chrono::milliseconds drain) {
-  auto all = others_;
-  all.insert(all.end(), fixed_.begin(), fixed_.end());
-  return on_each(server_, std::move(all), [drain](net::http_server& server) { return server.stop(drain); });
-}
-
-void api_listener::move_to(const std::string& ip) {
-  for (const auto& other : others_) {
-    other->move_listener(ip);
-    other->listen_floating_all(virtual_ips_);
-  }
-  server_.move_listener(ip);
-  server_.listen_floating_all(virtual_ips_);
-}
-
-void api_listener::set_virtual_ip(const std::string& ip) {
-  std::istringstream words(ip);
-  virtual_ips_.assign(std::istream_iterator<std::string>(words), {});
-  std::string error;
-  try {
-    server_.listen_floating_all(virtual_ips_);
-    for (const auto& other : others_)
-      other->listen_floating_all(virtual_ips_);
-  } catch (const std::runtime_error& failure) {
-    error = failure.what();
-  }
-  msg::log_line("vip_listen_failed").track(error);
-}
-
-boost::asio::awaitable<void> api_listener::vacate() {
-  std::function<runtime::task(net::http_server&)> work = [ips = virtual_ips_](net::http_server& server) {
-    return server.vacate_all(ips, msg::vacate_limit);
-  };
-  if (!virtual_ips_.empty())
-    co_await on_each(server_, others_, std::move(work));
-}
+      server_(std::make_shared<net::http_server>(std::move(executor), std::move(tls),
+                                                 make_handler(port_, extensions_, std::move(browsers)),
+                                                 completed(std::move(options), port_))) {}
 
 } // namespace holdfast::api

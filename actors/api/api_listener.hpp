@@ -32,29 +32,16 @@ public:
   api_listener(boost::asio::any_io_executor executor, std::shared_ptr<net::tls_slot> tls,
                net::http_server_options options = {}, browser_options browsers = {});
 
-  /// Throws std::runtime_error naming the address and the reason.
-  net::net_address listen(const net::net_address& where);
-  /// Listens on another IP address. Throws as listen() does.
-  void move_to(const std::string& ip);
-  boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
+  [[nodiscard]] const std::shared_ptr<net::http_server>& server() const { return server_; }
 
-  /// Another server, which listens on the same IP address. It moves, serves the virtual IPs and stops with the API.
-  void add_server(std::shared_ptr<net::http_server> server) { others_.push_back(std::move(server)); }
   /// `handler` gets the reads of the paths that begin with `folder`, without authentication.
   void add_folder(std::string folder, net::http_handler handler) {
     extensions_->folders.emplace(std::move(folder), std::move(handler));
   }
-  /// A server on an address of its own, which only stops with the API.
-  void stop_with(std::shared_ptr<net::http_server> server) { fixed_.push_back(std::move(server)); }
   /// `handler` gets the requests for this path instead of the API, and authenticates them itself.
   void add_path(std::string path, net::http_handler handler) {
     extensions_->paths.emplace(std::move(path), std::move(handler));
   }
-
-  /// The API listens there too, whatever --listen says. Several are separated by spaces. Empty: none.
-  void set_virtual_ip(const std::string& ip);
-  /// Ends the connections to the virtual IP.
-  boost::asio::awaitable<void> vacate();
 
   /// Call it before the loop runs.
   void set_certificates(certificate_source shown) { certificates_ = std::move(shown); }
@@ -62,7 +49,7 @@ public:
   [[nodiscard]] const certificate_source& certificates() const { return certificates_; }
 
   [[nodiscard]] api_port& port() const { return *port_; }
-  [[nodiscard]] net::http_server_stats stats() const { return server_.stats(); }
+  [[nodiscard]] net::http_server_stats stats() const { return server_->stats(); }
   [[nodiscard]] boost::asio::any_io_executor executor() const { return executor_; }
   [[nodiscard]] const std::shared_ptr<net::tls_slot>& tls() const { return tls_; }
 
@@ -73,10 +60,7 @@ private:
   boost::asio::any_io_executor executor_;
   std::shared_ptr<net::tls_slot> tls_;
   certificate_source certificates_;
-  net::http_server server_;
-  std::vector<std::shared_ptr<net::http_server>> others_;
-  std::vector<std::shared_ptr<net::http_server>> fixed_;
-  std::vector<std::string> virtual_ips_;
+  std::shared_ptr<net::http_server> server_;
 };
 
 /// Words what the server refuses by itself (bad requests, limits) in the shape of contract §2.

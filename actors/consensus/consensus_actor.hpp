@@ -259,6 +259,7 @@ private:
   msg::host_vitals host_;
   raft::instant vip_heard_;
   std::uint32_t listener_failures_ = 0;
+  msg::listener_faults listener_faults_;
   raft::node_id unreached_;
   raft::instant unreached_until_;
 

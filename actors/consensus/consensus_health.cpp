@@ -56,6 +56,7 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   out.host = host_;
   out.election_timeout = config_.limits.election_timeout_min;
   out.listener_failures = listener_failures_;
+  out.listeners = listener_faults_;
   if (core_->is_leader() && active_.epoch == state.term.value)
     out.active_term = state.term.value;
   for (const auto& member : core_->members().members) {

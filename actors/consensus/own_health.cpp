@@ -166,6 +166,8 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   if (facts.balanced && !facts.host.dead_link.empty())
     note_fault(out, msg::part::listener, 7,
                facts.host.dead_link + ", the interface of the API, has no carrier");
+  for (const auto& fault : facts.listeners)
+    note_fault(out, fault.where, fault.rule, fault.reason);
   if (facts.listener_failures > 0)
     judge_count(out, msg::part::listener, 8, facts.listener_failures,
                 "its API listener did not respond to a self-check");

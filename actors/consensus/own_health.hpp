@@ -37,6 +37,7 @@ struct health_facts {
   std::string file_root_trouble{}; ///< empty: none
   raft::duration disk_wait{0};     ///< the age of the oldest unfinished write to the log
   raft::limits limits{};
+  msg::listener_faults listeners{};
 };
 
 struct health_verdict {

@@ -55,6 +55,10 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
   // The actor is repaired within seconds here, and may have failed there for good without being reported.
   if ((rule == 1 || rule == 2) && other.digest && !reports_actors(*other.digest))
     return false;
+  // Its sign of R8 comes from another port, so the duties decide.
+  if (rule == 8 && its == standing::ill &&
+      !other.digest->faults.common_with({msg::part::boot_listener, msg::part::etcd_listener}).empty())
+    return offers_more(*other.digest, present.own);
   if (loses_duty(rule) && its == standing::ill) // the sign of R1 or R2 may be that of another actor
     return offers_more(*other.digest, present.own) && (!is_outage(rule) || !other.digest->shows(rule));
   if (its != standing::well)

@@ -2,8 +2,8 @@
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/listener_probe.hpp"
 #include "messages/vitals.hpp"
-#include "util/log_line.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -40,6 +40,8 @@ void listener_probe::close() {
 }
 
 boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_ptr<listener_probe> self) {
+  if (config_.connect_only)
+    co_await connect(config_.where.host, own_call_limit);
   for (unsigned turn = 0; !closed_; ++turn) {
     const auto began = runtime::clock::now();
     const auto view = config_.view();
@@ -59,7 +61,25 @@ boost::asio::awaitable<void> listener_probe::run([[maybe_unused]] std::shared_pt
   }
 }
 
+boost::asio::awaitable<net::client_failure> listener_probe::connect(std::string host, std::chrono::milliseconds limit) {
+  const auto socket = std::make_shared<boost::asio::ip::tcp::socket>(timer_.get_executor());
+  runtime::timer deadline(timer_.get_executor(), limit);
+  deadline.async_wait([socket](boost::system::error_code ignored) { socket->close(ignored); });
+  const boost::asio::ip::tcp::endpoint where(boost::asio::ip::make_address(host), config_.where.port);
+  boost::system::error_code error;
+  co_await socket->async_connect(where, boost::asio::redirect_error(boost::asio::use_awaitable, error));
+  has_connected_ = has_connected_ || !error;
+  net::client_failure out;
+  if (error && has_connected_) {
+    out.kind = error == boost::asio::error::connection_refused ? net::client_error::refused : net::client_error::timeout;
+    out.message = error == boost::asio::error::operation_aborted ? "the connection timed out" : error.message();
+  }
+  co_return out;
+}
+
 boost::asio::awaitable<net::client_failure> listener_probe::call(std::string host, std::chrono::milliseconds limit) {
+  if (config_.connect_only)
+    co_return co_await connect(std::move(host), limit);
   net::client_request request;
   request.target = "/health/ready";
   request.headers.emplace_back("connection", "close");
@@ -94,9 +114,7 @@ boost::asio::awaitable<void> listener_probe::check(std::string virtual_ip) {
       failure && (failure.kind == net::client_error::refused || only_virtual || !busy) ? failures_ + 1 : 0;
   const bool unhealthy = failures_ >= msg::failures_until_unhealthy;
   remembered_until_ = ended + std::chrono::minutes(unhealthy && only_virtual ? 1 : 0);
-  msg::log_line("api_unreachable")
-      .track(unhealthy ? "its API does not respond at " + host + ": " + failure.message : "");
-  config_.tell(failures_);
+  config_.tell(failures_, unhealthy ? "does not respond at " + host + ": " + failure.message : "");
 }
 
 } // namespace holdfast::api

@@ -350,13 +350,20 @@ void http_server::listen_floating_all(const std::vector<std::string>& ips) {
   }
   std::erase_if(state_->floating, [](const auto& row) { return !row.second->is_open(); });
   const auto first = state_->primary->local_endpoint();
+  std::exception_ptr failure;
   for (const auto& ip : ips) {
     const bool wildcard =
         first.address().is_unspecified() && (first.address().is_v6() || ip.find(':') == std::string::npos);
-    if (!ip.empty() && !wildcard && !same_ip(first.address().to_string(), ip) &&
-        !state_->floating.contains(ip))
-      state_->floating.emplace(ip, &state_->open_acceptor({ip, first.port()}, true));
+    try {
+      if (!ip.empty() && !wildcard && !same_ip(first.address().to_string(), ip) &&
+          !state_->floating.contains(ip))
+        state_->floating.emplace(ip, &state_->open_acceptor({ip, first.port()}, true));
+    } catch (const std::runtime_error&) { // the other addresses are still served
+      failure = std::current_exception();
+    }
   }
+  if (failure)
+    std::rethrow_exception(failure);
 }
 
 asio::awaitable<void> http_server::vacate(std::string ip, std::chrono::milliseconds limit) {

@@ -9,7 +9,7 @@
 #include "actors/peer/links_actor.hpp"
 #include "actors/rotation/rotation_actor.hpp"
 #include "actors/runtime/actor_host.hpp"
-#include "actors/serving/listener_probe.hpp"
+#include "actors/serving/listener_set.hpp"
 #include "actors/serving/node_state.hpp"
 #include "actors/serving/replay_client.hpp"
 #include "actors/standby/standby_impl.hpp"
@@ -51,10 +51,10 @@ private:
   [[nodiscard]] node::child_group api_child();
   [[nodiscard]] node::child_group boot_child();
   /// Throws std::runtime_error when it cannot listen.
-  void listen_for_boot(const std::string& ip, const net::http_limits& limits);
+  void listen_for_boot(const net::http_limits& limits);
   [[nodiscard]] node::child_group etcd_child();
   /// Throws std::runtime_error when it cannot listen or read --etcd-client-ca.
-  void listen_for_etcd(const std::string& ip, const net::http_limits& limits);
+  void listen_for_etcd(const net::http_limits& limits);
   [[nodiscard]] node::child_group links_child();
   [[nodiscard]] node::child_group cluster_child();
   [[nodiscard]] node::child_group vip_child();
@@ -72,7 +72,9 @@ private:
 
   /// Empty unless this node holds the virtual IP as a local address.
   boost::asio::awaitable<std::string> held_virtual_ip();
-  void probe_listener(const std::string& address);
+  void watch_listeners();
+  /// Others depend on a member of a cluster or pair, so it starts although a further port is in use.
+  [[nodiscard]] bool requires_all_ports() const { return !with_.state.consensus_enabled && !with_.pair.paired; }
   void tell_cluster(msg::neighbor_event event) const;
   [[nodiscard]] standby::keep_trust_call keeps_trust();
   [[nodiscard]] cluster::cluster_config make_cluster_config();
@@ -172,7 +174,8 @@ private:
   std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port
   std::shared_ptr<std::atomic<bool>> serves_dhcp_ = std::make_shared<std::atomic<bool>>(false);
   std::shared_ptr<api::etcd_listener> etcd_listener_; ///< null unless etcd is served
-  std::shared_ptr<api::listener_probe> probe_;
+  std::shared_ptr<serving::listener_set> listeners_;
+  msg::vip_clients_actor vip_clients_;
   std::shared_ptr<api::actor_node_client> node_client_;
   std::shared_ptr<void> instances_ =
       std::make_shared<int>(); ///< also held by the actors whose tasks wait for other threads

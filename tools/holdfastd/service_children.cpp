@@ -66,7 +66,7 @@ node::child_group service::vip_child() {
     vip::vip_config config;
     config.executor = links_context().get_executor();
     config.guard = guard_;
-    config.clients = api_.handle();
+    config.clients = vip_clients_;
     config.consensus = group_.consensus();
     config.links = links_.handle();
     config.watchers = api_.handle();
@@ -152,7 +152,7 @@ node::child_group service::standby_child() {
     config.watchers = api_.handle();
     config.gate = gate_;
     config.place = place_;
-    config.clients = api_.handle();
+    config.clients = vip_clients_;
     config.cluster = cluster_.handle();
     config.sink = group_.sink();
     config.ha_state = [shown = ha_state_] { return shown->get(); };

@@ -84,9 +84,7 @@ std::string service::listen_for(const msg::ha_state& state) {
   const auto wanted = addresses_for(settings_, state);
   try {
     if (wanted.api != listen_ip_) {
-      const bool any = wanted.api.empty() || net::is_unspecified(wanted.api);
-      listener_->move_to(wanted.api.empty() ? net::any_address() : wanted.api);
-      probe_->set_host(any ? "127.0.0.1" : wanted.api);
+      listeners_->move_to(wanted.api.empty() ? net::any_address() : wanted.api);
       listen_ip_ = wanted.api;
     }
     offer_metrics(wanted.metrics);

@@ -90,19 +90,11 @@ boost::asio::awaitable<std::string> service::held_virtual_ip() {
   co_return net::can_bind(ip) ? ip : std::string();
 }
 
-/// `address`: on which the API listens; empty: on every one.
-void service::probe_listener(const std::string& address) {
+void service::watch_listeners() {
   api::listener_probe_config config;
-  config.where.host = address.empty() || net::is_unspecified(address) ? "127.0.0.1" : address;
-  config.where.port = settings_.api_port;
   config.virtual_ip = [this] { return held_virtual_ip(); };
   config.view = [this] { return routing_->get(); };
-  config.accepted = [this] { return listener_->stats().accepted; };
-  config.tell = [this](std::uint32_t failures) {
-    caf::anon_send(group_.consensus(), msg::listener_atom::value, failures);
-  };
-  probe_ = std::make_shared<api::listener_probe>(loop_.context().get_executor(), std::move(config));
-  probe_->open();
+  listeners_->watch(config);
 }
 
 } // namespace holdfast::daemon

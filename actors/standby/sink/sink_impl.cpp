@@ -81,7 +81,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](fitness_atom, const vip_fitness&) {},
       [this](pulse_atom, const actor_health& actors) { actor_faults_ = actors.faults; },
       [this](vitals_atom, const host_vitals& host) { services_ = host.services; },
-      [](listener_atom, std::uint32_t) {},
+      [](listener_atom, std::uint32_t) {}, [](listener_atom, const listener_faults&) {},
       [](unreached_atom, const std::string&) {},
       [](prefer_atom, const role_preferences&) {},
       [](digest_atom, const std::string&, const std::string&) {},

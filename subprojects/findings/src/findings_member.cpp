@@ -241,6 +241,9 @@ private:
       else if (event == "api_unreachable")
         add("api-unreachable", severity::error, reason,
             "check the firewall of its host and its --listen option");
+      else if (event == "listener_failed" || event == "vip_listen_failed")
+        add("listener-failed", severity::error, reason,
+            "stop the other program that uses this port, or allow the port in the firewall of its host; it retries automatically");
       else if (event == "files_not_shown")
         add("files-not-placed", severity::error, "its file tree is out of date: " + reason,
             "check space and permissions below its file root; it retries automatically");

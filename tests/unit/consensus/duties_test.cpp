@@ -210,3 +210,24 @@ TEST_CASE("a member that reports slow syncs gets longer before it counts as stal
   digest.faults = {part::log_disk};
   CHECK(stall_limit(&digest, {}) == 3s);
 }
+
+TEST_CASE("a failed listener costs only its own duty, and the role goes where more is served") {
+  judged_member member;
+  member.facts.listeners = {{part::boot_listener, 8, "the port is in use"}};
+  const auto verdict = member.after(25ms);
+  CHECK(verdict.rule == 8);
+  CHECK_FALSE(verdict.cannot_serve);
+  CHECK(msg::duties_of(msg::parts_of(verdict.faults)) == msg::all_duties.without({duty::serve_files}));
+
+  const auto failed = [&verdict](part listener) {
+    auto digest = digest_with({listener}, "R8");
+    digest.signs = verdict.signs;
+    return digest;
+  };
+  const std::array by_importance{part::boot_listener, part::etcd_listener, part::listener};
+  for (const auto& own : by_importance) {
+    CHECK(moves(failed(own), digest_with({})));
+    for (const auto& other : by_importance)
+      CHECK(moves(failed(own), failed(other)) == (&other < &own));
+  }
+}

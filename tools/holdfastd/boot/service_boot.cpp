@@ -7,20 +7,20 @@
 
 namespace holdfast::daemon {
 
-void service::listen_for_boot(const std::string& ip, const net::http_limits& limits) {
+void service::listen_for_boot(const net::http_limits& limits) {
   if (settings_.boot_port == 0)
     return;
   boot_listener_ = std::make_shared<api::boot_listener>(loop_.context().get_executor(), limits);
   try {
-    const auto bound = boot_listener_->http->listen({ip, settings_.boot_port});
+    const auto bound =
+        listeners_->add({msg::part::boot_listener, "--boot-port", boot_listener_->http, settings_.boot_port},
+                        requires_all_ports());
     msg::log_line("boot_files_offered").with("address", bound.text()).info();
   } catch (const std::runtime_error& error) {
-    throw std::runtime_error(
-        std::string(error.what()) +
-        " (--boot-port). If the shipped service `http` has the port, run: holdfast services "
-        "disable http");
+    throw std::runtime_error(std::string(error.what()) +
+                             ". If the shipped service `http` has the port, run: holdfast services "
+                             "disable http");
   }
-  listener_->add_server(boot_listener_->http);
   for (const auto* folder : {"/machines/", "/files/"})
     listener_->add_folder(folder, boot_listener_->api_port_handler());
 }

@@ -10,14 +10,6 @@ namespace holdfast::daemon {
 
 namespace {
 
-void open_etcd_port(net::http_server& server, const net::net_address& where, const char* option) {
-  try {
-    msg::log_line("etcd_offered").with("address", server.listen(where).text()).info();
-  } catch (const std::runtime_error& error) {
-    throw std::runtime_error(std::string(error.what()) + " (" + option + ")");
-  }
-}
-
 std::shared_ptr<const net::client_authority> load_client_ca(const settings& options) {
   if (options.etcd_client_ca.empty())
     return nullptr;
@@ -31,22 +23,24 @@ std::shared_ptr<const net::client_authority> load_client_ca(const settings& opti
 
 } // namespace
 
-void service::listen_for_etcd(const std::string& ip, const net::http_limits& limits) {
+void service::listen_for_etcd(const net::http_limits& limits) {
   if (!settings_.serves_etcd())
     return;
   etcd_listener_ = std::make_shared<api::etcd_listener>(loop_.context().get_executor());
   listener_->add_path(std::string(api::etcd_forward_path), etcd_listener_->forward_handler());
-  if (settings_.etcd_port != 0) {
-    auto server = etcd_listener_->make_server(certificates_->slot(), limits, load_client_ca(settings_));
-    open_etcd_port(*server, {ip, settings_.etcd_port}, "--etcd-port");
-    listener_->add_server(std::move(server));
-  }
-  if (settings_.etcd_local_port != 0) {
-    auto server =
-        etcd_listener_->make_local_server(limits, settings_.etcd_local_user, settings_.etcd_local_port);
-    open_etcd_port(*server, {settings_.etcd_local_ip, settings_.etcd_local_port}, "--etcd-local");
-    listener_->stop_with(std::move(server));
-  }
+  const auto offer = [this](serving::listener one) {
+    msg::log_line("etcd_offered")
+        .with("address", listeners_->add(std::move(one), requires_all_ports()).text())
+        .info();
+  };
+  if (settings_.etcd_port != 0)
+    offer({msg::part::etcd_listener, "--etcd-port",
+           etcd_listener_->make_server(certificates_->slot(), limits, load_client_ca(settings_)),
+           settings_.etcd_port});
+  if (settings_.etcd_local_port != 0)
+    offer({msg::part::etcd_listener, "--etcd-local",
+           etcd_listener_->make_local_server(limits, settings_.etcd_local_user, settings_.etcd_local_port),
+           settings_.etcd_local_port, settings_.etcd_local_ip});
 }
 
 node::child_group service::etcd_child() {

@@ -58,6 +58,7 @@ inline constexpr rule rule_table[] = {
     {"daemon-crashed"},
     {"health-check-fails"},
     {"api-unreachable"},
+    {"listener-failed"},
     {"error-persists", an_election},
     {"node-removed"},
     {"member-joining", a_moment},

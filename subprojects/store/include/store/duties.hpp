@@ -36,6 +36,8 @@ inline constexpr std::array part_table{
     part_row{part::services, "services", false, {duty::run_services}},
     part_row{part::boot, "boot", true, {duty::serve_files}},
     part_row{part::etcd, "etcd", true, {duty::run_services}},
+    part_row{part::boot_listener, "boot-listener", false, {duty::serve_files}},
+    part_row{part::etcd_listener, "etcd-listener", false, {duty::run_services}},
 };
 static_assert(std::ranges::all_of(part_table, [](const part_row& row) {
   return &row == &part_table.at(static_cast<std::size_t>(row.id));

@@ -83,6 +83,8 @@ enum class part : std::uint8_t {
   services, ///< the services of this host and --health-check
   boot,     ///< exists only with --boot-port
   etcd,     ///< exists only with --etcd-port or --etcd-local
+  boot_listener,
+  etcd_listener,
 };
 using part_set = enum_set<part>;
 
