@@ -219,6 +219,10 @@ using log_writer_actor = caf::typed_actor<
 using replay_group_actor = replay_actor::extend<
     /// The first message.
     caf::reacts_to<attach_atom, group_wiring_ptr>,
+    /// From log_writer at start, before the state: the commit index that it had saved.
+    caf::reacts_to<recovered_atom, std::uint64_t>,
+    /// From a standby's sink: the log has reached the end of the active node's at this index.
+    caf::reacts_to<commit_atom, std::uint64_t>,
     /// The state of the newest snapshot on disk (null: empty), at start and after an install; the snapshot's
     /// size in bytes and the last index on disk.
     caf::reacts_to<snapshot_atom, state_image_ptr, std::uint64_t, std::uint64_t>,

@@ -16,6 +16,7 @@ enum class consistency : std::uint8_t { linear, local };
 struct read_result {
   view_ptr view;
   std::string reason;
+  bool replaying = false; ///< the view is older than what this node had before its start: not for clients
 };
 
 } // namespace holdfast::msg

@@ -146,7 +146,11 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     if (answered)
       co_return;
   }
-  const auto how = shared_.node.decide(need_of(head));
+  // A request that needs no data waits when it is authenticated, so that health checks and calls of members never do.
+  const auto wanted = need_of(head);
+  auto how = wanted == serving::need::accounts ? serving::decision::serve : shared_.node.decide(wanted);
+  if (how == serving::decision::wait)
+    how = co_await shared_.node.await_decision(wanted);
   if (auto refusal = refusal_of(how, head)) {
     auto answer = to_response(*refusal);
     co_await exchange->respond(std::move(answer));
@@ -196,6 +200,8 @@ std::optional<error_body> api_instance::refusal_of(serving::decision how, const 
     how = decision::serve;
   if (how == decision::serve || how == decision::ask_active)
     return std::nullopt;
+  if (how == decision::wait)
+    return still_starting(head);
   const auto bar = shared_.gate.bar();
   const auto why = own == serving::role::removed
                        ? why_no_active(*shared_.routing())

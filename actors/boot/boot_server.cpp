@@ -345,7 +345,7 @@ std::optional<net::http_response> boot_server::refusal_for_role(const net::http_
   if (how == serving::decision::refuse)
     return boot_error(http_status::service_unavailable,
                       "This node was removed from the cluster; use a member");
-  if (how != serving::decision::redirect)
+  if (how != serving::decision::redirect) // current_view() waits for the store and for the active member
     return std::nullopt;
   const auto place = parts_.node.place->get();
   // A standby cannot tell whether it has applied every acknowledged write.

@@ -33,6 +33,7 @@ private:
   runtime::task watch_quota();
 
   runtime::task serve(rpc_ptr call);
+  runtime::task await_service(rpc& call);
   boost::asio::awaitable<account_ptr> log_in(rpc& call);
   boost::asio::awaitable<call_ptr> parse(const rpc_ptr& call, const account& who, std::string bytes);
   runtime::task serve_keyspace(const rpc_ptr& call, const account& who);

@@ -27,12 +27,8 @@ runtime::task server::serve(rpc_ptr call) {
   status result;
   account_ptr who;
   try {
-    const auto& node = shared_.parts.node;
-    if (node.decide(serving::need::local_data) == serving::decision::refuse)
-      throw status(code::unavailable,
-                   node.role() == serving::role::removed
-                       ? "this node has been removed from its cluster: use another endpoint"
-                       : "this standby has no copy of the data yet: use another endpoint");
+    if (shared_.parts.node.decide(serving::need::local_data) != serving::decision::serve)
+      co_await await_service(*call);
     if (call->headers.requires_leader && shared_.role.has_lost_leader())
       throw status(errors::no_leader);
     if (call->what->needs_login())
@@ -61,6 +57,26 @@ runtime::task server::serve(rpc_ptr call) {
   call->finish(result);
 }
 
+/// Every call needs this member's copy, at least for its accounts.
+runtime::task server::await_service(rpc& call) {
+  const auto& node = shared_.parts.node;
+  const auto handler = call.what->handler;
+  if (handler != service::health && handler != service::version) {
+    try {
+      call.admit(*shared_.budgets, {});
+      co_await node.await_decision(serving::need::local_data);
+    } catch (const status&) { // too many are waiting; clients retry only the error below
+    }
+  }
+  if (node.role() == serving::role::removed)
+    throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
+  const auto how = node.decide(serving::need::local_data);
+  if (how != serving::decision::serve && handler != service::version)
+    throw status(code::unavailable, how == serving::decision::wait
+                                        ? std::string(serving::starting_reason)
+                                        : "this standby has no copy of the data yet: use another endpoint");
+}
+
 awaitable<account_ptr> server::log_in(rpc& call) {
   auto state = co_await shared_.source.applied();
   status refusal = errors::no_leader;
@@ -74,6 +90,9 @@ awaitable<account_ptr> server::log_in(rpc& call) {
   }
   call.admit(*shared_.budgets, {});
   state = co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
+  // Clients log in again after an invalid token, but give up after a denial. A standby can never confirm one.
+  if (!state && refusal.number == code::permission_denied && !shared_.role.follows_in_pair())
+    refusal.number = code::unavailable;
   if (!state)
     throw status(refusal);
   co_return shared_.accounts.identify(*state, call.credentials);

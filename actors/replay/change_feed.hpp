@@ -35,6 +35,7 @@ public:
   const msg::view_slot_ptr local_view = std::make_shared<msg::view_slot>();
   /// Log index; what was on disk when the process began is old news. For `replay` alone, or between two lives of it.
   std::optional<std::uint64_t> told;
+  bool caught_up = false; ///< an earlier run of `replay` had caught up with this log. Owned like `told`
 
 private:
   std::vector<caf::actor> living() {

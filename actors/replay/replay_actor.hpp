@@ -15,6 +15,7 @@
 #include "actors/replay/change_feed.hpp"
 #include "actors/replay/compaction_policy.hpp"
 #include "actors/replay/secrets/secret_seal.hpp"
+#include "actors/replay/start_progress.hpp"
 #include "actors/runtime/counting_actor.hpp"
 #include "actors/runtime/shared/state_verdict.hpp"
 #include "actors/runtime/spare_nodes.hpp"
@@ -53,6 +54,7 @@ struct replay_config {
 
 using reclaim_atom = caf::atom_constant<caf::atom("reclaim")>;
 /// Reads wait, and the last round may be old enough for another one.
+using start_tick_atom = caf::atom_constant<caf::atom("start_tick")>;
 using next_round_atom = caf::atom_constant<caf::atom("nextround")>;
 /// The thread of a large entry is done.
 using large_done_atom = caf::atom_constant<caf::atom("largedone")>;
@@ -61,6 +63,7 @@ using next_batch_atom = caf::atom_constant<caf::atom("nextbatch")>;
 /// The flag of reclaim_atom: the next step of what is under way; false: something began to wait.
 using replay_self =
     msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>, caf::reacts_to<next_round_atom>,
+                                    caf::reacts_to<start_tick_atom>,
                                     caf::reacts_to<large_done_atom>, caf::reacts_to<next_batch_atom>>;
 
 class replay_impl final : public runtime::counting_actor<replay_self::base> {
@@ -121,6 +124,14 @@ private:
 
   void reclaim();
 
+  // After a start (replay_start.cpp).
+  void begin_start(std::uint64_t committed);
+  void tick_start();
+  void confirm_start(std::uint64_t index);
+  void publish_phase();
+  void save_if_revoking(const std::vector<msg::change>& changes);
+  [[nodiscard]] bool replaying() const { return start_ && start_->phase() == msg::store_phase::replaying; }
+
   // Reads.
   read_promise read(msg::consistency how);
   void consider_round();
@@ -141,6 +152,7 @@ private:
   msg::node_uid self_;              ///< role_.self, as activations name it
   std::string diverged_;            ///< not empty: this copy of the state is wrong and serves nobody
   std::uint64_t doubted_later_ = 0; ///< newest index at which it differed while an earlier doubt was open
+  std::optional<start_progress> start_; ///< until the store has caught up
   bool loaded_ = false;
   bool dead_ = false;
 

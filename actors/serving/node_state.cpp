@@ -4,6 +4,16 @@
 
 namespace holdfast::serving {
 
+// The phase changes on another thread, so it is polled. The pauses grow, because all clients return at once.
+boost::asio::awaitable<decision> node_state::await_decision(need wanted) const {
+  using namespace std::chrono_literals;
+  const auto deadline = runtime::clock::now() + 4s; // etcdctl gives up after 5 s, and should learn why
+  for (auto pause = 2ms; decide(wanted) == decision::wait && runtime::clock::now() < deadline;
+       pause = std::min(2 * pause, 100ms))
+    co_await runtime::sleep_for(pause);
+  co_return decide(wanted);
+}
+
 api::server_facts node_state::facts_for(const net::http_head& request) const {
   auto out = server;
   const auto state = settings->get();

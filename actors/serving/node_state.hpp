@@ -3,6 +3,7 @@
 
 #include "actors/runtime/published.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "actors/serving/serving_role.hpp"
 #include "net/http/http_exchange.hpp"
@@ -17,12 +18,15 @@ struct node_state {
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place;
   std::shared_ptr<const runtime::published<msg::ha_state_ptr>> settings;
   msg::apply_gate_ptr gate;
+  msg::view_slot_ptr store;
   api::server_facts server; ///< without what follows from `settings`
 
   [[nodiscard]] serving::role role() const {
     return serving_role(routing->get().get(), place->get().get(), gate->bar());
   }
-  [[nodiscard]] decision decide(need wanted) const { return serving::decide(role(), wanted); }
+  [[nodiscard]] decision decide(need wanted) const { return serving::decide(role(), store->phase(), wanted); }
+  /// The same, but it returns `wait` only after having waited for a few seconds.
+  [[nodiscard]] boost::asio::awaitable<decision> await_decision(need wanted) const;
   [[nodiscard]] bool is_paired() const { return place->get() && place->get()->paired; }
   [[nodiscard]] api::server_facts facts_for(const net::http_head& request) const;
 };

@@ -1,5 +1,6 @@
 #include "actors/serving/replay_client.hpp"
 
+#include "actors/serving/serving_role.hpp"
 #include "store/transaction_codec.hpp"
 
 namespace holdfast::api {
@@ -22,6 +23,8 @@ awaitable<msg::read_result> replay_client::read(msg::consistency how) {
   if (auto view = at_once(how))
     co_return msg::read_result{std::move(view), {}};
   auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
+  if (asked.value && asked.value->replaying)
+    co_return msg::read_result{nullptr, std::string(serving::starting_reason)};
   if (asked)
     co_return std::move(*asked.value);
   co_return msg::read_result{nullptr, "the store does not respond: " + asked.error};

@@ -16,13 +16,17 @@ role serving_role(const msg::routing_view* routing, const msg::standby_place* pl
   return paired ? role::pair_active : role::standalone;
 }
 
-decision decide(role own, need wanted) {
+decision decide(role own, msg::store_phase phase, need wanted) {
   if (wanted == need::current_data && !takes_writes(own))
     return own == role::removed   ? decision::refuse
            : own == role::passive ? decision::ask_active
                                   : decision::redirect;
   if (wanted == need::local_data && (own == role::removed || own == role::pair_empty))
     return decision::refuse;
+  // These nodes have nothing to catch up with.
+  const bool may_lag = wanted == need::status || own == role::removed || own == role::pair_empty;
+  if (phase == msg::store_phase::replaying || (phase == msg::store_phase::catching_up && !may_lag))
+    return decision::wait;
   return decision::serve;
 }
 

@@ -4,6 +4,7 @@
 #include "messages/routing_view.hpp"
 #include "messages/write_bar.hpp"
 #include "store/standby_records.hpp"
+#include "store/view_slot.hpp"
 
 namespace holdfast::serving {
 
@@ -32,6 +33,7 @@ enum class role : std::uint8_t {
 
 /// What a request needs from the node that receives it.
 enum class need : std::uint8_t {
+  status,       ///< a login, to report on this node, which must be possible while it catches up
   accounts,     ///< only a login, as for administering this node
   local_data,   ///< this node's copy of the data, which may be stale
   current_data, ///< a write or a linearizable read
@@ -39,11 +41,16 @@ enum class need : std::uint8_t {
 
 enum class decision : std::uint8_t {
   serve,
+  wait,       ///< until the store has reached a later phase
   ask_active, ///< forward the request, or have the active member confirm the read
   redirect,   ///< only the active node of the pair can serve it
   refuse,
 };
 
-[[nodiscard]] decision decide(role own, need wanted);
+[[nodiscard]] decision decide(role own, msg::store_phase phase, need wanted);
+
+/// For a request that has waited too long.
+inline constexpr std::string_view starting_reason =
+    "this node has just started and is still applying its log: try again, or use another member";
 
 } // namespace holdfast::serving

@@ -141,6 +141,7 @@ boost::asio::awaitable<void> service::await_logins() {
       facts.pair = co_await node_client_->standby_status();
     facts.routing = routing_->get();
     facts.role = serving_.role();
+    facts.phase = serving_.store->phase();
     const auto& status = facts.status;
     const bool loaded = status && status->role != "starting";
     if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)

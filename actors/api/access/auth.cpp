@@ -27,6 +27,18 @@ namespace {
 constexpr std::size_t most_waiting = 64;
 constexpr std::size_t key_size = 32;
 
+/// These requests show the state of this node, or open a session for that. A token is checked again at each use.
+bool asks_for_status(const net::http_head& head) {
+  constexpr std::string_view consensus = "/api/v3/system/consensus/";
+  constexpr std::array reports{"id", "leader", "active", "peers", "state", "fullstate", "health", "files", "verify"};
+  constexpr std::array others{"/api/v3/info", "/metrics", "/api/v3/system/standby", "/api/v3/system/vip",
+                              "/api/v3/system/actors"};
+  const std::string_view path = head.path;
+  return head.method == net::http_method::get &&
+         (std::ranges::count(others, path) > 0 || (path.starts_with("/api/v3/users/") && path.ends_with("/token")) ||
+          (path.starts_with(consensus) && std::ranges::count(reports, path.substr(consensus.size())) > 0));
+}
+
 /// What makes one checked password: user, password and the very hash it matched.
 std::string verified_text(const basic_credential& given, const std::string& hash) {
   std::string text = given.user;
@@ -200,10 +212,14 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
                                 "run as root on a member: holdfast users password rocketskates");
     throw api_error(error);
   }
+  const auto how = co_await shared_.node.await_decision(asks_for_status(head) ? serving::need::status : serving::need::accounts);
+  if (how == serving::decision::wait)
+    throw api_error(still_starting(head));
   // Rights may change while this coroutine waits. An identity made from an older view is used once and not
   // kept.
   const std::uint64_t changes = shared_.rights_changes;
   const auto uncounted = uncounted_batches_;
+  const bool caught_up = shared_.node.store->phase() == msg::store_phase::ready;
   entry made;
   identity_ptr who;
   if (login != nullptr)
@@ -217,7 +233,7 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
     if (uncounted != uncounted_batches_) // it may have been of this machine
       ++shared_.rights_changes;
   }
-  if (!header.empty() && changes == shared_.rights_changes)
+  if (!header.empty() && caught_up && changes == shared_.rights_changes)
     remember(header, std::move(made));
   co_return who;
 }

@@ -190,7 +190,8 @@ awaitable<void> request_forwarder::answer_here(std::shared_ptr<net::http_exchang
     try {
       co_await auth_.authenticate(head, false);
     } catch (const api_error& error) {
-      if (error.body().code == http_status::forbidden || error.body().code == http_status::too_many_requests)
+      if (error.body().code == http_status::forbidden || error.body().code == http_status::too_many_requests ||
+          error.body().not_done)
         refusal = to_response(error.body());
     }
     if (!refusal || refusal->status != http_status::forbidden || clock::now() > deadline)

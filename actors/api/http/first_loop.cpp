@@ -17,6 +17,12 @@ first_loop_services::first_loop_services(store_client& loop_store, file_client& 
     : services(loop_store, *state.gate, std::move(clock)), node(state), files(file_store),
       instance(net::random_text(16)), writes(std::move(actors)), indexes(std::make_shared<value_indexes>()) {}
 
+error_body still_starting(const net::http_head& head) {
+  auto refusal = unavailable(head.method_name, "Not serving: " + std::string(serving::starting_reason));
+  refusal.not_done = true;
+  return refusal;
+}
+
 error_body naming_active(const serving::node_state& node, const net::http_head& head, error_body refusal) {
   const auto place = node.place->get();
   if (!place || !serving::follows_in_pair(node.role()) || place->active_url.empty())

@@ -73,6 +73,9 @@ public:
   work_pool workers;
 };
 
+/// For a request that has waited in vain for the store.
+[[nodiscard]] error_body still_starting(const net::http_head& head);
+
 /// The refusal of a node that follows in a synchronous pair also says, in its text and in Location, which node serves the
 /// request (SYN-19). On every other node, and when that one is not known, it is returned as it is.
 [[nodiscard]] error_body naming_active(const serving::node_state& node, const net::http_head& head,

@@ -22,6 +22,8 @@ bool serves_requests(const std::optional<msg::consensus_status>& status,
 }
 
 bool is_ready(const readiness_facts& facts) {
+  if (serving::decide(facts.role, facts.phase, serving::need::local_data) != serving::decision::serve)
+    return false;
   const auto& view = facts.view;
   if (!view || !facts.status || !serves_requests(facts.status, facts.routing) || view->count("users") == 0 ||
       !installed_model().has_builtins(*view))

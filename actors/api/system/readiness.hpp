@@ -13,6 +13,7 @@ struct readiness_facts {
   std::optional<msg::consensus_status> status;
   msg::routing_view_ptr routing;
   serving::role role = serving::role::standalone;
+  msg::store_phase phase = msg::store_phase::ready;
   msg::standby_status_ptr pair;
 };
 

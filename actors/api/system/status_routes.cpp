@@ -38,6 +38,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   facts.pair = co_await pair_status(with);
   facts.routing = with.shared.routing();
   facts.role = with.shared.node.role();
+  facts.phase = with.shared.node.store->phase();
   const bool ready = is_ready(facts);
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);

@@ -125,6 +125,7 @@ void log_writer_impl::open() {
   disk_ = std::move(opened.disk);
   if (config_.gate) // before the store can be read: by the ceiling other threads tell whether it is whole
     config_.gate->raise_ceiling(opened.found->commit.value);
+  send(replay_, msg::recovered_atom::value, opened.found->commit.value);
   // The state before the entries: replay must stand on its base when the first entry reaches it.
   send(replay_, msg::snapshot_atom::value, msg::state_image_ptr(opened.state), disk_->log().base().file_bytes,
        disk_->log().last_index().value);

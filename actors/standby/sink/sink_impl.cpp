@@ -263,6 +263,7 @@ void sink_impl::perform(sink_steps steps) {
   if (!link_)
     return;
   if (steps.realtime) {
+    send(replay_, msg::commit_atom::value, plan_->news().on_disk);
     msg::log_line("standby_live")
         .with("source", plan_->news().source)
         .with("text", "Stream switch to realtime streaming")

@@ -13,6 +13,7 @@ inline serving::node_state standalone_node() {
           std::make_shared<runtime::watched_value<msg::standby_place_ptr>>(),
           settings,
           std::make_shared<msg::apply_gate>(),
+          std::make_shared<msg::view_slot>(),
           {}};
 }
 

@@ -167,6 +167,7 @@ private:
     return {
         [](msg::snapshot_atom, const msg::state_image_ptr&, std::uint64_t, std::uint64_t) {},
         [](msg::snapshot_atom, std::uint64_t, std::uint64_t) {},
+        [](msg::recovered_atom, std::uint64_t) {},
     };
   }
 

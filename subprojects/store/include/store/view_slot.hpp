@@ -12,6 +12,13 @@
 
 namespace holdfast::msg {
 
+/// How far the store has come since it was last started.
+enum class store_phase : std::uint8_t {
+  replaying,   ///< it lacks entries that this node knew to be committed, so it is older than what clients have seen
+  catching_up, ///< it may lack what was committed just before the stop, or since
+  ready,       ///< it has caught up, or there is no member to catch up with
+};
+
 class view_slot {
 public:
   /// Null: ask `replay`.
@@ -34,6 +41,9 @@ public:
   [[nodiscard]] bool decides_alone() const { return decides_alone_; }
   void set_decides_alone(bool does) { decides_alone_ = does; }
 
+  [[nodiscard]] store_phase phase() const { return phase_; }
+  void set_phase(store_phase now) { phase_ = now; }
+
   /// `for_reader`: somebody asked for it, so it counts as read.
   void put(view_ptr view, bool for_reader) {
     const std::lock_guard held(mutex_);
@@ -53,6 +63,7 @@ private:
   view_ptr view_;
   bool was_read_ = false;
   std::atomic<bool> decides_alone_{false};
+  std::atomic<store_phase> phase_{store_phase::ready};
 };
 using view_slot_ptr = std::shared_ptr<view_slot>;
 
