@@ -28,6 +28,7 @@ namespace holdfast::msg {
 struct file_refusal {
   outcome status = outcome::done;
   std::string text;
+  bool root_failed = false; ///< another member may succeed
   explicit operator bool() const { return status != outcome::done; }
 };
 

@@ -17,6 +17,7 @@ struct read_result {
   view_ptr view;
   std::string reason;
   bool replaying = false; ///< the view is older than what this node had before its start: not for clients
+  bool diverged = false;  ///< there is no view because this node's state differs from the others'
 };
 
 } // namespace holdfast::msg

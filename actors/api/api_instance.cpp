@@ -208,6 +208,7 @@ std::optional<error_body> api_instance::refusal_of(serving::decision how, const 
                        : std::string(to_string(bar == msg::write_bar::none ? msg::write_bar::passive : bar));
   auto refusal = unavailable(head.method_name, (how == decision::redirect ? "Not serving here: " : "Not serving: ") + why);
   refusal.not_done = true;
+  refusal.cause = how == decision::redirect ? "standby" : "";
   return naming_active(shared_.node, head, std::move(refusal));
 }
 

@@ -96,7 +96,7 @@ void transfer::set_root_trouble(const std::string& reason, bool hung) {
 msg::file_refusal transfer::not_ready() const {
   if (facts_.status.own.root_failed)
     return {msg::outcome::unavailable, "This node cannot use its file root: " + facts_.status.root_trouble +
-                                           ". Try again, or use another member"};
+                                           ". Try again, or use another member", true};
   return {msg::outcome::unavailable,
           facts_.closed ? "The file service of this node is restarting; try again"
                         : "The file service of this node is unavailable: the files are being scanned"};

@@ -240,8 +240,11 @@ boost::asio::awaitable<identity_ptr> api_auth::authenticate(const net::http_head
 
 boost::asio::awaitable<msg::view_ptr> api_auth::local_view(const net::http_head& head) {
   auto result = co_await shared_.store.read(msg::consistency::local);
-  if (!result.view)
-    throw api_error(unavailable(head.method_name, "Not serving: " + result.reason));
+  if (!result.view) {
+    auto refusal = unavailable(head.method_name, "Not serving: " + result.reason);
+    refusal.cause = result.diverged ? "state-differs" : "";
+    throw api_error(refusal);
+  }
   co_return std::move(result.view);
 }
 

@@ -223,6 +223,7 @@ error_body file_error(const file_failure& why, std::string_view prefix, std::str
                       std::string_view method) {
   error_body out{std::string(prefix), shown_key(prefix, path), std::string(method), {why.text}, why.status};
   out.not_done = why.status == http_status::service_unavailable;
+  out.cause = why.root_failed ? "file-root" : "";
   return out;
 }
 

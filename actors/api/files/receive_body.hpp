@@ -30,10 +30,12 @@ boost::asio::awaitable<void> resume_upload(request_context& ctx, std::string id)
 /// A refusal of the API itself, or of `transfer`.
 struct file_failure {
   file_failure(unsigned code, std::string message) : status(code), text(std::move(message)) {}
-  file_failure(const msg::file_refusal& why) : file_failure(protocol::to_status(why.status), why.text) {}
+  file_failure(const msg::file_refusal& why)
+      : status(protocol::to_status(why.status)), text(why.text), root_failed(why.root_failed) {}
 
   unsigned status;
   std::string text;
+  bool root_failed = false;
 };
 
 /// Why the room of files refused, as the client is told it.
@@ -43,7 +45,7 @@ struct file_failure {
 void require_new_members(const request_context& ctx, std::string_view prefix, std::string_view path);
 /// How far an upload of the asker is here. Throws 404 for one of another user, unless a superuser asks.
 boost::asio::awaitable<msg::upload_state> find_upload(request_context& ctx, std::string id);
-/// Has the active node do it (services::ask_active); the answer is that of POST uploads/commit.
+/// Has the active node do it (first_loop_services::ask_active); the answer is that of POST uploads/commit.
 boost::asio::awaitable<net::http_response> commit_on_active(request_context& ctx, const file_commit& commit,
                                                             std::string key);
 

@@ -83,6 +83,7 @@ net::http_response relayed_response(const net::http_head& head, net::client_resp
     auto body = outcome_unknown(head.method_name);
     body.messages.push_back("This member cannot use its file root and passed the upload to member " + member +
                             ", which was lost: " + from.failure.message + ". Send the file again");
+    body.cause = "file-root";
     return to_response(body);
   }
   net::http_response out;

@@ -202,6 +202,7 @@ boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how
   if (!result.view) {
     auto refusal = unavailable(head().method_name, "Not serving: " + result.reason);
     refusal.not_done = !wrote;
+    refusal.cause = result.diverged ? "state-differs" : "";
     refuse_naming_active(std::move(refusal));
   }
   co_return std::move(result.view);

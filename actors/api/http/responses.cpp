@@ -16,6 +16,8 @@ net::http_response to_response(const error_body& error) {
     out.headers.emplace_back("Retry-After", error.code == http_status::service_unavailable ? "1" : "2");
   if (error.not_done)
     out.headers.emplace_back("X-Holdfast-Not-Done", "1");
+  if (!error.cause.empty())
+    out.headers.emplace_back("X-Holdfast-Cause", error.cause);
   if (!error.location.empty())
     out.headers.emplace_back("Location", error.location);
   return out;

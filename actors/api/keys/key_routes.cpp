@@ -76,8 +76,16 @@ void apply_key_headers(const request_context& ctx, const msg::object_view& view,
       headers.empty()
           ? ""
           : headers.violation(stored ? std::optional(resource_version{etag_of(stored->rev)}) : std::nullopt);
-  if (!violation.empty())
-    refuse_key(http_status::precondition_failed, key, violation + ". Nothing was changed");
+  if (!violation.empty()) {
+    error_body refusal{"kv",
+                       std::string(key),
+                       "KeyError",
+                       {violation + ". Nothing was changed"},
+                       http_status::precondition_failed};
+    if (stored && !headers.if_match.empty() && !etag_matches_strongly(headers.if_match, etag_of(stored->rev)))
+      refusal.cause = "stale-etag";
+    throw api_error(refusal);
+  }
   if (!stored && !change.value)
     throw api_error(not_found("DELETE", "kv", key));
   if (stored && headers.if_match.find('"') != std::string::npos)

@@ -134,7 +134,7 @@ private:
 
   void look_at_member(const examined_member& member, bool majority) {
     const auto differs = member.health.state_differs;
-    if (differs != 0 || member.error.find(state_differs) != std::string::npos)
+    if (differs != 0 || member.diverged.value_or(member.error.find(state_differs) != std::string::npos))
       return add("state-differs", severity::error, member.id,
                  "is not serving: " +
                      (differs != 0 ? fmt::format("its state differs from the others' at index {}", differs)

@@ -91,7 +91,9 @@ error_body credentials_missing() {
 }
 
 error_body invalid_token(std::string_view why) {
-  return simple("users", "", "", "Invalid token: " + std::string(why), http_status::forbidden);
+  auto out = simple("users", "", "", "Invalid token: " + std::string(why), http_status::forbidden);
+  out.cause = "invalid-token";
+  return out;
 }
 
 error_body claim_missing(std::string_view target, std::string_view scope, std::string_view action,

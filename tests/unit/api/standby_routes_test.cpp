@@ -159,6 +159,7 @@ TEST_CASE("SYN-19 a node that follows refuses, names the active one, and answers
   CHECK(refused.status == 503);
   CHECK(header_in(refused, "Location") == "https://10.0.0.2:8092/api/v3/profiles");
   CHECK(header_in(refused, "X-Holdfast-Not-Done") == "1");
+  CHECK(header_in(refused, "X-Holdfast-Cause") == "standby");
   CHECK(refused.body.find("node-a") != std::string::npos);
   CHECK(world.get("profiles").status == 503);
   CHECK(world.get("profiles?consistency=local").status == 200);

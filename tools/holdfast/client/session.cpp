@@ -217,7 +217,7 @@ void session::fetch_token() {
                   settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P.\n" +
                   "Root on a node can set a lost password with: holdfast users password " + settings_.username};
   if (http_status::is_error(answer.status))
-    throw failure{error_text(answer)};
+    throw_error(answer);
   const document body = parse_json(answer.body, "the login response");
   if (!body.IsObject() || !body.HasMember("Token") || !body["Token"].IsString())
     throw failure{endpoint_ + " returned no token at login; is it a Digital Rebar API?"};
@@ -361,7 +361,7 @@ reply session::call_any(request what) {
 reply session::call(request what) {
   reply answer = call_any(std::move(what));
   if (http_status::is_error(answer.status))
-    throw failure{error_text(answer)};
+    throw_error(answer);
   return answer;
 }
 

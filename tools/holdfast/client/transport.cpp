@@ -48,7 +48,8 @@ error_cause cause_of(const reply& answer) {
     std::string_view text; ///< from servers that do not send the header
   };
   const auto status = answer.status;
-  const std::array<spelling, 5> known{{
+  const std::array<spelling, 6> known{{
+      {error_cause::state_differs, status == http_status::service_unavailable, "state-differs", "Not serving: the state of "},
       {error_cause::invalid_token, status == http_status::forbidden, "invalid-token", "\"Invalid token"},
       {error_cause::standby, status == http_status::service_unavailable, "standby", "Not serving here"},
       {error_cause::file_root, http_status::is_server_error(status), "file-root", "cannot use its file root"},
@@ -64,6 +65,12 @@ error_cause cause_of(const reply& answer) {
       return one.cause;
   }
   return error_cause::other;
+}
+
+void throw_error(const reply& answer) {
+  if (cause_of(answer) == error_cause::state_differs)
+    throw state_refusal{error_text(answer)};
+  throw failure{error_text(answer)};
 }
 
 std::string digest_in(const reply& answer) {

@@ -52,7 +52,7 @@ struct reply {
 [[nodiscard]] std::string error_text(const reply& answer);
 
 /// What the status of an error response does not distinguish.
-enum class error_cause : std::uint8_t { other, invalid_token, standby, file_root, unconfirmed, stale_etag };
+enum class error_cause : std::uint8_t { other, invalid_token, standby, file_root, unconfirmed, stale_etag, state_differs };
 [[nodiscard]] error_cause cause_of(const reply& answer);
 
 /// The SHA-256 (64 lower-case digits) that a server says a file has. Empty: it says none.
@@ -69,6 +69,13 @@ struct error_answer : failure {
   explicit error_answer(const reply& answer) : failure{error_text(answer)}, status{answer.status} {}
   unsigned status;
 };
+
+/// The member does not serve because its state differs from the others'.
+struct state_refusal : failure {
+  using failure::failure;
+};
+/// Throws state_refusal or failure.
+[[noreturn]] void throw_error(const reply& answer);
 
 /// A websocket ended or could not be opened.
 struct stream_ended : failure {

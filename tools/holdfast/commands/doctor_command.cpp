@@ -56,6 +56,7 @@ examined_member visit(context& c, const value& peer) {
       json::read_value(standby_of(*member), out.standby);
   } catch (const failure& error) {
     out.error = error.what();
+    out.diverged = dynamic_cast<const state_refusal*>(&error) != nullptr;
   }
   return out;
 }

@@ -32,6 +32,8 @@ struct examined_member {
   bool heard = false;       ///< it did not respond to the client, but another member receives its digests
   bool own_view = false;    ///< it is the member that examines
   msg::shared_settings settings{};
+  /// Whether `error` says that its state differs. Callers that leave it unset have the text searched.
+  std::optional<bool> diverged{};
 };
 
 enum class severity : std::uint8_t { note, warning, error };

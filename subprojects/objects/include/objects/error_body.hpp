@@ -22,6 +22,7 @@ struct error_body {
   /// Nothing was changed and the same request may be sent again, here or to another member.
   bool not_done = false;
   std::string location{}; ///< where the same request is served; empty: not known
+  std::string_view cause{}; ///< a literal for X-Holdfast-Cause, where clients must tell errors of one status apart
 };
 
 /// Compact JSON, keys in the order Model, Key, Type, Messages, Code. Text that is not UTF-8 is replaced.
