@@ -73,10 +73,6 @@ using entries_ptr = std::shared_ptr<const raft::ev::log_entries>;
 using outcomes_ptr = std::shared_ptr<const std::vector<raft::proposal_outcome>>;
 using reads_ptr = std::shared_ptr<const std::vector<raft::read_outcome>>;
 
-/// Reason of the outcome `surely_not` for a command that expects the revision of a proposal which this leader has not
-/// appended in this term. Its writer is told of a conflict.
-inline constexpr const char* proposal_lost = "it was planned over a write that is not in the log";
-
 /// Committed entries in log order. A compact entry comes with the configuration in effect at its index, which
 /// goes into the snapshot made there.
 struct apply_batch {

@@ -95,7 +95,7 @@ private:
   void step(Event&& event);
   void propose(std::uint64_t context, std::uint8_t kind, const raft::payload_ptr& payload);
   void propose_command(std::uint64_t context, const msg::transaction_ptr& wanted);
-  void refuse_proposal(std::uint64_t context, const char* why);
+  void refuse_proposal(std::uint64_t context, const char* why, bool outdated = false);
   void receive_frame(const std::string& bytes);
   void take_peer(raft::node_id id, const msg::peer_actor& peer, std::uint8_t version);
   void take_link(raft::node_id id, msg::link_state state);

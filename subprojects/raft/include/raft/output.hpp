@@ -29,6 +29,7 @@ struct proposal_outcome {
   index_t index;
   const char* reason = "";                  ///< for people; static storage
   change_error change = change_error::none; ///< for membership changes
+  bool outdated = false; ///< set only by the host: the proposal depends on one that is not in the log
 };
 
 /// ok: serve the read once everything up to `index` is applied. Otherwise no answer may be given; asking
