@@ -149,10 +149,12 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   }
   if (call.phase == msg::admission_phase::renew) // it is a member, and stays the same one
     co_return co_await records_.renew_key(std::move(who.record));
-  reservation own{nullptr, who.record.consensus_id};
+  reservation own{nullptr, who.record.consensus_id, who.record.api_url};
   if (reserved_ && reserved_->consensus_id == own.consensus_id) {
     own = std::move(*reserved_);
     reserved_.reset();
+  } else if (reserved_ && reserved_->api_url == own.api_url && call.phase == msg::admission_phase::check) {
+    reserved_.reset(); // the candidate has been replaced by a node with a new ID
   }
   if (call.phase == msg::admission_phase::cancel)
     co_return msg::cluster_answer{};

@@ -36,6 +36,7 @@ private:
   struct reservation {
     command_turn turn;
     std::string consensus_id;
+    std::string api_url;
     std::string raft_id{}; ///< what it was told to be
     std::chrono::steady_clock::time_point checked{};
   };

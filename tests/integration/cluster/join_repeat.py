@@ -136,6 +136,16 @@ def abandoned_learner(cluster, cli):
     expect_join(cli, two, token, cluster.nodes)
 
 
+def wiped_candidate(cluster, cli):
+    """The node returns with a new ID while the active member still keeps the turn of its old one."""
+    one, two = cluster.nodes
+    with checked(cli, two, init(cli, one)):
+        two.kill()
+    shutil.rmtree(two.root)
+    serve(two.start())
+    expect_join(Cli(cli.binary, cluster.workplace.path / "new-home"), two, new_token(cli, one), cluster.nodes)
+
+
 def files_unknown(cluster, cli):
     one, two = cluster.nodes
     token = init(cli, one)
@@ -156,7 +166,8 @@ def unconfirmed(cluster, cli):
 
 
 def main():
-    tests = [removed_while_down, other_cluster, late_listener, late_admission, abandoned_learner, files_unknown, unconfirmed]
+    tests = [removed_while_down, other_cluster, late_listener, late_admission, abandoned_learner, wiped_candidate, files_unknown,
+             unconfirmed]
     for test in select_tests(tests, sys.argv[3:]):
         with Workplace(sys.argv[1]) as place:
             test(Cluster(place, 2, extra=STEADY).start(), Cli(sys.argv[2], place.path / "home"))
