@@ -128,6 +128,7 @@ private:
   void begin_start(std::uint64_t committed);
   void tick_start();
   void confirm_start(std::uint64_t index);
+  void follow_source(std::uint64_t end);
   void publish_phase();
   void save_if_revoking(const std::vector<msg::change>& changes);
   [[nodiscard]] bool replaying() const { return start_ && start_->phase() == msg::store_phase::replaying; }

@@ -19,7 +19,9 @@ void replay_impl::tick_start() {
   if (!start_)
     return;
   delayed_send(this, start_progress::tick_interval, start_tick_atom::value);
-  if (loaded_ && !large_ && waiting_.empty())
+  if (!role_.leader.is_nil() && role_.leader != role_.self && !role_.leader_silent && !role_.disk_full)
+    start_->note_source();
+  else if (loaded_ && !large_ && waiting_.empty())
     start_->note_idle_tick();
   if (!start_->is_confirmed() && !role_.leader.is_nil() && rounds_.empty())
     begin_round();
@@ -31,6 +33,13 @@ void replay_impl::confirm_start(std::uint64_t index) {
     return;
   start_->confirm(index);
   publish_phase();
+}
+
+/// `end` is the largest index while the standby has not reached the end of the stream.
+void replay_impl::follow_source(std::uint64_t end) {
+  if (start_)
+    start_->note_source();
+  confirm_start(end);
 }
 
 void replay_impl::publish_phase() {

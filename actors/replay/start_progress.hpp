@@ -12,8 +12,8 @@ namespace holdfast::replay {
 class start_progress {
 public:
   static constexpr std::chrono::milliseconds tick_interval{50};
-  /// Without progress for this many ticks, the member assumes that there is no quorum. Ticks are counted rather than
-  /// time, so that a pause of the process does not count.
+  /// Without progress or a source for this many ticks, the member assumes that there is no quorum.
+  /// Ticks are counted rather than time, so that a pause of the process does not count.
   static constexpr unsigned patience = 40;
 
   /// `committed` is the commit index that this node saved before it stopped.
@@ -27,6 +27,8 @@ public:
   }
   /// A snapshot has replaced the log, which in a pair may have been longer.
   void note_install() { committed_ = 0; }
+  /// Another member is sending what this one lacks, however long that takes.
+  void note_source() { idle_ticks_ = 0; }
   void note_idle_tick() { idle_ticks_ = std::min(idle_ticks_ + 1, patience); }
 
   [[nodiscard]] bool is_confirmed() const { return target_.has_value(); }

@@ -394,6 +394,8 @@ void sink_impl::tick() {
   compare();
   tell_commit();
   tell_news();
+  if (plan_ && told_.state == msg::sync_state::syncing && !plan_->is_live()) // the end is yet to come
+    send(replay_, msg::commit_atom::value, std::uint64_t{UINT64_MAX});
   if (++ticks_ % ticks_between_progress == 0)
     note_progress();
 }

@@ -6,12 +6,13 @@ import base64
 import concurrent.futures
 import json
 import os
+import signal
 import sys
 import threading
 
 import _paths  # noqa: F401
 from boot_tools import BootClient, boot_port, port_option
-from cluster_harness import STEADY, TRANSPORT, Cluster
+from cluster_harness import STEADY, TRANSPORT, Cluster, serve
 from cluster_tools import expect, own_id, quietly
 from etcd_tools import Gateway, by_role, encoded, etcd_options, etcd_port
 from harness import PASSWORD, USER, wait_for
@@ -168,6 +169,26 @@ def test_without_quorum(place, _):
     history.check_start(passive, "no quorum")
 
 
+def test_slow_catch_up(place, _):
+    """The member hears the leader, but gets no entries for longer than it would wait for a quorum."""
+    cluster = Cluster(place, extra=[*STEADY, *all_ports()]).form()
+    active, other, late = by_role(cluster)
+    history = History(active)
+    wait_for(lambda: history.probe(late, "etcd deleted") == "old", 20, "the account to arrive")
+    late.terminate()
+    history.finish()
+    for node in (active, other):
+        node.process.send_signal(signal.SIGSTOP)
+    serve(late.start(wait=False))
+    late.client().call("POST", "system/actors/log_writer/suspend?force=true")
+    for node in (active, other):
+        node.process.send_signal(signal.SIGCONT)
+    wait_for(lambda: history.probe(late, "api local") == RETRY, 20, "the member to learn that it is behind")
+    equal(history.probe(late, "etcd deleted"), RETRY)
+    equal(late.client().request("GET", "/api/v3/info")[0], 200)
+    history.check_start(late, "passive")
+
+
 def test_pair(place, _):
     first = place.node("first", extra=options(extra=all_ports()))
     first, second = start_pair(first, place.node("second", extra=options(first, all_ports())))
@@ -211,5 +232,5 @@ def test_logins_are_messages(place, _):
 
 
 if __name__ == "__main__":
-    run_apart((test_standalone, test_cluster, test_without_quorum, test_pair, test_suspended_actors, test_logins_are_messages),
-              sys.argv[1], sys.argv[2], chosen=sys.argv[3:])
+    run_apart((test_standalone, test_cluster, test_without_quorum, test_slow_catch_up, test_pair, test_suspended_actors,
+               test_logins_are_messages), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])

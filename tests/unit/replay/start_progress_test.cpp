@@ -29,6 +29,8 @@ TEST_CASE("a store is served without a quorum, but not while it catches up after
   CHECK(phase_after_idling(start, start_progress::patience - 1) == msg::store_phase::catching_up);
   CHECK(phase_after_idling(start, 1) == msg::store_phase::ready);
   CHECK_FALSE(start.is_complete());
+  start.note_source();
+  CHECK(start.phase() == msg::store_phase::catching_up);
   start.confirm(20);
   start.confirm(30); // writes that continue do not move the target
   start.note_applied(19);
