@@ -48,7 +48,8 @@ void listener_set::listen(entry& one) {
     one.is_open = true;
   });
   if (one.fixed_ip.empty())
-    one.virtual_error = listen_error(one, [&] { one.server->listen_floating_all(virtual_ips_); });
+    one.virtual_error = listen_error(
+        one, [&] { one.server->listen_floating_all(virtual_ips_.empty() ? standby_ips_() : virtual_ips_); });
   if (one.probe)
     one.probe->set_host(net::is_unspecified(where.ip) ? "127.0.0.1" : where.ip);
 }
@@ -88,7 +89,9 @@ void listener_set::report() {
   });
 }
 
-void listener_set::watch(const api::listener_probe_config& common) {
+void listener_set::watch(const api::listener_probe_config& common,
+                         std::function<std::vector<std::string>()> standby_ips) {
+  standby_ips_ = std::move(standby_ips);
   watching_ = true;
   for (auto& one : entries_) {
     auto config = common;

@@ -27,7 +27,8 @@ public:
   /// Returns its address. If it cannot listen and is `required`, throws std::runtime_error.
   net::net_address add(listener added, bool required);
   /// Starts the retries and the probes, after the last add(). `common` has the probes' `view` and `virtual_ip`.
-  void watch(const api::listener_probe_config& common);
+  /// `standby_ips` are the virtual IPs that this node would get by a promotion, so that a busy port shows early.
+  void watch(const api::listener_probe_config& common, std::function<std::vector<std::string>()> standby_ips);
   void stop_watching();
   /// An actor without state of its own, so that the virtual IP depends on the actor of no port.
   [[nodiscard]] msg::vip_clients_actor spawn_handle(caf::actor_system& system);
@@ -58,6 +59,7 @@ private:
   std::string ip_;
   msg::supervised_actor consensus_;
   std::vector<std::string> virtual_ips_;
+  std::function<std::vector<std::string>()> standby_ips_ = [] { return std::vector<std::string>(); };
   std::list<entry> entries_;
   runtime::timer retry_{loop_};
   bool has_faults_ = false;

@@ -1,6 +1,7 @@
 // What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
 #include "actors/checkup/checkup_actor.hpp"
 #include "service.hpp"
+#include "store/virtual_ip.hpp"
 #include "tools/holdfastd/fatal_exit.hpp"
 #include "tools/holdfastd/own_ends.hpp"
 #include "tools/holdfastd/start/node_facts.hpp"
@@ -94,7 +95,14 @@ void service::watch_listeners() {
   api::listener_probe_config config;
   config.virtual_ip = [this] { return held_virtual_ip(); };
   config.view = [this] { return routing_->get(); };
-  listeners_->watch(config);
+  listeners_->watch(config, [this] {
+    std::vector<std::string> ips;
+    const auto state = ha_state_->get();
+    if (serving_.is_paired() && !state->load_balanced && !state->observer)
+      for (const auto& address : msg::all_virt_addrs(*state))
+        ips.push_back(msg::virtual_ip::parse(address).ip());
+    return ips;
+  });
 }
 
 } // namespace holdfast::daemon

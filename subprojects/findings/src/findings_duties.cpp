@@ -94,10 +94,13 @@ void look_at_digest(const examined_member& member, std::vector<finding>& out) {
   for (const auto& fault : able.faults)
     causes.push_back(describe(fault));
   const bool votes = !lost.has(msg::duty::vote) && has_vote(member);
-  out.push_back({"duties-lost", severity::error, member.id,
-                 fmt::format("{}, but cannot {}: {}", votes ? "votes" : "is running", describe(lost),
-                             fmt::join(causes, "; ")),
-                 "its log shows the cause; if this persists, fix the cause and restart its daemon"});
+  out.push_back(
+      {"duties-lost", severity::error, member.id,
+       fmt::format("{}, but cannot {}: {}", votes ? "votes" : "is running", describe(lost),
+                   fmt::join(causes, "; ")),
+       able.is_faulty(part::listener)
+           ? "allow its API port in the firewall of its host, and stop any other program that uses the port"
+           : "its log shows the cause; if this persists, fix the cause and restart its daemon"});
 }
 
 } // namespace

@@ -11,6 +11,8 @@ from boot_tools import BootClient
 from cluster_harness import STEADY
 from cluster_tools import Cli, expect, quietly
 from harness import Client, Workplace, need_program, wait_for
+from pair_tools import by_commands, wait_whole
+from standby_vip import drop_in
 from vip_rig import Rig, VipCluster, enter, sh
 
 API, BOOT, ETCD = 8092, 8090, 2379
@@ -82,6 +84,19 @@ def blocked_port(rig, cluster, cli):
     wait_finding(cli, active, "--etcd-port")
 
 
+def busy_port_on_a_standby(rig, place, cli):
+    first, second = VipCluster(rig, place).nodes
+    second.extra += ["--listen", second.address]
+    first.start(drop_in(rig, False))
+    with occupy(rig, second, rig.vip, API):
+        second.start(drop_in(rig, True))
+        wait_whole(first, second)
+        wait_finding(cli, first, f"{rig.vip}:{API}")
+    wait_finding(cli, first, "", present=False)
+    by_commands(first, second)
+    wait_serving(rig.vip, API)
+
+
 def main(daemon, holdfast):
     need_program("iptables")
     with Workplace(daemon) as place, Rig(3) as rig:
@@ -90,6 +105,8 @@ def main(daemon, holdfast):
             node.extra += ["--listen", node.address]
         for case in (busy_virtual_port, busy_ports_at_a_restart, blocked_port):
             case(rig, cluster, Cli(holdfast, place.path / "home"))
+    with Workplace(daemon) as place, Rig(2) as rig:
+        busy_port_on_a_standby(rig, place, Cli(holdfast, place.path / "home"))
 
 
 if __name__ == "__main__":
