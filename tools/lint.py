@@ -23,7 +23,7 @@ SKIP = 77
 LLVM_VERSION = "14"
 LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
 # clang-tidy reads the files below each of these as one translation unit. The first match counts.
-TIDY_UNITS = ("tools/chaos/simulation/preload/", "tools/", "actors/", "tests/unit/", "tests/chaos/", "tests/", "")
+TIDY_UNITS = ("tools/chaos/simulation/preload/", "tools/", "actors/runtime/", "actors/", "tests/unit/", "tests/chaos/", "tests/", "")
 # New source may call untyped modules, because those are exempt.
 MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
         "--explicit-package-bases", "--scripts-are-modules", "--cache-dir=/dev/null"]

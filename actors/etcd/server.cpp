@@ -134,7 +134,8 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
   } catch (const status& error) {
     co_return error;
   }
-  co_return status();
+  status success;
+  co_return success;
 }
 
 } // namespace holdfast::etcd

@@ -37,6 +37,7 @@ public:
     assert(tasks_);
     try {
       const auto executor = tasks_->executor();
+      // NOLINTNEXTLINE(bugprone-use-after-move): the check sees the operand of co_await several times
       co_await runtime::run_on(executor, std::move(request));
     } catch (const std::exception& error) {
       if (!runtime::is_cancellation(error))

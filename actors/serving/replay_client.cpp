@@ -20,8 +20,8 @@ msg::view_ptr replay_client::at_once(msg::consistency how) {
 }
 
 awaitable<msg::read_result> replay_client::read(msg::consistency how) {
-  if (auto view = at_once(how))
-    co_return msg::read_result{std::move(view), {}};
+  if (const auto view = at_once(how))
+    co_return msg::read_result{view, {}};
   auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
   if (asked.value && asked.value->replaying)
     co_return msg::read_result{nullptr, std::string(serving::starting_reason)};
