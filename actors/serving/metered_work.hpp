@@ -4,6 +4,8 @@
 #include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
 
+#include <optional>
+
 namespace holdfast::serving {
 
 /// The CPU time that one piece of work may take on an event loop.
@@ -11,11 +13,16 @@ namespace holdfast::serving {
   return std::chrono::microseconds(msg::limit_of::loop_work);
 }
 
+/// Leaves the work to the meter of the caller, if there is one.
+inline constexpr auto unmetered = std::chrono::microseconds::max();
+
 /// False if `work` was interrupted because it had used up `budget`. Any thread.
 template <class Work>
 [[nodiscard]] bool completes_within(std::chrono::microseconds budget, Work&& work) {
   try {
-    const msg::work_meter meter(budget);
+    std::optional<msg::work_meter> meter;
+    if (budget != unmetered)
+      meter.emplace(budget);
     work();
     return true;
   } catch (const msg::work_exceeded&) {

@@ -171,7 +171,11 @@ TEST_CASE("contract 5.1: a log and each PUT have an end, and what does not fit l
               {"Body is larger than " + std::to_string(most_appended) + " bytes"}, 413);
   for (std::size_t size = 0; size < most_logged; size += piece.size())
     REQUIRE(w.log(job, piece).status == 204);
-  check_error(w.log(job, "y"), "jobs", job, "PUT",
+  const auto full = w.start(net::http_method::put, "PUT", "jobs/" + job + "/log", "y",
+                            {{"content-type", "application/octet-stream"}});
+  w.run(); // it first waits for the log to move to a file
+  REQUIRE(full->answer);
+  check_error(*full->answer, "jobs", job, "PUT",
               {"The log of job " + job +
                " holds 4194304 of at most 4194304 bytes; these 1 do not fit and were "
                "not appended"},

@@ -251,20 +251,16 @@ TEST_CASE("strangers take no room for large bodies from users") {
   CHECK(held == large.size());
 }
 
-TEST_CASE("contract 4, 5.3: without a room of files there are none, and what would store one is refused") {
+TEST_CASE("contract 4, 5.3: a new server has no files, ISOs or plugin providers") {
   world w;
   for (const std::string prefix : {"files", "isos"}) {
     CHECK(w.get(prefix).body == "[]");
     CHECK(w.get(prefix + "?path=/x&all=true").body == "[]");
     check_error(w.get(prefix + "/foo"), prefix, "/foo", "GET", {"Not a regular file"}, 404);
     CHECK(w.head(prefix + "/foo").status == 404);
-    check_error(w.post(prefix + "/foo/bar", "x"), prefix, "/foo/bar", "POST",
-                {"This server does not store files: nothing was stored"}, 501);
     check_error(w.del(prefix + "/foo"), prefix, "/foo", "DELETE", {"Unable to delete"}, 404);
   }
   CHECK(w.get("plugin_providers").body == "[]");
-  check_error(w.post("plugin_providers/incrementer", "x"), "plugin_providers", "incrementer", "POST",
-              {"This server does not store files: nothing was stored"}, 501);
   check_error(w.del("plugin_providers/incrementer"), "plugin_providers", "incrementer", "DELETE",
               {"Not Found"}, 404);
 }

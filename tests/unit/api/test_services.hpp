@@ -30,7 +30,7 @@ struct test_services final : test_node, first_loop_services {
       : first_loop_services(storage, other_files != nullptr ? *other_files : own_files, state,
                             std::make_shared<runtime::actor_directory>(), [this] { return clock(); }) {
     instance.clear();
-    work_budget = std::chrono::hours(1);
+    work_budget = serving::unmetered;
   }
 
   boost::asio::awaitable<net::http_response> ask_active(const net::http_head& for_whom,
