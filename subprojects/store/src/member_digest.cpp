@@ -10,6 +10,10 @@ namespace {
 
 constexpr std::uint8_t digest_version = 2;
 constexpr std::size_t longest_program_version = 32;
+/// Positions in move_causes are exchanged, so later rules follow the causes that are no rules.
+constexpr unsigned first_rules = 12;
+constexpr unsigned causes_between_rules = 5;
+static_assert(move_causes.size() == 1 + rule_count + causes_between_rules);
 
 std::uint8_t cause_number(std::string_view cause) {
   const auto found = std::find(move_causes.begin(), move_causes.end(), cause);
@@ -19,12 +23,14 @@ std::uint8_t cause_number(std::string_view cause) {
 } // namespace
 
 unsigned rule_number(std::string_view cause) {
-  const auto position = cause_number(cause);
-  return !move_causes[position].starts_with('R') ? 0 : std::min<unsigned>(position, rule_count);
+  const unsigned position = cause_number(cause);
+  if (!move_causes[position].starts_with('R'))
+    return 0;
+  return position <= first_rules ? position : position - causes_between_rules;
 }
 
 std::string_view rule_name(unsigned rule) {
-  return rule == rule_count ? move_causes.back() : move_causes.at(rule);
+  return move_causes.at(rule <= first_rules ? rule : rule + causes_between_rules);
 }
 
 part_set member_digest::faulty_parts() const {

@@ -85,6 +85,7 @@ enum class part : std::uint8_t {
   etcd,     ///< exists only with --etcd-port or --etcd-local
   boot_listener,
   etcd_listener,
+  clock, ///< the time of day, which is faulty while it is far from the majority's
 };
 using part_set = enum_set<part>;
 

@@ -33,7 +33,7 @@ void inline_fields(std::optional<Group>& group, auto&& map) {
 /// Holds names, because a later release may know more parts and rules.
 struct fault_report {
   std::string part{};
-  std::string rule{};   ///< R1 to R13; empty: not known
+  std::string rule{};   ///< R1 to R14; empty: not known
   std::string reason{}; ///< a digest carries none
   static void fields(auto& self, auto&& map) {
     map("Part", self.part, "Rule", self.rule, "Reason", self.reason);
