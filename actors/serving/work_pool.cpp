@@ -39,7 +39,6 @@ void step_back() {
 /// On a worker.
 outcome perform(const std::function<void()>& work, const std::shared_ptr<const std::atomic<bool>>& gone,
                 std::chrono::nanoseconds budget) {
-  step_back();
   outcome out;
   const auto began = msg::thread_cpu_time();
   try {
@@ -58,19 +57,19 @@ outcome perform(const std::function<void()>& work, const std::shared_ptr<const s
 /// One request's place in the queue, from its coming to its end, however that comes.
 class work_pool::place {
 public:
-  place(work_pool& in, std::string_view user, bool unlimited, asio::any_io_executor loop)
-      : pool_(in), bell_(std::move(loop)) {
-    const auto mine = pool_.queue_.enter(user, unlimited);
+  place(lane& in, std::string_view user, bool unlimited, asio::any_io_executor loop)
+      : lane_(in), bell_(std::move(loop)) {
+    const auto mine = lane_.queue.enter(user, unlimited);
     if (!mine)
       throw api_error(unavailable("", "Too many expensive requests are queued; try again"));
     ticket_ = *mine;
-    pool_.places_.emplace(ticket_, this);
+    lane_.places.emplace(ticket_, this);
     bell_.expires_at(steady_clock::time_point::max());
   }
   ~place() {
-    pool_.places_.erase(ticket_);
-    pool_.queue_.leave(ticket_, used, steady_clock::now());
-    pool_.begin_next();
+    lane_.places.erase(ticket_);
+    lane_.queue.leave(ticket_, used, steady_clock::now());
+    lane_.begin_next();
   }
   place(const place&) = delete;
   place& operator=(const place&) = delete;
@@ -79,25 +78,32 @@ public:
     called_ = true;
     bell_.cancel();
   }
-  asio::awaitable<void> turn() {
+  void wake() { bell_.cancel(); }
+  /// Throws msg::work_cancelled if the client leaves first.
+  asio::awaitable<void> turn(const std::atomic<bool>& gone) {
     boost::system::error_code woken;
-    while (!called_)
+    while (!called_ && !gone)
       co_await bell_.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+    if (!called_)
+      throw msg::work_cancelled();
   }
 
   std::chrono::nanoseconds used{};
 
 private:
-  work_pool& pool_;
+  lane& lane_;
   runtime::timer bell_;
   fair_queue::ticket ticket_ = 0;
   bool called_ = false;
 };
 
-work_pool::work_pool(unsigned threads) : queue_(threads), threads_(threads) {}
+work_pool::work_pool(unsigned threads)
+    : threads_(threads), background_{fair_queue(threads)}, foreground_{fair_queue(threads)} {}
 
 work_pool::~work_pool() {
-  threads_.join();
+  for (auto* one : {&background_, &foreground_})
+    if (one->threads)
+      one->threads->join();
 }
 
 void work_pool::set_process_memory(std::uint64_t bytes) {
@@ -108,24 +114,40 @@ unsigned work_pool::usual_threads() {
   return std::max(std::thread::hardware_concurrency() / 2, 2U);
 }
 
-void work_pool::begin_next() {
-  while (const auto next = queue_.next(steady_clock::now()))
-    places_.at(*next)->call();
+void work_pool::lane::begin_next() {
+  while (const auto next = queue.next(steady_clock::now()))
+    places.at(*next)->call();
 }
 
 asio::awaitable<void> work_pool::run(std::string_view user, std::shared_ptr<net::http_exchange> client,
-                                     std::chrono::nanoseconds& spent, std::function<void()> work, bool unlimited) {
+                                     std::chrono::nanoseconds& spent, std::function<void()> work,
+                                     const work_terms& terms) {
   const std::chrono::nanoseconds budget = std::chrono::milliseconds(msg::limit_of::worker_work);
-  place mine(*this, user, unlimited, co_await asio::this_coro::executor);
+  auto& own = terms.foreground ? foreground_ : background_;
+  if (!own.threads)
+    own.threads.emplace(threads_);
+  const auto workers = own.threads->get_executor();
+  const auto loop = co_await asio::this_coro::executor;
+  const auto mine = std::make_shared<place>(own, user, terms.unlimited, loop);
   const auto gone = std::make_shared<std::atomic<bool>>(client && client->gone());
   if (client)
-    client->on_gone([gone] { gone->store(true, std::memory_order_relaxed); });
-  begin_next();
-  co_await mine.turn();
+    client->on_gone([gone, waiting = std::weak_ptr(mine)] {
+      gone->store(true, std::memory_order_relaxed);
+      if (const auto alive = waiting.lock())
+        alive->wake();
+    });
+  own.begin_next();
+  co_await mine->turn(*gone);
+  if (terms.abandoned && terms.abandoned())
+    throw msg::work_cancelled();
   ++pieces_;
-  const auto piece = [&] { return perform(work, gone, budget - spent); };
-  const auto done = co_await runtime::offload(threads_.get_executor(), piece);
-  mine.used = done.used;
+  const auto piece = [&] {
+    if (!terms.foreground)
+      step_back();
+    return perform(work, gone, budget - spent);
+  };
+  const auto done = co_await runtime::offload(workers, piece);
+  mine->used = done.used;
   spent += done.used;
   if (done.thrown)
     std::rethrow_exception(done.thrown);

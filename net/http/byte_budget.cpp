@@ -32,6 +32,11 @@ bool byte_budget::share::resize(std::size_t bytes) {
   return true;
 }
 
+bool byte_budget::share::resize_within_limits(std::size_t bytes) {
+  const bool fits = of_->bytes - bytes_ + bytes <= books_->each && books_->bytes - bytes_ + bytes <= books_->all;
+  return (fits || bytes <= bytes_) && resize(bytes);
+}
+
 void byte_budget::share::swap(share& other) noexcept {
   std::swap(books_, other.books_);
   std::swap(of_, other.of_);

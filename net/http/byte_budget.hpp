@@ -41,6 +41,10 @@ public:
     /// False, and nothing changed: there is no room. A user who holds nothing else gets any amount that the
     /// others leave. When nobody else holds anything, the amount may even exceed the whole budget.
     [[nodiscard]] bool resize(std::size_t bytes);
+    /// As resize(), without its exceptions. For a share that stands for many things.
+    [[nodiscard]] bool resize_within_limits(std::size_t bytes);
+    /// Of all shares of this user.
+    [[nodiscard]] std::size_t user_total() const { return of_->bytes; }
 
   private:
     void swap(share& other) noexcept;

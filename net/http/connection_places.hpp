@@ -17,10 +17,11 @@ struct place_limits {
   std::size_t strangers = msg::limit_of::strangers;
   std::size_t strangers_an_address = msg::limit_of::strangers_an_address;
   std::size_t clients = msg::limit_of::clients;
+  std::size_t guaranteed = 0; ///< a user with no more connections never loses a busy one
 };
 
 /// The limits for a process that may have so many files open: three eighths of them stay for the log, the
-/// members and their connections. Clients get at most half of `memory`, in bytes.
+/// members and their connections. Clients get at most half of `memory`, in bytes, and strangers an eighth.
 [[nodiscard]] place_limits places_within(std::size_t open_files, std::uint64_t memory = UINT64_MAX);
 
 class connection_places {
@@ -40,6 +41,8 @@ public:
     /// Others need the room: the connection must end soon. It does not count any more, and may not use the
     /// places from inside this call.
     virtual void give_way() = 0;
+    /// It has not had the time to send its first request.
+    [[nodiscard]] virtual bool is_newcomer() const { return false; }
 
   private:
     friend class connection_places;
@@ -51,13 +54,13 @@ public:
 
   explicit connection_places(place_limits limits) : limits_(limits) {}
 
-  /// Adds a connection of a stranger. When the stranger's address, or all strangers together, have too many
-  /// connections, one gives way: the longest idle one of the address that has most. Among equal addresses the
-  /// one that came first loses.
+  /// Adds a connection of a stranger. When its address has too many idle connections, the longest idle one gives way,
+  /// unless all are newcomers. When all strangers together have too many, the address that has most loses one, an idle
+  /// one if possible. Among equal addresses the one that came first loses.
   void enter(place& one, const std::string& address);
   /// The connection is this user's from now on. Above four fifths of the limit one connection gives way: the
   /// longest idle one of the user who has most. False, and nothing changed: there is no room, and nobody has
-  /// more than this user.
+  /// more than both this user and the guaranteed number.
   [[nodiscard]] bool belongs_to(place& one, const std::string& user);
   /// The connection is a member's, which always finds room.
   void of_member(place& one);

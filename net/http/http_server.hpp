@@ -9,6 +9,7 @@
 #include "net/http/http_exchange.hpp"
 #include "net/tls/tls_context.hpp"
 #include "util/limit_values.hpp"
+#include "util/memory_budgets.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -28,14 +29,16 @@ struct http_limits {
   std::size_t header_bytes = 64 * 1024;                ///< request line and headers; beyond: 431 and close
   std::size_t header_count = 100;                      ///< beyond: 431 and close
   std::size_t answer_rate = msg::limit_of::answer_rate; ///< least, a second, from any client
-  std::size_t unread_each = msg::limit_of::unread_answers_user; ///< answers on their way to one user's clients
-  std::size_t unread_all = msg::limit_of::unread_answers;       ///< to everybody's; beyond either: 503 or 504
+  std::size_t unread_each = msg::budgets().unread_answers.each; ///< answers on their way to one user's clients
+  std::size_t unread_all = msg::budgets().unread_answers.all;   ///< to everybody's; beyond either: 503 or 504
   /// Queued to all websockets; beyond: the slowest ends.
-  std::size_t unread_events = msg::limit_of::unread_events;
+  std::size_t unread_events = msg::budgets().unread_events;
   std::size_t drain_bytes = 256 * 1024; ///< unread body swallowed to keep a connection; beyond: close
   place_limits places; ///< connections; beyond: the longest idle one of the client that has most ends
 
   std::chrono::milliseconds handshake_time{5'000};
+  /// A new connection is not closed for another of its address, so that a burst from behind a balancer gets through.
+  std::chrono::milliseconds newcomer_time{5'000};
   std::chrono::milliseconds first_byte_time{15'000}; ///< from handshake to the first request's first byte
   std::chrono::milliseconds header_time{10'000};     ///< from a head's first byte to its last
   std::chrono::milliseconds idle_time{120'000};      ///< between two requests
@@ -55,6 +58,8 @@ struct http_limits {
   std::size_t websocket_message = 64 * 1024;        ///< received message; longer: close 1009
   std::size_t websocket_queue = 4 * 1024 * 1024;    ///< bytes queued to one client; full: send() says false
   std::chrono::milliseconds websocket_idle{90'000}; ///< silence (pongs count as noise) before it is cut
+  /// The queue is full only if its client has also taken nothing for so long. Until then, unread_events bounds it.
+  std::chrono::milliseconds websocket_stall{5'000};
 };
 
 /// Words an error the server itself answers with. `head` is null when the request could not be read that far.
@@ -75,6 +80,7 @@ struct http2_connection {
   tls_stream& stream;
   http_head origin; ///< only the addresses and the client's certificate are set
   std::function<bool(const std::string& user)> belongs_to; ///< as in http_exchange
+  std::function<void(bool busy)> set_busy{};               ///< whether it has open streams
 };
 using http2_factory = std::function<std::shared_ptr<http2_session>(http2_connection)>;
 

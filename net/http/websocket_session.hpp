@@ -23,6 +23,7 @@ struct websocket_limits {
   std::chrono::milliseconds idle{90'000};      ///< without any frame; a ping goes out at half of it
   std::chrono::milliseconds part_time{20'000}; ///< for the other side to take what send_part() sends
   std::chrono::milliseconds close_time{2'000};
+  std::chrono::milliseconds stall{0}; ///< `queue` applies once a write has taken so long
 };
 
 class websocket_session final : public websocket,
@@ -88,6 +89,7 @@ private:
   std::size_t room_;  ///< for the next read
   std::string part_;  ///< that receive_part() gave out
   clock::time_point heard_at_ = clock::now();
+  clock::time_point write_began_;
   bool asked_ = false;   ///< by a ping, since then
   bool reading_ = false; ///< somebody waits for the next part
 

@@ -9,6 +9,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "actors/runtime/watched_value.hpp"
 #include "crypto/digest.hpp"
 #include "objects/access/authorization.hpp"
 #include "objects/access/identity.hpp"
@@ -123,6 +124,9 @@ private:
   /// A machine has used its token here. Its streams may live as long as this object, so this stays true.
   bool agents_known_ = false;
   std::uint64_t uncounted_batches_ = 0; ///< that changed machines before that
+  /// Whether the password is right. It is set to nothing if the check was refused.
+  using password_check = runtime::watched_value<std::optional<bool>>;
+  std::map<net::sha256_digest, std::shared_ptr<password_check>> checks_; ///< waiting or running; keys as in verified_
   login_gate gate_;
   counters counters_;
   std::string decoy_hash_;

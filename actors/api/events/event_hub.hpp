@@ -107,6 +107,7 @@ private:
     const msg::object_record* owned = nullptr; ///< the changed job; `source` keeps it alive
     std::optional<std::string> agent = {};     ///< the job's machine; read when a machine's token listens
     bool applied = false;                      ///< a change of the store
+    std::size_t bytes = 0;                     ///< that it keeps in memory
     std::uint64_t number = 0;
     registration_table::event_slots slots = {};
     std::uint64_t last_served = 0; ///< id of the stream that was looked at last
@@ -124,6 +125,7 @@ private:
   void take(const event& e, bool applied);
   void take(news one);
   void hand_out();
+  bool hand_out_oldest(std::size_t& left);
   /// False: the turn is over before all sessions were looked at.
   bool hand_out(news& one, std::size_t& left);
 
@@ -132,6 +134,7 @@ private:
   std::optional<event> kept_;
   std::shared_ptr<session_table> sessions_ = std::make_shared<session_table>(); ///< they may outlive this
   std::deque<news> waiting_;
+  std::size_t waiting_bytes_ = 0;
   std::uint64_t last_number_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); ///< asked by turns that were posted
   bool turn_posted_ = false;

@@ -10,6 +10,7 @@
 #include "actors/serving/work_pool.hpp"
 #include "net/http/byte_budget.hpp"
 #include "objects/error_body.hpp"
+#include "util/memory_budgets.hpp"
 
 namespace holdfast::api {
 
@@ -25,9 +26,11 @@ struct inner_request {
 
 /// The memory that clients hold, in bytes by user.
 struct client_memory {
-  net::byte_budget bodies{msg::limit_of::large_bodies_user, msg::limit_of::large_bodies};
-  net::byte_budget streamed{msg::limit_of::unread_answers_user,
-                            msg::limit_of::unread_answers}; ///< unread responses
+  net::byte_budget bodies{msg::budgets().large_bodies.each, msg::budgets().large_bodies.all};
+  /// The lengths of those bodies. A request waits for room here before it is read, so that a burst fits into `bodies`.
+  net::byte_budget announced{msg::budgets().large_bodies.each, msg::budgets().large_bodies.all};
+  net::byte_budget streamed{msg::budgets().unread_answers.each,
+                            msg::budgets().unread_answers.all}; ///< unread responses
   std::size_t downloads = 0; ///< in progress; their buffers shrink with their number
 };
 

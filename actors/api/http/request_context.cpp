@@ -5,6 +5,7 @@
 #include "actors/api/http/repeat_mark.hpp"
 #include "actors/api/http/write_book.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/serving/wait_for_room.hpp"
 #include "actors/serving/work_pool.hpp"
 #include "crypto/digest.hpp"
 #include "store/transaction_codec.hpp"
@@ -94,12 +95,16 @@ boost::asio::awaitable<std::string> request_context::body(std::size_t limit) {
   const auto announced = fast_body ? fast_body->size() : head().content_length.value_or(limit);
   if (announced > limit)
     throw api_error(too_large(head().method_name, limit));
-  // Bytes count when they have arrived. An announced length costs a client nothing.
+  // Bytes count when they have arrived. An announced length can delay other requests, but refuses none.
   constexpr std::size_t counted = std::size_t{16} << 10;
   // Strangers are no users: they are bounded by the places for their connections and by what their routes
   // read (member-call-bytes). Counted here, they could take the room of everybody.
   const bool counts = who && announced >= counted;
   bool refused = false;
+  if (counts && !fast_body && head().content_length) {
+    announced_ = net::byte_budget::share(first_loop().memory.announced, who->name());
+    co_await serving::wait_for_room(announced_, announced, serving::body_patience);
+  }
   if (counts) {
     held = net::byte_budget::share(first_loop().memory.bodies, who->name());
     exchange->guard_body([this, &refused](std::size_t bytes) {
@@ -142,8 +147,11 @@ boost::asio::awaitable<void> request_context::do_elsewhere(std::function<void()>
   if (fast_body)
     throw needs_first_loop();
   const auto& user = who ? who->name() : head().peer;
+  // Clients do not repeat a refused write. Their connections and the budget for bodies bound those that wait.
+  const bool writes = who && head().method != net::http_method::get && head().method != net::http_method::head;
+  const work_terms terms{.unlimited = long_poll || writes, .foreground = writes};
   try {
-    co_await first_loop().workers.run(user, exchange, spent_, std::move(work), long_poll);
+    co_await first_loop().workers.run(user, exchange, spent_, std::move(work), terms);
     // The next request of this kind starts where this one would have fitted.
     if (spent_ > shared.work_budget)
       shared.costly.note_costly(kind(), runtime::clock::now());

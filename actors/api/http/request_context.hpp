@@ -125,6 +125,7 @@ private:
   [[nodiscard]] bool lately_costly();
   [[nodiscard]] std::string kind() const;
 
+  net::byte_budget::share announced_; ///< of client_memory::announced
   std::int64_t proposed_ns_ = 0;
   std::size_t step_ = 0;
   bool costly_ = false;              ///< some work of this request does not fit into a turn

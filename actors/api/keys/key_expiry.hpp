@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/api/system/active_term.hpp"
+#include "actors/serving/expiry_horizon.hpp"
 #include "objects/keys/key_deadlines.hpp"
 
 namespace holdfast::api {
@@ -30,6 +31,7 @@ private:
 
   std::shared_ptr<active_term> term_;
   key_deadlines deadlines_;
+  serving::expiry_horizon horizon_;
   runtime::watched_value<std::uint64_t> claim_{
       0};                         ///< the revision at which this wrote the owner record; 0: it has not
   std::uint64_t compactable_ = 0; ///< tombstones up to this revision are old enough to remove

@@ -1,10 +1,66 @@
 #include "util/json_text.hpp"
 #include "util/limits.hpp"
+#include "util/memory_budgets.hpp"
+
+#include <algorithm>
+#include <array>
 
 namespace holdfast::msg {
 
+namespace {
+
+constinit auto limits_in_force = std::to_array(limit_table);
+
+memory_budgets& budgets_in_force() {
+  static auto values = budgets_for(UINT64_MAX);
+  return values;
+}
+
+} // namespace
+
+memory_budgets budgets_for(std::uint64_t memory) {
+  constexpr std::uint64_t kib = 1024;
+  constexpr std::uint64_t mib = kib * kib;
+  constexpr std::uint64_t ample_mib = 16 * kib;
+  const auto memory_mib = std::min(memory / mib, ample_mib);
+  const auto scaled = [memory_mib](std::uint64_t largest, std::uint64_t smallest) -> std::size_t {
+    return std::max(largest * memory_mib / ample_mib, smallest);
+  };
+  // A user always has room for one log entry, and never more than half of a budget.
+  const auto shared = [&scaled](std::uint64_t each, std::uint64_t all) {
+    return memory_budgets::shared{scaled(each, 8 * mib), scaled(all, 16 * mib)};
+  };
+  return {.unread_answers = shared(limit("unread-answers-user"), limit("unread-answers")),
+          .large_bodies = shared(limit("large-bodies-user"), limit("large-bodies")),
+          .etcd_buffers = shared(128 * mib, 512 * mib),
+          .etcd_response = std::min<std::size_t>(scaled(512 * mib, 16 * mib), 128 * mib),
+          .etcd_uncounted = scaled(32 * kib, 4 * kib),
+          .unread_events = scaled(limit("unread-events"), 8 * mib),
+          .change_backlog = scaled(16 * mib, 8 * mib),
+          .filter_indexes = scaled(limit("filter-indexes"), 4 * mib),
+          .download_buffers = scaled(64 * mib, 2 * mib),
+          .boot_cache = scaled(128 * mib, 4 * mib)};
+}
+
+const memory_budgets& budgets() {
+  return budgets_in_force();
+}
+
+void scale_budgets(std::uint64_t memory) {
+  const auto& now = budgets_in_force() = budgets_for(memory);
+  const auto report = [](std::string_view name, std::uint64_t value) {
+    std::ranges::find(limits_in_force, name, &limit_row::name)->value = value;
+  };
+  report("unread-answers-user", now.unread_answers.each);
+  report("unread-answers", now.unread_answers.all);
+  report("large-bodies-user", now.large_bodies.each);
+  report("large-bodies", now.large_bodies.all);
+  report("unread-events", now.unread_events);
+  report("filter-indexes", now.filter_indexes);
+}
+
 std::span<const limit_row> all_limits() {
-  return limit_table;
+  return limits_in_force;
 }
 
 const std::uint64_t limit_of::loop_work = limit("loop-work");

@@ -11,7 +11,7 @@ inline constexpr limit_row limit_table[] = {
     // Work of one request.
     {"loop-work", 500, "us", "other requests on the same event loop wait"},
     {"worker-work", 2000, "ms", "whoever asks for more is told so; others wait in the same line"},
-    {"waiting-work", 256, "requests a user", "costly ones that wait for a worker, with their bodies"},
+    {"waiting-work", 256, "requests a user", "costly reads that wait for a worker, with their views"},
     {"waiting-work-in-all", 4096, "requests", "the same of all users together"},
     {"filter-indexes", std::uint64_t{64} << 20, "bytes", "indexes that list filters build in memory"},
     // Connections and log-ins.
@@ -25,7 +25,7 @@ inline constexpr limit_row limit_table[] = {
     {"identities", 20480, "credentials", "remembered as checked; the least recently used one goes"},
     {"large-identities", 4096, "credentials", "the same of those with many claims or a large tenant"},
     {"checked-passwords", 4096, "passwords", "remembered as right; the least recently used one goes"},
-    {"logins-waiting", 64, "logins", "each costs a worker 50 ms; addresses take turns"},
+    {"logins-waiting", 512, "logins", "each costs a worker 50 ms; addresses take turns"},
     {"refused-logins-told", 10, "log lines an address",
      "then one in refused-logins-quiet, with their number"},
     {"refused-logins-quiet", 30, "s", "whoever tries passwords must not fill the disk"},
@@ -46,7 +46,7 @@ inline constexpr limit_row limit_table[] = {
     {"registrations-text-user", std::uint64_t{1} << 20, "bytes", "of all streams of a user together"},
     {"registration-pace", 100, "ms", "between two messages of a stream that has sent more than 128"},
     {"event-turn", 1024, "streams looked at", "then others have the loop; a receiver counts as 16"},
-    {"events-waiting", 4096, "events", "beyond, streams end: their clients look again"},
+    {"events-waiting", 4096, "events", "beyond, delivery takes longer turns of the loop"},
     // Shapes of what clients send.
     {"changes-a-write", 10000, "objects and references", "later writes wait while every member applies it"},
     {"key-name", 512, "bytes", "a name is repeated in each index of the keys"},
